@@ -295,3 +295,8 @@ let package = Package(
     ] + (isFuzzed ? fuzzing : []),
     swiftLanguageModes: [.v6]
 )
+
+// `swift test --filter` builds every test module. ELECTD_TESTS="WireTests StorageTests" builds only these.
+if let wanted = Context.environment["ELECTD_TESTS"]?.split(separator: " ") {
+    package.targets.removeAll { $0.isTest && !wanted.contains($0.name[...]) }
+}
