@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// When the job of a leader must end if the lease is not renewed. This is the only definition: it
+/// applies to units, to the command of `electctl run`, and to a floating address.
+///
+///      writtenAt        stopAt                      killAt         validUntil
+///         |───────────────|───────────────────────────|──────────────|
+///           the job runs   SIGTERM                     SIGKILL; an address is removed
+///                         '───────── --grace ─────────'
+///                         '───────────── StopGuard= ─────────────────'
+///
+/// All values are nanoseconds.
+package struct JobEnd: Equatable, Sendable {
+    /// How early the job is asked to stop. Each has a limit, so that one late heartbeat ends no job.
+    package enum Warning: Equatable, Sendable {
+        /// When a third of the lease is left.
+        case standard
+        /// This long before the end of the lease, at most three fifths of it.
+        case stopGuard(Int64)
+        /// This long before the kill, at most half of the lease.
+        case grace(Int64)
+    }
+
+    package let stopAt: Int64
+    package let killAt: Int64
+
+    /// The kernel gets an eighth of the lease to end killed processes, but no more than this.
+    private static let longestKill: Int64 = 250_000_000
+
+    package init(writtenAt: Int64, validUntil: Int64, _ warning: Warning = .standard) {
+        let validity = validUntil - min(writtenAt, validUntil)
+        let kill = min(validity / 8, Self.longestKill)
+        switch warning {
+        case .standard:
+            stopAt = validUntil - validity / 3
+            killAt = validUntil - kill
+        case .stopGuard(let span):
+            let ahead = min(span, validity / 5 * 3)
+            stopAt = validUntil - ahead
+            killAt = validUntil - min(kill, ahead / 3)
+        case .grace(let span):
+            killAt = validUntil - kill
+            stopAt = killAt - min(span, validity / 2)
+        }
+    }
+}
