@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 
 Packaging/need.sh debhelper dh-python dpkg-dev lintian make
 top=$PWD
-version=${1:-$(grep -rh 'let version = "' Sources/Control | cut -d'"' -f2)}
+version=${1:-$(Packaging/version.sh)}
 build=$(cd .build/release && pwd -P)
 work=$top/.build/deb/electd-$version
 trap 'rm -rf "$top/.build/deb"' EXIT
@@ -21,10 +21,13 @@ cp -RL Packaging/debian "$work/debian"
 ln -s "$top/Clients" "$top/HTTP" "$top/Packaging" "$top/man" "$work/"
 # Without the program of `make http`, the package electd-http is left out.
 [ -x HTTP/.build/release/electd-http ] || export DEB_BUILD_PROFILES=pkg.electd.nohttp
-noted=$(sed -n '1s/.*(\(.*\)).*/\1/p' Packaging/debian/changelog)
-if [ "$version" != "$noted" ]; then
-    sed -i "1s/($noted)/($version)/" "$work/debian/changelog"
-fi
+cat >"$work/debian/changelog" <<END
+electd ($version) unstable; urgency=medium
+
+  * Release $version. CHANGELOG.md lists the changes.
+
+ -- $(sed -n 's/^Maintainer: //p' Packaging/debian/control)  $(git log -1 --format=%cD 2>/dev/null || date -R)
+END
 (
     cd "$work"
     TOP=$top BUILD=$build VERSION=$version LC_ALL=C.UTF-8 \

@@ -6,7 +6,8 @@
 set -eu
 cd "$(dirname "$0")/.."
 
-version=$(grep -rh 'let version = "' Sources/Control | cut -d'"' -f2)
+version=$(Packaging/version.sh)
+notes=$(Packaging/notes.sh)
 build=$(cd .build/release && pwd -P)
 name=electd-$version-linux-$(uname -m)
 work=$(mktemp -d)
@@ -23,10 +24,7 @@ cp -R man Packaging/systemd "$work/$name"
 tar --create --gzip --file "dist/$name.tar.gz" --directory "$work" --sort=name --owner=0 --group=0 \
     --numeric-owner "$name"
 
-# The section of this version, or the unreleased one.
-section=$(grep -o "^## $version" CHANGELOG.md || echo "## Unreleased")
-awk -v section="$section" '/^## / { on = index($0, section) == 1; next } on' CHANGELOG.md \
-    >"dist/NOTES-$version.md"
+printf '%s\n' "$notes" >"dist/NOTES-$version.md"
 
 cd dist
 rm -f SHA256SUMS SHA256SUMS.asc

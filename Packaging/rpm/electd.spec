@@ -10,7 +10,7 @@
 %global debug_package %{nil}
 
 Name:           electd
-Version:        0.1.0
+Version:        %(%{top}/Packaging/version.sh)
 Release:        1%{?dist}
 Summary:        Leader election for three to seven hosts
 License:        Apache-2.0

@@ -199,7 +199,6 @@ page_options() { # PAGE
 
 # --- Each page by itself.
 
-version=$(code Control | sed -n 's/.*let version = "\(.*\)"/\1/p')
 for page in man/*.[1-8]; do
     name=${page#man/}
     title=$(echo "${name%.*}" | sed 's/-/\\\\-/g')
@@ -212,8 +211,8 @@ for page in man/*.[1-8]; do
     silent "$page: man --warnings"
 
     : >"$work/said"
-    grep -q "^\.TH $title ${name##*.} [0-9-]* \"electd $version\" \"electd\"$" "$page" ||
-        echo ".TH should name ${name%.*}, ${name##*.} and electd $version" >"$work/said"
+    grep -q "^\.TH $title ${name##*.} [0-9-]* \"electd\" \"electd\"$" "$page" ||
+        echo ".TH should name ${name%.*}, ${name##*.} and electd, without a version" >"$work/said"
     silent "$page: title"
 
     sed -n 's/^\.SH //p' "$page" | tr -d '"' | awk '
@@ -526,18 +525,21 @@ done
 
 # --- Packages.
 
+version=$(Packaging/version.sh)
 {
-    rpmspec --parse --define "top $PWD" Packaging/rpm/electd.spec >/dev/null
-    grep -q "^Version: *$version$" Packaging/rpm/electd.spec || echo "its version is not $version"
+    rpmspec --parse --define "top $PWD" Packaging/rpm/electd.spec | grep "^Version: *$version$" >/dev/null ||
+        echo "its version is not $version"
 } >"$work/said" 2>&1
 silent "Packaging/rpm/electd.spec"
 sed '/^#/d' Packaging/systemd/electd.sysusers >"$work/page"
 sed -n '/^systemd-sysusers/,/^EOF/{/^[ugm] /p}' Packaging/rpm/electd.spec >"$work/code"
 same "Packaging/rpm/electd.spec: users"
-: >"$work/said"
-sed -n 1p Packaging/debian/changelog | grep -qF "electd ($version)" ||
-    echo "it does not begin with electd ($version)" >"$work/said"
-silent "Packaging/debian/changelog: version"
+{
+    Packaging/notes.sh >/dev/null || true
+    printf '## %s\n' "$version.1" "$version" >"$work/other.md"
+    ! Packaging/notes.sh "$work/other.md" 2>/dev/null || echo "the notes of another version are accepted"
+} >"$work/said" 2>&1
+silent "CHANGELOG.md: version"
 for page in man/*.[1-8]; do
     # The simulator is not installed.
     [ "$page" = man/electsim.1 ] || echo "${page#man/}"

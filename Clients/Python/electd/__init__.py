@@ -28,7 +28,7 @@ from typing import Any, Dict, Iterator, List, Optional, Union
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
 __all__ += ["leader", "now", "status", "wait_leader", "watch"]
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 SOCKET = "/run/electd/electd.sock"
 PAGE = "/run/electd/lease"

@@ -1,0 +1,17 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# Prints the notes of this release: the top section of the changelog. Fails if it belongs to another version.
+#
+#   Packaging/notes.sh [CHANGELOG]
+set -eu
+here=$(dirname "$0")
+changelog=${1:-$here/../CHANGELOG.md}
+
+version=$("$here/version.sh")
+top=$(sed -n '/^## /{s/^## //p;q}' "$changelog")
+if [ "$top" != "$version" ]; then
+    echo "notes: CHANGELOG.md begins with '$top', but this is version $version; add a section '## $version'" >&2
+    exit 1
+fi
+awk '/^## / { section++; next } section == 1' "$changelog"

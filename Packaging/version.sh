@@ -1,0 +1,5 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# Prints the version of this release.
+sed -n 's/.*let version = "\(.*\)"/\1/p' "$(dirname "$0")/../Sources/Control/Version.swift"
