@@ -2,14 +2,25 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Installs the named Debian packages if any of them is missing. Says so first, and uses sudo if necessary.
+# Without apt it only names them.
 #
 #   Packaging/need.sh PACKAGE...
 set -eu
 
+if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
+    echo "need: no apt here; continuing. Install the equivalents of these Debian packages: $*" >&2
+    exit 0
+fi
+
+# A renamed package provides its old name: libcurl4t64 provides libcurl4.
+installed=$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides}\n' |
+    sed -n 's/^installed //p' | tr ',\n' '  ')
 missing=
 for package in "$@"; do
-    state=$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) || state=
-    [ "$state" = installed ] || missing="$missing $package"
+    case " $installed " in
+    *" $package "*) ;;
+    *) missing="$missing $package" ;;
+    esac
 done
 [ -n "$missing" ] || exit 0
 
@@ -22,6 +33,9 @@ if [ "$(id -u)" -ne 0 ]; then
     fi
     as_root=sudo
 fi
+# apt fails while another apt runs, as under `make -j`.
+exec 9<"$0"
+flock 9
 # apt may not know the packages yet: then update its lists, and try again.
 # shellcheck disable=SC2086
 if ! $as_root env DEBIAN_FRONTEND=noninteractive \
