@@ -7,11 +7,10 @@ import Glibc
 import Testing
 
 extension ProcessTests {
-    /// electctl(1) lists refused commands and their messages. These tests read the page and run
-    /// each command: first those for a running electd, then those on files.
-    @Suite("the refused commands of electctl(1)", .serialized)
+    /// Runs each command of `Tests/Refusals`: first those for a running electd, then those on files.
+    @Suite("refused commands", .serialized)
     struct RefusedCommands {
-        /// Brings the cluster into the state that the page describes.
+        /// Brings the cluster into the state that the table describes.
         private func prepare(_ place: String, _ cluster: Cluster) throws {
             let leader = try cluster["db1"]
             func done(_ command: String) throws {
@@ -51,7 +50,7 @@ extension ProcessTests {
                 try lead(cluster)
                 try done("remove db3 --force --yes")
                 try done("remove db2 --force --yes")
-            default: Issue.record("unknown state in the page: \(place)")
+            default: Issue.record("unknown state in the table: \(place)")
             }
         }
 
@@ -105,7 +104,7 @@ extension ProcessTests {
             String(text.map { $0.isNumber ? "0" : $0 }).replacing(/0+/, with: "0")
         }
 
-        @Test("each command is refused with the status and text of the page, and changes nothing")
+        @Test("each command is refused with the status and text of the table, and changes nothing")
         func page() throws {
             let cluster = try Cluster(
                 ["db1", "db2", "db3"],
@@ -115,7 +114,7 @@ extension ProcessTests {
             try lead(cluster)
             let db1 = try cluster["db1"]
             var place = ""
-            for row in try RefusalRow.table("refused") {
+            for row in try RefusalRow.table("cluster") {
                 if row.place != place {
                     place = row.place
                     try prepare(place, cluster)
@@ -134,7 +133,7 @@ extension ProcessTests {
             }
         }
 
-        /// Brings the files of a host into the state that the page describes.
+        /// Brings the files of a host into the state that the table describes.
         private func prepare(_ place: String, _ host: Host) throws {
             func begin(_ arguments: String...) throws {
                 if FileManager.default.fileExists(atPath: host.state) {
@@ -159,8 +158,8 @@ extension ProcessTests {
             case "one file was lost":
                 try FileManager.default.removeItem(atPath: "\(host.state)/identity")
             case "the host was removed":
-                // The row of the page has the text of the tombstone.
-                let row = try #require(RefusalRow.table("refused here").first { $0.place == place })
+                // The row of the table has the text of the tombstone.
+                let row = try #require(RefusalRow.table("files").first { $0.place == place })
                 let text = try #require(row.sentence.split(separator: ": it no longer").first)
                 try Data("\(text)\n".utf8).write(to: URL(filePath: "\(host.state)/tombstone"))
             case "the state directory is empty":
@@ -169,7 +168,7 @@ extension ProcessTests {
                     atPath: host.state,
                     withIntermediateDirectories: false
                 )
-            default: Issue.record("unknown state in the page: \(place)")
+            default: Issue.record("unknown state in the table: \(place)")
             }
         }
 
@@ -188,7 +187,7 @@ extension ProcessTests {
             let host = try cluster["db1"]
             try host.writeConfiguration(more: "[Cluster]\nJoin=\(host.listen)")
             var (place, cluster9f3c) = ("", "")
-            for row in try RefusalRow.table("refused here") {
+            for row in try RefusalRow.table("files") {
                 if row.place != place {
                     place = row.place
                     try prepare(place, host)
@@ -213,7 +212,7 @@ extension ProcessTests {
     }
 }
 
-/// A row of a table of refused commands in electctl(1).
+/// A row of a table of refused commands.
 struct RefusalRow {
     /// The state of the cluster or the files: `db2 is drained`.
     var place: String
@@ -227,23 +226,19 @@ struct RefusalRow {
 
     /// The rows of a table, in their order.
     static func table(_ name: String) throws -> [RefusalRow] {
-        let page = "\(#filePath)/../../../man/electctl.1"
-        let data = try Data(contentsOf: URL(filePath: page).standardized)
-        let text = String(decoding: data, as: UTF8.self)
-            .replacing("\\-", with: "-").replacing("\\&", with: "")
-        let lines = text.split(separator: "\n").map(String.init)
-        let begin = try #require(lines.firstIndex(of: ".\\\" begin \(name)"))
-        let end = try #require(lines.firstIndex(of: ".\\\" end \(name)"))
+        let path = "\(#filePath)/../../Refusals/\(name).txt"
+        let data = try Data(contentsOf: URL(filePath: path).standardized)
+        let lines = String(decoding: data, as: UTF8.self).split(separator: "\n").map(String.init)
         var rows: [RefusalRow] = []
         var (place, status) = ("", Int32(5))
-        for line in lines[(begin + 1)..<end] where line != ".TP" && line != ".PP" {
+        for line in lines where !line.hasPrefix("#") {
             if line.hasPrefix("If ") {
                 let words = String(line.dropFirst("If ".count).dropLast())
                 let parts = words.split(separator: " (exit status ")
                 place = String(parts[0])
                 status = parts.count > 1 ? try #require(Int32(parts[1].dropLast())) : 5
-            } else if line.hasPrefix(".B ") {
-                let command = String(line.dropFirst(3))
+            } else if line.hasPrefix("$ ") {
+                let command = String(line.dropFirst(2))
                 rows.append(
                     RefusalRow(place: place, status: status, command: command, sentence: "")
                 )

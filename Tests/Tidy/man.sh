@@ -353,7 +353,7 @@ silent "man/electd.conf.5: defaults"
 # --- What is refused.
 
 python3 -B Tests/Tidy/refusals.py >"$work/said" 2>&1 || echo "refusals.py fails" >>"$work/said"
-silent "man/electctl.1: refusals"
+silent "refusals"
 
 # --- JSON.
 

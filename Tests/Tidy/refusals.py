@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-r"""Checks that every refusal in the code is in electctl(1) and in a test, and that the page has no others.
+"""Checks that a test has every refusal in the code.
 
     python3 Tests/Tidy/refusals.py
 
-A refusal is a Swift literal in one of the places of SOURCES, with any text for its insertions. It must be the sentence
-of a row of the page, in a table that begins with `.\" begin refused`. A test must have the whole sentence:
-RefusedCommandTests types the commands of the first two tables, and stories or literals of tests have the others. Prints
-each mistake.
+A refusal is a Swift literal in one of the places of SOURCES, with any text for its insertions. The whole sentence must
+be in a table of Tests/Refusals, in a story, or in a literal of a test. Prints each mistake.
 """
 
 import glob
 import re
-
-TABLES = ["refused", "refused here", "refused rarely", "refused joins"]
-TYPED = TABLES[:2]
 
 # The places of refusals: a module, and a text in the first line of a declaration or statement, whose block is read. In
 # `Election`, calls such as `Refused(` and `refuseJoin(` are found as well.
@@ -159,38 +154,18 @@ def said():
     return found
 
 
-def rows(page, table):
-    """The sentences in a table of the page."""
-    begin, end = f'.\\" begin {table}\n', f'.\\" end {table}\n'
-    text = page.split(begin)[1].split(end)[0]
-    text = re.sub(r"(?m)^If .*:\n", "", text)
-    blocks = re.split(r"(?m)^\.TP\n.*\n", text)
-    return [" ".join(l for l in b.split("\n") if l and not l.startswith(".")) for b in blocks[1:]]
-
-
 def main():
-    page = read("man/electctl.1").replace("\\-", "-").replace("\\&", "")
-    tables = {table: rows(page, table) for table in TABLES}
-    listed = "\n".join(row for rows in tables.values() for row in rows)
-    heard = [row for table in TYPED for row in tables[table]]
+    tables = [read(path) for path in glob.glob("Tests/Refusals/*.txt")]
+    heard = [row.replace("\n", " ") for table in tables for row in re.split(r"(?m)^\$ .*\n", table)]
     heard += [read(path) for path in glob.glob("Tests/*/testdata/*.txt")]
     for path in glob.glob("Tests/*/*.swift"):
         heard += literals(read(path))
     heard = "\n".join(heard)
-    patterns = []
     for sentence, name in said().items():
         shown = re.sub("\0+", "*", sentence)
         pattern = re.compile(".+".join(map(re.escape, re.split("\0+", sentence))))
-        patterns.append(pattern)
-        if shown in EXCEPT:
-            continue
-        if not pattern.search(listed):
-            print(f"{name}: electctl(1) has no row for: {shown}")
-        if not pattern.search(heard):
+        if shown not in EXCEPT and not pattern.search(heard):
             print(f"{name}: no test has: {shown}")
-    for row in listed.split("\n"):
-        if not any(pattern.search(row) for pattern in patterns):
-            print(f"man/electctl.1: the code does not have: {row}")
 
 
 if __name__ == "__main__":
