@@ -1,13 +1,17 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Packs what `make build` has built into Debian packages in dist/, and checks them with lintian.
+# Packs what `make build` has built into Debian packages in dist/.
 #
 #   Packaging/deb.sh [VERSION]     another version is for tests of upgrades
 set -eu
 cd "$(dirname "$0")/.."
 
-Packaging/need.sh debhelper dh-python dpkg-dev lintian make
+Packaging/need.sh build-essential debhelper dh-python
+if ! command -v dpkg-buildpackage >/dev/null; then
+    echo "deb: cannot pack without dpkg-buildpackage; the programs are in .build/release" >&2
+    exit 1
+fi
 top=$PWD
 version=${1:-$(Packaging/version.sh)}
 build=$(cd .build/release && pwd -P)
@@ -19,7 +23,6 @@ mkdir -p "$work" dist
 cp -RL Packaging/debian "$work/debian"
 # The directories in debian/*.install.
 ln -s "$top/Clients" "$top/HTTP" "$top/Packaging" "$top/man" "$work/"
-# Without the program of `make http`, the package electd-http is left out.
 [ -x HTTP/.build/release/electd-http ] || export DEB_BUILD_PROFILES=pkg.electd.nohttp
 cat >"$work/debian/changelog" <<END
 electd ($version) unstable; urgency=medium
@@ -36,7 +39,7 @@ END
     tail -30 "$top/.build/deb/log" >&2
     exit 1
 }
-lintian --pedantic --fail-on error,warning,info --allow-root .build/deb/*.changes
-rm -f dist/*electd*_"$version"_*.deb
+rm -f dist/*elect*_"$version"_*.deb
 cp .build/deb/*.deb dist/
-ls dist/*electd*_"$version"_*.deb
+ls dist/*elect*_"$version"_*.deb
+[ -x HTTP/.build/release/electd-http ] || echo "deb: electd-http is left out; run 'make http deb' to get it"

@@ -17,9 +17,10 @@ trap 'rm -rf "$work"' EXIT
 rm -rf Clients/Python/build Clients/Python/*.egg-info
 
 mkdir "$work/$name"
-cp "$build/electctl" "$build/electd" "$build/electd-switch" HTTP/.build/release/electd-http \
-    LICENSE README.md CHANGELOG.md "$work/$name"
+cp "$build/electctl" "$build/electd" "$build/electd-switch" "$build/electsim" \
+    HTTP/.build/release/electd-http LICENSE README.md CHANGELOG.md "$work/$name"
 strip "$work/$name"/elect*
+Packaging/notices.sh >"$work/$name/NOTICE"
 cp -R man Packaging/systemd "$work/$name"
 tar --create --gzip --file "dist/$name.tar.gz" --directory "$work" --sort=name --owner=0 --group=0 \
     --numeric-owner "$name"

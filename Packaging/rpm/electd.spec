@@ -2,10 +2,9 @@
 #
 # Packs what `make build` has built, as Packaging/debian does:
 #   rpmbuild -bb --define "top $PWD" Packaging/rpm/electd.spec
-# The tests parse it; it has not been built yet.
 
 %{!?top: %global top %{getenv:PWD}}
-%global build %{top}/.build/release
+%global programs %{top}/.build/release
 %global units electd.service electd.socket electd-switch.service
 %global debug_package %{nil}
 
@@ -13,7 +12,7 @@ Name:           electd
 Version:        %(%{top}/Packaging/version.sh)
 Release:        1%{?dist}
 Summary:        Leader election for three to seven hosts
-License:        Apache-2.0
+License:        Apache-2.0 AND CC0-1.0 AND LGPL-2.1-or-later AND GPL-3.0-or-later WITH GCC-exception-3.1
 Requires(pre):  systemd
 
 %description
@@ -32,10 +31,25 @@ A header for C and C++ that answers "does this host lead right now?" from
 electd's page of shared memory, without a system call; its pkg-config file;
 and the text of the Varlink interface io.electd.
 
+%package -n electsim
+Summary:        Simulator of electd clusters
+
+%description -n electsim
+Runs the election of electd on simulated hosts, networks and disks. It says
+which lease suits a cluster, and shows what happens when hosts fail.
+
 %install
-install -D -m 755 %{build}/electd %{buildroot}/usr/sbin/electd
-install -D -m 755 %{build}/electd-switch %{buildroot}/usr/sbin/electd-switch
-install -D -m 755 %{build}/electctl %{buildroot}/usr/bin/electctl
+for package in electd electd-devel electsim; do
+    install -D -m 644 %{top}/LICENSE %{buildroot}/usr/share/licenses/$package/LICENSE
+done
+for package in electd electsim; do
+    %{top}/Packaging/notices.sh >%{buildroot}/usr/share/licenses/$package/NOTICE
+done
+install -D -m 755 %{programs}/electsim %{buildroot}/usr/bin/electsim
+install -D -m 644 %{top}/man/electsim.1 %{buildroot}/usr/share/man/man1/electsim.1
+install -D -m 755 %{programs}/electd %{buildroot}/usr/sbin/electd
+install -D -m 755 %{programs}/electd-switch %{buildroot}/usr/sbin/electd-switch
+install -D -m 755 %{programs}/electctl %{buildroot}/usr/bin/electctl
 install -d -m 755 %{buildroot}/etc/electd
 for unit in %{top}/Packaging/systemd/*.service %{top}/Packaging/systemd/*.socket \
     %{top}/Packaging/systemd/*.target; do
@@ -56,9 +70,9 @@ for page in electctl.1 electd.8 electd-address.8 electd-switch.8 electd.conf.5 e
 done
 install -d -m 755 %{buildroot}/usr/share/bash-completion/completions \
     %{buildroot}/usr/share/zsh/site-functions %{buildroot}/usr/share/fish/vendor_completions.d
-%{build}/electctl completion bash >%{buildroot}/usr/share/bash-completion/completions/electctl
-%{build}/electctl completion zsh >%{buildroot}/usr/share/zsh/site-functions/_electctl
-%{build}/electctl completion fish >%{buildroot}/usr/share/fish/vendor_completions.d/electctl.fish
+%{programs}/electctl completion bash >%{buildroot}/usr/share/bash-completion/completions/electctl
+%{programs}/electctl completion zsh >%{buildroot}/usr/share/zsh/site-functions/_electctl
+%{programs}/electctl completion fish >%{buildroot}/usr/share/fish/vendor_completions.d/electctl.fish
 install -D -m 644 %{top}/Packaging/dev/lease.h %{buildroot}/usr/include/electd/lease.h
 install -D -m 644 %{top}/Packaging/dev/electd.pc %{buildroot}/usr/share/pkgconfig/electd.pc
 sed -i "s/@VERSION@/%{version}/" %{buildroot}/usr/share/pkgconfig/electd.pc
@@ -84,7 +98,7 @@ fi
 %preun
 if [ "$1" -eq 0 ]; then
     systemctl --no-reload disable --now %{units} electd-switch-root.socket || :
-    systemctl stop electd-online.service electd-online.target electd-wait-leader.service || :
+    systemctl stop electd-guard.service electd-online.service electd-online.target electd-wait-leader.service || :
 fi
 
 # A restart neither changes the leader nor stops its job. The socket stays as it is.
@@ -95,6 +109,7 @@ if [ "$1" -ge 1 ]; then
 fi
 
 %files
+%license /usr/share/licenses/electd
 %dir /etc/electd
 /usr/sbin/electd
 /usr/sbin/electd-switch
@@ -109,9 +124,15 @@ fi
 /usr/share/zsh/site-functions/_electctl
 /usr/share/fish/vendor_completions.d/electctl.fish
 /usr/share/doc/electd
-/usr/share/man/man*/elect*
+/usr/share/man/man*/elect[cd]*
+
+%files -n electsim
+%license /usr/share/licenses/electsim
+/usr/bin/electsim
+/usr/share/man/man1/electsim*
 
 %files devel
+%license /usr/share/licenses/electd-devel
 /usr/include/electd
 /usr/share/pkgconfig/electd.pc
 /usr/share/varlink/io.electd.varlink

@@ -198,7 +198,7 @@ def says_unreachable(machine):
 
 def package(name, directory=DIST, target="deb"):
     """The newest package of that name, which `make TARGET` has built."""
-    found = sorted(directory.glob(f"{name}_*_amd64.deb"), key=lambda file: file.stat().st_mtime)
+    found = sorted(directory.glob(f"{name}_*.deb"), key=lambda file: file.stat().st_mtime)
     if not found:
         raise Skipped(f"there is no {directory.name}/{name}_*.deb: run 'make {target}'")
     return found[-1]

@@ -8,12 +8,14 @@ from hosts import Failed
 
 LOG = "/var/log/ticks"
 PROGRAM = "/usr/local/bin/ticks"
-# Perl is on every Debian system. 228 is clock_gettime(2) on x86-64, and 7 is CLOCK_BOOTTIME. After SIGTERM
-# the job runs for another STOP seconds, like a database that closes its files.
+# Perl is on every Debian system. 228 is clock_gettime(2) on x86-64, 113 on arm64, and 7 is
+# CLOCK_BOOTTIME. After SIGTERM the job runs for another STOP seconds, like a database that closes its files.
 SCRIPT = r"""
 use strict;
 my ($name, $until) = ($ARGV[0], undef);
-sub now { my $t = pack('qq', 0, 0); syscall(228, 7, $t); my ($s, $n) = unpack('qq', $t); $s * 1e9 + $n }
+use Config;
+my $call = $Config{archname} =~ /^x86_64/ ? 228 : 113;
+sub now { my $t = pack('qq', 0, 0); syscall($call, 7, $t); my ($s, $n) = unpack('qq', $t); $s * 1e9 + $n }
 $SIG{TERM} = sub { $until //= now() + ($ENV{STOP} // 0) * 1e9 };
 open(my $log, '>>', '/var/log/ticks') or die;
 my $word = 'begin';

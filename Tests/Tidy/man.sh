@@ -541,8 +541,7 @@ same "Packaging/rpm/electd.spec: users"
 } >"$work/said" 2>&1
 silent "CHANGELOG.md: version"
 for page in man/*.[1-8]; do
-    # The simulator is not installed.
-    [ "$page" = man/electsim.1 ] || echo "${page#man/}"
+    echo "${page#man/}"
 done >"$work/page"
 cat Packaging/debian/rules Packaging/debian/*.manpages |
     grep -oE '\belect[a-z.-]*\.[1578]\b' >"$work/code"

@@ -1,0 +1,36 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# Prints the licences and notices of the code that is linked into the programs, from the sources that were built.
+#
+#   Packaging/notices.sh
+set -eu
+cd "$(dirname "$0")/.."
+
+title() { printf '\n======== %s\n\n' "$1"; }
+
+cat <<END
+The programs of electd contain the following code of other authors. Not every program contains all of it.
+
+electctl and electsim also contain the GNU C Library (LGPL-2.1-or-later), and libgcc and libstdc++ (GPL-3.0-or-later
+with the GCC Runtime Library Exception), all copyright Free Software Foundation, Inc. To link them with another version
+of these libraries, run 'make build' in the sources of electd.
+END
+
+title "The runtime of Swift, Foundation and Dispatch: copyright Apple Inc. and the Swift project authors"
+cat "$(dirname "$(readlink -f "$(Packaging/swift.sh)")")/../share/swift/LICENSE.txt" 2>/dev/null ||
+    echo "Apache-2.0 with the Runtime Library Exception, as for swift-system below."
+
+for package in .build/checkouts/swift-argument-parser .build/checkouts/swift-system .build/checkouts/swift-crypto; do
+    title "${package##*/}"
+    cat "$package/LICENSE.txt"
+    [ ! -e "$package/NOTICE.txt" ] || cat "$package/NOTICE.txt"
+done
+
+title "BoringSSL with fiat-crypto (Apache-2.0) and XKCP (CC0-1.0), as parts of swift-crypto"
+grep -rh '^// Copyright' .build/checkouts/swift-crypto/Sources/CCryptoBoringSSL | cut -c4- | LC_ALL=C sort -u
+
+if [ -d HTTP/.build/checkouts/FlyingFox ]; then
+    title "FlyingFox, in electd-http"
+    cat HTTP/.build/checkouts/FlyingFox/LICENSE*
+fi
