@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Hosts of this release and of the last one in one cluster."""
+"""Hosts of this release and of an earlier one in one cluster."""
 
 import os
 import pathlib
@@ -15,11 +15,11 @@ from lease_page import boottime
 PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 
 
-def last_release(directory):
-    """Unpacks the programs of the last release into the directory."""
-    packages = sorted((ROOT / "dist/old").glob("electd_*.deb"))
+def unpack(release, directory):
+    """Unpacks the programs of an earlier release into the directory."""
+    packages = sorted((ROOT / "dist/old" / release).glob("electd_*.deb"))
     if not packages:
-        raise Skipped("there is no package of the last release; run 'make old-release'")
+        raise Skipped(f"there is no package of {release}; run 'make old-release'")
     subprocess.run(["dpkg-deb", "-x", packages[-1], directory / "package"], check=True)
     for name in ("sbin/electd", "bin/electctl"):
         shutil.copy(directory / "package/usr" / name, directory)
@@ -37,11 +37,16 @@ def restarted_with(programs, cluster):
         cluster.agreed()
 
 
-def back_to_the_last_release():
+def back_to_each_earlier_release():
     """a cluster changes to this release, gets a new decree, and goes back, under the same leader and epoch"""
+    for release in ("d1de0b7", "d4ef23d"):
+        back_to(release)
+
+
+def back_to(release):
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
         last = pathlib.Path(name)
-        last_release(last)
+        unpack(release, last)
         with Cluster(last) as cluster:
             leader = cluster.start()
             restarted_with(PROGRAMS, cluster)
@@ -55,4 +60,4 @@ def back_to_the_last_release():
                 raise Failed("the label is lost")
 
 
-CASES = [back_to_the_last_release]
+CASES = [back_to_each_earlier_release]

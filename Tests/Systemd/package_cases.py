@@ -83,9 +83,9 @@ def upgrade_keeps_the_socket():
 
 
 @contextlib.contextmanager
-def last_release():
-    """Installs the last release on all machines, set up for hosts without polkit, and yields the leader."""
-    old = package("electd", DIST / "old", "old-release")
+def earlier_release(commit):
+    """Installs an earlier release on all machines, set up for hosts without polkit, and yields the leader."""
+    old = package("electd", DIST / "old" / commit, "old-release")
     fleet.ready()
     for machine in fleet.machines:
         machine.run("systemctl", "stop", "job.service")
@@ -104,14 +104,23 @@ def last_release():
 
 def upgraded_from_the_last_release():
     """the job keeps running during an upgrade from the last release, and follows the leader after that"""
-    with last_release() as leader:
+    upgraded_from("d4ef23d")
+
+
+def upgraded_from_the_first_release():
+    """the job keeps running during an upgrade from the first release, and follows the leader after that"""
+    upgraded_from("d1de0b7")
+
+
+def upgraded_from(commit):
+    with earlier_release(commit) as leader:
         for machine in fleet.machines:
             machine.run("rm", "-rf", ticks.LOG)
             machine.write(ticks.PROGRAM, ticks.SCRIPT)
             machine.write(UNIT, ticks.unit("ticking", WANTED, more="PartOf=electd-leader.target"))
             machine.run("systemctl", "enable", "ticking.service", check=True)
         try:
-            # The last release does not start a new unit before the next change of the leader.
+            # The first release does not start a new unit before the next change of the leader.
             leader.run("systemctl", "start", "ticking.service", check=True)
             runs_on(leader)
             epoch = page(leader).epoch
@@ -132,8 +141,8 @@ def upgraded_from_the_last_release():
 
 
 def key_rotates_after_the_last_upgrade():
-    """`electctl key rotate` is refused while a member runs the last release, which supports only one key"""
-    with last_release():
+    """`electctl key rotate` is refused while a member runs the first release, which supports only one key"""
+    with earlier_release("d1de0b7"):
         *upgraded, last = fleet.machines
         for machine in upgraded:
             fleet.install(machine)
@@ -236,6 +245,7 @@ CASES = [
     upgraded,
     upgrade_keeps_the_socket,
     http_service,
+    upgraded_from_the_first_release,
     upgraded_from_the_last_release,
     key_rotates_after_the_last_upgrade,
     removed_and_purged,
