@@ -8,51 +8,65 @@ SWIFT = $$(Packaging/swift.sh)
 RELEASE = ELECTD_STATIC=1 $(SWIFT) build -c release --static-swift-stdlib \
 	-Xswiftc -cross-module-optimization
 # Packages for a build, most of which Swift itself needs; more packages for the tests.
-BUILD_NEEDS = binutils ca-certificates g++ git libcurl4 libedit2 libncurses6 libsqlite3-0 \
-	libsystemd-dev libxml2 pkg-config tzdata zlib1g-dev
+BUILD_NEEDS = binutils binutils-gold ca-certificates g++ git libcurl4 libedit2 libncurses6 \
+	libsqlite3-0 libsystemd-dev libxml2 pkg-config tzdata zlib1g-dev
 TEST_NEEDS = iproute2 jq python3 python3-venv util-linux
 VENV = .venv
+DAEMON = release-electd release-electctl
 
-.PHONY: help build http deb docs old-release release test test-host long-run chaos steady test-outside demo bench \
-	simulate fuzz sanitize mutants model-small model lint format clean
+.PHONY: needs $(shell sed -n 's/^\([a-z-]*\):.*#.*/\1/p' Makefile)
 
 help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 14
+	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 16
 
-build: ## electd, electctl, electd-switch, electsim and electbench into .build/release
+needs:
 	@Packaging/need.sh $(BUILD_NEEDS)
-	$(RELEASE)
 
-http: ## electd-http into HTTP/.build/release
-	@Packaging/need.sh $(BUILD_NEEDS) libcurl4-openssl-dev
-	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib
+# One product each. A build of everything would also build the tools of the libraries.
+debug-%: needs
+	$(SWIFT) build --product $*
+release-%: needs
+	$(RELEASE) --product $*
+
+demo: debug-electd debug-electctl ## three daemons on this machine: elect a leader, kill it, elect the next
+	@Tests/Demo/demo.sh
+
+test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl electsim electbench) ## the tests that need no root, on the debug build
+	@Tests/run.sh
+
+test-all: lint test explore simulate model-small test-outside test-packages old-release ## every suite in full; needs root (hours)
+	ALL=1 $(MAKE) test-host
+	$(MAKE) chaos fuzz
+
+build: $(DAEMON) release-electd-switch release-electsim ## electd, electctl, electd-switch and electsim into .build/release
+
+http: needs ## electd-http into HTTP/.build/release
+	@Packaging/need.sh libcurl4-openssl-dev
+	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product electd-http
 
 deb: build ## Debian packages into dist/
 	Packaging/deb.sh
 
-docs: build ## the documentation of ElectClient as web pages, into dist/docs
+docs: debug-electctl ## the documentation of ElectClient as web pages, into dist/docs
 	Packaging/docs.sh
 
-old-release: ## the package of the last release into dist/old/, to test an upgrade
-	@Packaging/need.sh $(BUILD_NEEDS)
+old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
 
-release: build http $(VENV)/ready ## packages, programs, notes and checksums of a release, into dist/
-	Packaging/deb.sh
+release: ## packages, programs, notes and checksums of a release, into dist/
+	@Packaging/notes.sh >/dev/null
+	$(MAKE) http $(VENV)/ready
+	$(MAKE) test-packages
 	Packaging/release.sh
 
-test: $(VENV)/ready ## every test that needs no root
-	@Packaging/need.sh $(BUILD_NEEDS)
-	$(SWIFT) test
-	$(VENV)/bin/python Tests/Python/clients.py
-	$(VENV)/bin/python Tests/Python/module.py
-	$(VENV)/bin/python Tests/Python/supervised.py
-	$(RELEASE)
-	python3 Tests/Examples/examples.py
-	timeout 10m .build/release/electsim explore
+test-packages: deb ## check the packages with lintian
+	@Tests/Packages/check.sh
+
+clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an hour); SUITES=
+	for suite in $(or $(SUITES),bookworm trixie); do Tests/Packages/clean-root.sh $$suite || exit 1; done
 
 # Only root can make the machines on which the package is installed, so only root needs the package.
-test-host: build ## tests that need root or systemd; skips what this machine cannot run, and says why
+test-host: build release-electbench ## tests that need root or systemd; skips what this machine cannot run, and says why
 	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
 	Tests/Host/run.sh
 	Tests/Systemd/run.sh
@@ -61,27 +75,23 @@ long-run: build ## random faults on three machines with systemd: the job must ne
 	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
 	Tests/Systemd/long_run.py
 
-chaos: build ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
+chaos: $(DAEMON) ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/chaos.py $(or $(MINUTES),10) $(SEED)
 
-steady: build ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
+steady: $(DAEMON) ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/steady.py $(or $(MINUTES),60)
 
-test-outside: build http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; CASES=
+test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; CASES=
 	Tests/Outside/run.sh $(CASES)
 
-# Builds only what it runs, so that a first look does not wait for the simulator.
-demo: ## three daemons on this machine: elect a leader, kill it, elect the next
-	@Packaging/need.sh $(BUILD_NEEDS)
-	$(RELEASE) --product electd
-	$(RELEASE) --product electctl
-	@Tests/Demo/demo.sh
-
-bench: build ## measure times, memory and traffic of electd on this machine
+bench: $(DAEMON) release-electbench ## measure times, memory and traffic of electd on this machine
 	@Tests/Bench/bench.sh
 
-simulate: build ## 2,000 simulated worlds and a new one with each commit; each must give the same result twice
+explore: release-electsim ## visit every state of small worlds
+	.build/release/electsim explore
+
+simulate: release-electsim ## 2,000 simulated worlds and a new one with each commit; each must give the same result twice
 	@Tests/Seeds/seeds.sh
 
 fuzz: ## test every parser with generated input; TIME=60 seconds in all
@@ -97,7 +107,7 @@ mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of eac
 	@python3 -B Tests/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \
 		$(if $(SEEDS),--seeds $(SEEDS)) $(NAMES)
 
-model-small: build ## search the TLA+ model in small worlds, and check runs of the simulator against it
+model-small: release-electsim ## search the TLA+ model in small worlds, and check runs of the simulator against it
 	@Tests/Model/check.sh small
 	@Tests/Model/check.sh mutations quick
 	@Tests/Model/check.sh traces
@@ -107,10 +117,11 @@ model: model-small ## take each rule out of the model in turn, then search large
 	@Tests/Model/check.sh mutations
 	@Tests/Model/check.sh large
 
-lint: ## check the format of the code, and pages, documents and mutants against the code
+lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
 	@Packaging/need.sh $(BUILD_NEEDS)
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests \
 		HTTP/Package.swift HTTP/Sources
+	@Tests/Tidy/scripts.sh
 	@Tests/Tidy/man.sh
 	@python3 -B Tests/Tidy/modules.py
 	@python3 -B Tests/Mutants/mutants.py --list >/dev/null

@@ -7,8 +7,7 @@ import PackageDescription
 let isStatic = Context.environment["ELECTD_STATIC"] != nil
 let fullyStatic: [LinkerSetting] = isStatic ? [.unsafeFlags(["-static-executable"])] : []
 
-/// What runs for months is not to be turned by one wrong write: every symbol is bound before the
-/// first instruction, and the table of them is read-only from then on.
+/// Hardens the daemons: every symbol is bound at the start, so the table of symbols can be read-only.
 let boundAtStart: [LinkerSetting] = [.unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now"])]
 
 /// `make fuzz` sets ELECTD_FUZZ: then our modules count which branches an input takes, and look for
@@ -25,9 +24,8 @@ let strict: [SwiftSetting] =
         .treatAllWarnings(as: .error),
     ] + (isFuzzed ? [.unsafeFlags([sanitized, "-enable-testing"])] : [])
 
-/// The core has no clock and no tasks: without this import their names do not even compile. Its
-/// small values are looked into across modules. (What an application links has no such flags:
-/// SwiftPM refuses them in a dependency.)
+/// The core has no clock and no tasks: without this import their names do not compile. Its small
+/// functions are inlined across modules.
 let pure =
     strict + [
         .unsafeFlags(["-Xfrontend", "-disable-implicit-concurrency-module-import"]),
@@ -89,7 +87,7 @@ let package = Package(
             swiftSettings: pure
         ),
 
-        // The world outside.
+        // The operating system and the programs.
         .target(name: "CLinux"),
         .target(
             name: "Linux",
@@ -153,7 +151,7 @@ let package = Package(
             linkerSettings: fullyStatic
         ),
 
-        // The same replica in a world of chance.
+        // The same replica with simulated faults.
         .target(
             name: "Simulator",
             dependencies: ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session"],
@@ -182,7 +180,7 @@ let package = Package(
             linkerSettings: fullyStatic
         ),
 
-        // What everything costs; it is not installed.
+        // The benchmark, which is not installed.
         .executableTarget(
             name: "electbench",
             dependencies: ["Control", "ElectClient", "Linux", system],
@@ -191,7 +189,7 @@ let package = Package(
             linkerSettings: fullyStatic
         ),
 
-        // What several tests stand on.
+        // Helpers for several test modules.
         .target(
             name: "GoldenFile",
             dependencies: ["ElectTypes", "Election", "Paxos"],

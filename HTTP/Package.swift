@@ -4,12 +4,7 @@
 import PackageDescription
 
 // A separate package, so that building electd does not build an HTTP server.
-//
-// FlyingFox is one package, and its release build takes about 65 s of processor time. Hummingbird is
-// 24 packages and takes more than 250 s (`swift build -c release --static-swift-stdlib`, packages
-// fetched). With 1,000 readers of events, FlyingFox has 29 MiB and Hummingbird 38 MiB. Beside 700
-// slow clients, both answer in 1.5 ms. FlyingFox never closes the connection of a slow client, so
-// PatientPool does that.
+// It uses FlyingFox because that library has no dependencies.
 let package = Package(
     name: "electd-http",
     dependencies: [

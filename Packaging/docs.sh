@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Writes the documentation of ElectClient as web pages, from the modules of 'make build'.
+# Writes the documentation of ElectClient as web pages, from the modules of the debug build.
 #
 #   Packaging/docs.sh [DIRECTORY]
 set -eu
@@ -12,8 +12,8 @@ symbols=$(mktemp -d)
 trap 'rm -rf "$symbols"' EXIT
 
 "$bin/swift-symbolgraph-extract" -module-name ElectClient -minimum-access-level public \
-    -target "$(uname -m)-unknown-linux-gnu" -I .build/release/Modules -output-dir "$symbols" \
-    -Xcc -fmodule-map-file=.build/release/CLinux.build/module.modulemap \
+    -target "$(uname -m)-unknown-linux-gnu" -I .build/debug/Modules -output-dir "$symbols" \
+    -Xcc -fmodule-map-file=.build/debug/CLinux.build/module.modulemap \
     -Xcc -fmodule-map-file=.build/checkouts/swift-system/Sources/CSystem/include/module.modulemap
 "$bin/docc" convert Sources/ElectClient/ElectClient.docc --warnings-as-errors \
     --additional-symbol-graph-dir "$symbols" --output-dir "${1:-dist/docs}"

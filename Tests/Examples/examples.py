@@ -24,7 +24,7 @@ import pages
 import world
 from hosts import Failed, eventually
 
-PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/release"))
+PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
 MACHINES = "Tests/Systemd/example_cases.py"
 NEWCOMER = ("Tests/Systemd/host_cases.py", "def newcomer_follows_the_readme")
 
@@ -210,14 +210,14 @@ def leads_in_swift():
     build = pathlib.Path(PROGRAMS)
     linked = build / "electctl.product/Objects.LinkFileList"
     if not linked.exists():
-        raise cases.Skipped(f"{build} is not where 'make build' puts its modules")
+        raise cases.Skipped(f"{build} is not where 'make test' puts its modules")
     source = world_.directory / "leads.swift"
     source.write_text(text("ElectClient.md", "import ElectClient"))
     program = str(world_.directory / "leads-swift")
     # electctl is linked with everything that the library needs.
     objects = [o for o in linked.read_text().split() if "/electctl.build/" not in o]
     system = ROOT / ".build/checkouts/swift-system/Sources/CSystem/include"
-    words = ["-static-stdlib", "-I", str(build / "Modules"), "-o", program, str(source)]
+    words = ["-I", str(build / "Modules"), "-o", program, str(source)]
     for directory in (build / "CLinux.build", system):
         words += ["-Xcc", f"-fmodule-map-file={directory}/module.modulemap"]
     swift = subprocess.run([ROOT / "Packaging/swift.sh"], capture_output=True, text=True).stdout.strip()

@@ -15,6 +15,10 @@ def run(cases):
     """Runs these functions, or those named on the command line. Returns the exit status."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     chosen = [case for case in cases if not sys.argv[1:] or case.__name__ in sys.argv[1:]]
+    unknown = set(sys.argv[1:]) - {case.__name__ for case in chosen}
+    if unknown:
+        print(f"there is no case {', '.join(sorted(unknown))}")
+        return 1
     passed = failed = skipped = 0
     for case in chosen:
         began = time.monotonic()

@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Runs the tests of `make test` on the debug build. The tests of modules compute, and run first. The tests of
+# processes mostly wait, so their suites run side by side, each in a process of its own.
+#
+#   BESIDE=N    how many suites run at the same time (default: twice the number of processors)
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+tests=".build/debug/electdPackageTests.xctest --testing-library swift-testing"
+beside=${BESIDE:-$((2 * $(nproc)))}
+logs=$(mktemp -d)
+trap 'rm -rf "$logs"' EXIT
+
+# Prints the last line of a suite that passes, and everything else only after a failure.
+suite() { # NAME COMMAND...
+    local name=$1 log=$logs/${1//\//-} began=$SECONDS
+    shift
+    if "$@" >"$log" 2>&1 </dev/null; then
+        printf '%s, %s s\n%s\n' "$name" $((SECONDS - began)) "$(sed -n '/^skip /{p;d};$p' "$log")"
+    else
+        echo "$name" >>"$logs/failed"
+        printf '%s FAILED: %s\n%s\n' "$name" "$*" "$(grep -avE ' started\.$| passed after ' "$log")"
+    fi
+}
+export -f suite
+export logs
+
+side_by_side() { xargs -L 1 -P "$beside" bash -c 'suite "$@"' -; }
+
+echo "modules $tests --skip ^ProcessTests" | side_by_side
+{
+    echo "Examples python3 -B Tests/Examples/examples.py"
+    for file in Tests/Python/*.py; do
+        if grep -q __main__ "$file"; then echo "${file#Tests/} .venv/bin/python -B $file"; fi
+    done
+    $tests --list-tests | sed -n 's|^ProcessTests\.\(.*\)/[^/]*$|\1|p' | sort -u |
+        sed "s|.*|& $tests --filter ^ProcessTests.&/|" | grep .
+} | side_by_side
+
+if [ -e "$logs/failed" ]; then
+    echo "These suites have failed: $(xargs <"$logs/failed")"
+    exit 1
+fi
