@@ -89,6 +89,10 @@ Slot(x) == Len(rec[x].decided)
 Newest(i) == Max(mine[i])
 (* R11: a voter of the newest decree; in slot 1 a founder.                  *)
 IsVoter(x) == Slot(x) > 0 /\ x \in Last(rec[x].decided).voters
+(* R24: x votes by the next decree, as it was proposed under b.             *)
+IsFutureVoter(x, b) ==
+    /\ Slot(x) > 0
+    /\ \E m \in msgs.accept : m.b = b /\ Len(m.c) = Slot(x) + 1 /\ x \in Last(m.c).voters
 (* R10, R20: only a state directory that the operator prepared can found.   *)
 IsFounder(x) == Slot(x) = 0 /\ (x \in Founders \/ Rejoin = "bootstrap")
 (* The voters that decide this decree: those of the decree before (R12).    *)
@@ -209,7 +213,8 @@ Promise(x, m, longest) ==
     /\ x \in up
     /\ m.b >= rec[x].promised
     /\ m.slot = Slot(x) + 1
-    /\ IF m.slot = 1 THEN IsFounder(x) /\ x \in m.ids ELSE IsVoter(x)
+    /\ IF m.slot = 1 THEN IsFounder(x) /\ x \in m.ids
+       ELSE IsVoter(x) \/ IsFutureVoter(x, m.b)
     /\ Lean => m.b # rec[x].promised \/ PromiseOf(x, m) \notin msgs.promise \cup out[x]
     /\ Answer(x,
               [rec[x] EXCEPT !.promised = m.b, !.longest = longest],

@@ -146,7 +146,7 @@ Hear(x, m, low) ==
     /\ x \in up
     /\ m.slot = Slot(x)
     /\ m.b >= rec[x].promised \/ Mut = "grantLower"
-    /\ IsVoter(x)
+    /\ IsVoter(x) \/ IsFutureVoter(x, m.b)
     /\ Lean => m.b # rec[x].promised \/ Renews(x, m.b, m.g)
     /\ Serve(x, Owner(m.b))
     /\ ~IsReleased(x, m.b)
@@ -310,7 +310,6 @@ Tick == \E e \in [Node -> Rates] : Elapse(e) /\ timers' # timers
 (* first lease of a new leader lasts until its first heartbeat is answered. *)
 (****************************************************************************)
 LeaseAct ==
-    \/ Tick
     \/ \E x \in up :
            \/ LeaseSync(x) \/ Restart(x) \/ Release(x) \/ ReleaseFirst(x)
            \/ \E m \in msgs.prepare : PromiseIfFree(x, m)
@@ -324,11 +323,14 @@ LeaseAct ==
     \/ \E b \in Ballots : \E i \in IF Mut = "acceptedBroadcast" THEN up ELSE {Owner(b)} :
            Choose(i, b) /\ Withdraw(i)
 
-LeaseNext ==
-    \/ \E i \in up :
-           \/ \E g \in Lengths : Heartbeat(i, g)
-           \/ PrepareNext(i) /\ UNCHANGED timers
-    \/ (Lean => \A i \in up : ~MayPrepare(i) /\ \A g \in Lengths : ~MayBeat(i, g)) /\ LeaseAct
+Send ==
+    \E i \in up :
+        \/ \E g \in Lengths : Heartbeat(i, g)
+        \/ PrepareNext(i) /\ UNCHANGED timers
+
+IsQuiet == Lean => \A i \in up : ~MayPrepare(i) /\ \A g \in Lengths : ~MayBeat(i, g)
+
+LeaseNext == Send \/ (IsQuiet /\ (Tick \/ LeaseAct))
 
 LeaseSpec == LeaseInit /\ [][LeaseNext]_vars
 

@@ -96,7 +96,7 @@ complain() {
     touch "$work/failed"
 }
 
-module_of() { case $(basename "$1") in chain* | Chain*) echo Chain ;; *) echo Lease ;; esac; }
+module_of() { case $(basename "$1") in chain* | Chain*) echo Chain ;; job* | Job*) echo Job ;; *) echo Lease ;; esac; }
 
 configuration() { # FILE LIMIT
     local name result
