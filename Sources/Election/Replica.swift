@@ -94,6 +94,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         if beginWrite(at: now) { deadline = soonest }
         outgoing.effects.withdraw = publishing.published.exceeds(publishing.announced)
         publishing.published = publishing.announced
+        leader.notePublished(publishing.published)
     }
 
     private mutating func advance(at now: Instant) {
@@ -101,6 +102,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         resend(at: now)
         expireForwarded(at: now)
         if let end = leader.releaseUntil, end <= now { endRelease(at: now) }
+        advanceTransition(at: now)
         switch phase {
         case .resting:
             if let due = joinDue, due <= now { askToJoin(at: now) }
@@ -139,7 +141,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         switch phase {
         case .resting: joinDue ?? min(canvassDue ?? .never, contactDue ?? .never)
         case .canvassing(let canvassing): standDue(canvassing) ?? contactDue
-        case .holdingBallot: ballotDue
+        case .holdingBallot: min(ballotDue, leader.transition?.deadline ?? .never)
         case .departing: contactDue
         case .halted: nil
         }
@@ -180,7 +182,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     /// The end of the lease by the grants of this run alone. It grows with each renewal.
     public var renewedUntil: Instant {
         guard let decided = learner.decided, decided.leader == me else { return .zero }
-        return leader.renewedUntil(by: decided)
+        return leader.renewedUntil(by: leader.renewing(decided))
     }
 
     /// Reports a change of the answer as events. A renewal is not a change.

@@ -17,6 +17,7 @@ extension PrepareRequest {
             row.put(Tag.list, genesis.list)
             for id in genesis.ids { row.put(Tag.founder, id) }
         }
+        if isForFutureVoter { row.put(Tag.futureVoter, true) }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -31,7 +32,11 @@ extension PrepareRequest {
             }
             genesis = Genesis(ids: ids, list: list)
         }
-        self.init(prepare: prepare, genesis: genesis)
+        self.init(
+            prepare: prepare,
+            genesis: genesis,
+            isForFutureVoter: try row.isSet(Tag.futureVoter)
+        )
     }
 }
 
@@ -130,6 +135,7 @@ extension Heartbeat {
         row.put(Tag.leaseLeft, leaseLeft)
         if !table.isEmpty { row.put(Tag.table, table.encoded) }
         for name in applicants { row.put(Tag.applicant, name) }
+        if isForFutureVoter { row.put(Tag.futureVoter, true) }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -142,7 +148,8 @@ extension Heartbeat {
             table: try row.field(ifAny: Tag.table)?.reading { field throws(FieldError) in
                 try [TableEntry](field)
             } ?? [],
-            applicants: try row.names(Tag.applicant, atMost: Self.applicantLimit)
+            applicants: try row.names(Tag.applicant, atMost: Self.applicantLimit),
+            isForFutureVoter: try row.isSet(Tag.futureVoter)
         )
     }
 }
@@ -218,10 +225,7 @@ extension Release {
     init(from row: inout FieldCursor) throws(WireError) {
         let ballot = try row.ballot(Tag.ballot)
         let successor = try row.node(ifAny: Tag.successor)
-        let isUnfit = try row.field(ifAny: Tag.unfit)?.reading { field throws(FieldError) in
-            try field.flag()
-        }
-        self.init(ballot: ballot, successor: successor, isUnfit: isUnfit ?? false)
+        self.init(ballot: ballot, successor: successor, isUnfit: try row.isSet(Tag.unfit))
     }
 }
 

@@ -204,7 +204,7 @@ enum Tag {
     static let alsoHears: UInt8 = 48, prompts: UInt8 = 49, clock: UInt8 = 50
     static let release: UInt8 = 51, trip: UInt8 = 52, listed: UInt8 = 53
     static let leaderAddress: UInt8 = 54, unfit: UInt8 = 55, writeRun: UInt8 = 56
-    static let applicant: UInt8 = 57, postponed: UInt8 = 58
+    static let applicant: UInt8 = 57, postponed: UInt8 = 58, futureVoter: UInt8 = 59
 }
 
 /// The versions of the protocol that this host understands.

@@ -96,6 +96,11 @@ extension FieldCursor {
         try field(tag).reading { field throws(FieldError) in try field.flag() }
     }
 
+    /// A flag that is left out if it is false.
+    mutating func isSet(_ tag: UInt8) throws(WireError) -> Bool {
+        try field(ifAny: tag)?.reading { field throws(FieldError) in try field.flag() } ?? false
+    }
+
     mutating func choice<Choice: RawRepresentable>(
         _ tag: UInt8,
         _: Choice.Type = Choice.self

@@ -60,4 +60,31 @@ def back_to(release):
                 raise Failed("the label is lost")
 
 
-CASES = [back_to_each_earlier_release]
+def voters_of_an_earlier_release():
+    """the job ends in the planned way before hosts of an earlier release become the majority of the voters"""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name, Cluster(PROGRAMS, election="Lease=2s") as cluster:
+        last = pathlib.Path(name)
+        unpack("d4ef23d", last)
+        leader, *others = cluster.hosts
+        leader.init(cluster.members[:1])
+        leader.start()
+        cluster.agreed([leader])
+        # The job takes longer to end than a lease lasts, and then asks whether its host still leads.
+        electctl = str(leader.programs / "electctl")
+        script = f"trap 'sleep 3; {electctl} is-leader && echo ended; exit' TERM; echo began; sleep 60 & wait"
+        environment = {**os.environ, "ELECTD_SOCKET": str(leader.socket)}
+        command = [electctl, "run", "--", "sh", "-c", script]
+        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as job:
+            job.stdout.readline()
+            for host in others:
+                host.programs = last
+                host.configuration.write_text(f"{host.configuration.read_text()}[Cluster]\nJoin={leader.endpoint}\n")
+                host.start()
+            if "ended" not in job.stdout.read():
+                raise Failed(f"the job did not end under its lease: {leader.journal}")
+        eventually("three voters", lambda: [m["role"] for m in leader.status()["members"]] == ["voter"] * 3)
+        if cluster.agreed() is not leader or leader.page().epoch != 1:
+            raise Failed(f"{leader.name} no longer leads under epoch 1")
+
+
+CASES = [back_to_each_earlier_release, voters_of_an_earlier_release]

@@ -16,7 +16,7 @@ from mutant import ListError, Mutant, read_lists
 from workshop import Workshop
 
 ROOT = Path(__file__).resolve().parents[2]
-RULES = {f"R{number}" for number in range(1, 24)}
+RULES = {f"R{number}" for number in range(1, 25)}
 
 
 def bench_of(mutant: Mutant) -> str:

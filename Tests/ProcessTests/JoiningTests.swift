@@ -48,6 +48,38 @@ extension ProcessTests {
             #expect(looks > 100)
         }
 
+        @Test("one process is the job from one voter to three to five, and back")
+        func jobContinues() throws {
+            let cluster = try Cluster(
+                ["n1", "n2", "n3", "n4", "n5"],
+                founders: 1,
+                election: "Lease=2s\nHeartbeat=100ms"
+            )
+            _ = try cluster.startAll()
+            let n1 = try cluster["n1"]
+            let job = try Program(
+                "electctl",
+                ["run", "--", "sh", "-c", "echo began >&2; exec sleep 600"],
+                environment: ["ELECTD_SOCKET=\(n1.socket)"]
+            )
+            #expect(try job.says("began"))
+            for (pair, wanted) in [(["n2", "n3"], 3), (["n4", "n5"], 5)] {
+                for name in pair { try cluster[name].join(n1) }
+                try n1.wait("\(wanted) voters") { voters($0).count == wanted }
+            }
+            // The oldest voters go first, so each majority needs hosts that the last one did not.
+            for name in ["n2", "n3", "n4", "n5"] {
+                let done = try n1.run("electctl", ["remove", name, "--force", "--yes"])
+                #expect(done.status == 0, "\(done.text)")
+                #expect(try cluster[name].program?.waitForEnd() == 77)
+            }
+            #expect(try voters(n1.status()) == ["n1"])
+            try #require(job.isRunning)
+            job.send(SIGTERM)
+            #expect(try job.everything() == "began\n")
+            #expect(try job.waitForEnd() == 128 + SIGTERM)
+        }
+
         @Test("every member is replaced, one by one, until none of the first is left")
         func replaceAll() throws {
             let names = ["n1", "n2", "n3", "n4", "n5", "n6"]

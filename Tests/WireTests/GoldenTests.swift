@@ -93,7 +93,7 @@ extension Layout {
         51: Line("release", .text), 52: Line("way, ns", .numbered), 53: Line("listed", .text),
         54: Line("leader address", .text), 55: Line("unfit", .number),
         56: Line("write run", .opaque), 57: Line("applicant", .text),
-        58: Line("postponed", .number),
+        58: Line("postponed", .number), 59: Line("future voter", .number),
     ])
 
     private static let kinds = [

@@ -211,6 +211,27 @@ struct MessageSample: CustomTestStringConvertible {
             )
         ),
         MessageSample(
+            "heartbeat-future-voter",
+            "The same to a host that the next decree makes a voter.",
+            .heartbeat(
+                Heartbeat(
+                    ballot: ballot,
+                    slot: 1,
+                    sentAt: sentAt,
+                    lease: lease,
+                    leaseLeft: .milliseconds(430),
+                    isForFutureVoter: true
+                )
+            )
+        ),
+        MessageSample(
+            "prepare-future-voter",
+            "The request for the promise of that host.",
+            .prepare(
+                PrepareRequest(prepare: Prepare(ballot: ballot, slot: 2), isForFutureVoter: true)
+            )
+        ),
+        MessageSample(
             "ack",
             "A grant, which returns the time and the lease of the heartbeat.",
             .ack(

@@ -12,10 +12,15 @@ struct Leader: Hashable, Sendable {
     /// lease lasts (R14).
     private(set) var ballots: [LeaderBallot] = []
     var proposal: AcceptRequest?
+    /// Nil unless the proposal is chosen.
+    private(set) var transition: Transition?
     var nextHeartbeat = Instant.zero
     var demand = LeaseDemand()
     /// Whether programs of this host hold its leadership.
     var isHeld = false
+    /// The published end of the lease. While programs hold the leadership it never moves back,
+    /// because they may still be ending after a withdrawal.
+    private var publishedEnd = Instant.zero
     var restarting: Restarting?
     /// Until when this host repeats its Release to the voters.
     var releaseUntil: Instant?
@@ -49,8 +54,36 @@ struct Leader: Hashable, Sendable {
     func leaseEnd(by decided: Decree, at now: Instant) -> Instant? {
         var end = renewedUntil(by: decided)
         if let inherited, inherited.decree == decided.id { end = max(end, inherited.end) }
+        if let limit = transition?.leaseLimit { end = min(end, limit) }
         return end > now ? end : nil
     }
+
+    /// The decree whose voters must renew the lease before its end can move.
+    func renewing(_ decided: Decree) -> Decree {
+        if let transition, transition.leaseLimit != nil { transition.decree } else { decided }
+    }
+
+    // A change of voters (R24).
+
+    mutating func notePublished(_ answer: Answer) {
+        let end = answer.standing == .leader ? answer.validUntil : .zero
+        publishedEnd = isHeld ? max(publishedEnd, end) : end
+    }
+
+    mutating func beginTransition(to decree: Decree, patience: Span, at now: Instant) {
+        transition = Transition(to: decree, askingUntil: now + patience)
+        nextHeartbeat = now
+    }
+
+    /// Returns whether its decree may be taken now.
+    mutating func advanceTransition(of me: NodeID, at now: Instant) -> Bool {
+        guard var next = transition else { return false }
+        defer { transition = next }
+        let granted = next.decree.leader == me ? renewedUntil(by: next.decree) : .zero
+        return next.advance(published: publishedEnd, granted: granted, isHeld: isHeld, at: now)
+    }
+
+    mutating func endProposal() { (proposal, transition) = (nil, nil) }
 
     // Ballots.
 
@@ -59,7 +92,7 @@ struct Leader: Hashable, Sendable {
             decided.flatMap { old.leaseEnd(by: $0) }.map { $0 <= now } ?? true
         }
         ballots.append(LeaderBallot(ballot: ballot))
-        proposal = nil
+        endProposal()
     }
 
     mutating func dropOldBallots(by decided: Decree, at now: Instant) {
@@ -70,7 +103,10 @@ struct Leader: Hashable, Sendable {
         }
     }
 
-    mutating func abandonBallots() { (ballots, proposal) = ([], nil) }
+    mutating func abandonBallots() {
+        ballots = []
+        endProposal()
+    }
 
     /// The highest ballot that this host can have used, in this run or the last. So a restarted
     /// leader also frees the voters that are bound to its last run.
@@ -153,6 +189,10 @@ struct LeaderBallot: Hashable, Sendable {
         }
         let grant = Grant(voter: voter, until: end)
         grants.insert(grant, at: grants.firstIndex { grant.isBefore($0) } ?? grants.endIndex)
+    }
+
+    func hasGrant(of voter: NodeID, at now: Instant) -> Bool {
+        grants.contains { $0.voter == voter && $0.until > now }
     }
 
     /// Until when a majority of these voters has granted a lease (R14, ii).

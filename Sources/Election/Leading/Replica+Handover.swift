@@ -11,6 +11,7 @@ extension Replica {
     public var handsOver: Bool {
         guard learner.decided?.leader == me else { return false }
         if let request = leader.proposal, request.accept.value.leader != me { return true }
+        if leader.transition?.interrupts ?? false { return true }
         return maintenance.waitsForHolders || queue.waiting.contains(where: \.waitsForHolders)
     }
 

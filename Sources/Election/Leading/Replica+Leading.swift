@@ -53,7 +53,13 @@ extension Replica {
         }
         guard isPrepared else { return fetchPromises(at: now) }
         if heartbeats, storeDue <= now { return release(to: nil, isUnfit: true, at: now) }
-        stopResending(.prepare)
+        if let next = leader.transition?.decree.quorum,
+            !leader.isPrepared(for: voter.slot, by: next)
+        {
+            fetchPromises(of: next, at: now)
+        } else {
+            stopResending(.prepare)
+        }
         if !isProposing, let next = nextDecree(at: now) { propose(next, at: now) }
         passOnGrace(at: now)
         if heartbeats, leader.nextHeartbeat <= now { beat(at: now) }
@@ -127,13 +133,13 @@ extension Replica {
             ballot.proposer.receive(reply.accepted, from: node)
             return ballot.proposer.chosen(by: quorum)
         }
-        if let decree = chosen ?? nil { chose(decree, at: now) }
+        if let decree = chosen ?? nil { conclude(decree, at: now) }
     }
 
     /// Only here, in the run that owns the ballot, does a decree become known as chosen (R12).
-    private mutating func chose(_ decree: Decree, at now: Instant) {
+    mutating func chose(_ decree: Decree, at now: Instant) {
         let before = learner.decided
-        leader.proposal = nil
+        leader.endProposal()
         stopResending(.accept)
         candidate.setbacks = 0
         decide(decree, at: now)
@@ -169,12 +175,14 @@ extension Replica {
         }
         noteAsked(at: now)
         let heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
-        for member in decided.state.members {
+        let future = futureVoters
+        for member in decided.state.members where !future.contains(member.id) {
             send(to: member.id, .heartbeat(heartbeat), isInDoubt: isSilent(member.id, at: now))
         }
         for joiner in maintenance.joiners where joiner.place != nil {
             send(to: joiner.member.id, .heartbeat(heartbeat))
         }
+        for node in future { beat(to: node, at: now) }
         maintenance.beat(at: now, wait: lately)
         leader.nextHeartbeat = now + own.clocks.shortened(settings.heartbeat)
     }
@@ -183,7 +191,9 @@ extension Replica {
         guard heartbeats, let decided = learner.decided, let newest = leader.ballots.last else {
             return
         }
-        send(to: node, .heartbeat(heartbeat(under: newest.ballot, by: decided, at: now)))
+        var heartbeat = heartbeat(under: newest.ballot, by: decided, at: now)
+        heartbeat.isForFutureVoter = futureVoters.contains(node)
+        send(to: node, .heartbeat(heartbeat))
     }
 
     private func heartbeat(under ballot: Ballot, by decided: Decree, at now: Instant) -> Heartbeat {

@@ -16,6 +16,7 @@ extension Message.Body: CustomStringConvertible {
         case .canvassReply(let reply): "canvass answered: \(reply.text)"
         case .prepare(let request):
             "prepare \(request.prepare.ballot) slot=\(request.prepare.slot)"
+                + (request.isForFutureVoter ? " to a future voter" : "")
         case .promise(let reply):
             "promise \(reply.promise.ballot) slot=\(reply.promise.slot)"
                 + (reply.promise.accepted.map { " accepted=\($0.text)" } ?? "")
@@ -25,6 +26,7 @@ extension Message.Body: CustomStringConvertible {
             "accepted \(reply.accepted.ballot) slot=\(reply.accepted.slot)"
         case .heartbeat(let heartbeat):
             "heartbeat \(heartbeat.ballot) slot=\(heartbeat.slot) left=\(heartbeat.leaseLeft)"
+                + (heartbeat.isForFutureVoter ? " to a future voter" : "")
         case .ack(let ack):
             "ack \(ack.ballot) slot=\(ack.slot) holds=\(ack.durableSlot)"
         case .release(let release):

@@ -15,6 +15,8 @@ public import Paxos
 /// - `writeNumber`: the number of the write that a reply rests on; in `Hello`, of the
 ///   newest write (R23).
 /// - `freeIn`: how long the sender is still bound to another node (R7, R8).
+/// - `isForFutureVoter`: the receiver votes by the next decree, and should reply like a voter
+///   already (R24). Release 0.1.0 ignores this.
 public struct Message: Hashable, Sendable {
     /// Nil if the sender has no decree.
     public var cluster: ClusterID?
@@ -46,6 +48,21 @@ public struct Message: Hashable, Sendable {
         case answer(AskAnswer)
         case join(Join)
         case joinAnswer(JoinAnswer)
+    }
+}
+
+extension Message.Body {
+    /// Leaves what release 0.1.0 reads, for simulations of mixed clusters.
+    package mutating func dropFutureVoterTag() {
+        switch self {
+        case .prepare(var request):
+            request.isForFutureVoter = false
+            self = .prepare(request)
+        case .heartbeat(var heartbeat):
+            heartbeat.isForFutureVoter = false
+            self = .heartbeat(heartbeat)
+        default: break
+        }
     }
 }
 
@@ -142,6 +159,7 @@ public struct PrepareRequest: Hashable, Sendable {
     public var prepare: Prepare
     /// Only in slot 1 (R10).
     public var genesis: Genesis?
+    public var isForFutureVoter: Bool
 
     public struct Genesis: Hashable, Sendable {
         /// All founders that answered the canvass.
@@ -154,9 +172,10 @@ public struct PrepareRequest: Hashable, Sendable {
         }
     }
 
-    public init(prepare: Prepare, genesis: Genesis? = nil) {
+    public init(prepare: Prepare, genesis: Genesis? = nil, isForFutureVoter: Bool = false) {
         self.prepare = prepare
         self.genesis = genesis
+        self.isForFutureVoter = isForFutureVoter
     }
 }
 
@@ -217,6 +236,7 @@ public struct Heartbeat: Hashable, Sendable {
     public var table: [TableEntry]
     /// Hosts that wait until an operator admits them, for `electctl status`.
     public var applicants: [String]
+    public var isForFutureVoter: Bool
 
     public static let applicantLimit = 8
 
@@ -239,7 +259,8 @@ public struct Heartbeat: Hashable, Sendable {
         lease: Span,
         leaseLeft: Span,
         table: [TableEntry] = [],
-        applicants: [String] = []
+        applicants: [String] = [],
+        isForFutureVoter: Bool = false
     ) {
         self.ballot = ballot
         self.slot = slot
@@ -248,6 +269,7 @@ public struct Heartbeat: Hashable, Sendable {
         self.leaseLeft = leaseLeft
         self.table = table
         self.applicants = applicants
+        self.isForFutureVoter = isForFutureVoter
     }
 }
 

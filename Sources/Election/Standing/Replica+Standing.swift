@@ -26,7 +26,9 @@ extension Replica {
 
     /// Answers of other nodes are not stored. Otherwise any host with the cluster's key could fill
     /// a leader's memory.
-    func isElector(_ node: NodeID) -> Bool { electorate.contains(node) }
+    func isElector(_ node: NodeID) -> Bool {
+        electorate.contains(node) || futureVoters.contains(node)
+    }
 
     /// A majority of the voters; in slot 1, all founders (R10).
     var phaseOneQuorum: Quorum { learner.decided?.quorum ?? .everyone(of: founding.ids) }
@@ -149,17 +151,20 @@ extension Replica {
         fetchPromises(at: now)
     }
 
-    mutating func fetchPromises(at now: Instant) {
+    mutating func fetchPromises(of quorum: Quorum? = nil, at now: Instant) {
         guard let newest = leader.ballots.last else { return }
-        let request = PrepareRequest(
+        var request = PrepareRequest(
             prepare: Prepare(ballot: newest.ballot, slot: voter.slot),
             genesis: founding.request
         )
         let after = recordState.after(.promised)
         let isAskingItself = isAskingItself
-        for node in phaseOneQuorum.voters
+        for node in (quorum ?? phaseOneQuorum).voters
         where !newest.proposer.hasPromise(of: node, for: voter.slot) {
             if node == me ? isAskingItself : isAsking(node, .prepare) { continue }
+            request.isForFutureVoter = futureVoters.contains(node)
+            // Release 0.1.0 would never reply. A grant shows that the node knows the tag.
+            if request.isForFutureVoter, !newest.hasGrant(of: node, at: now) { continue }
             ask(node, .prepare, .prepare(request), after: after, at: now)
         }
     }

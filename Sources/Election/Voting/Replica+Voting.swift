@@ -41,7 +41,7 @@ extension Replica {
             guard isFoundedBy(request, at: now) else { return }
         } else {
             // If the sender knows a higher slot, `receive` asks it for its decree.
-            guard slot == voter.slot, isVoter else { return }
+            guard slot == voter.slot, isVoter || request.isForFutureVoter else { return }
             guard mayAsk(node) else { return refuse(node, ballot, .standing, at: now) }
         }
         let wait = voter.waitOfPrepare(by: node, to: me, at: now)
@@ -103,7 +103,8 @@ extension Replica {
         if node != me, node == decided.leader { follow(heartbeat, of: node, at: now) }
         guard !isHalted else { return }
         var after: RecordID?
-        if isVoter {
+        let grants = isVoter || heartbeat.isForFutureVoter
+        if grants {
             guard mayAsk(node) else { return refuse(node, heartbeat.ballot, .standing, at: now) }
             let wait = voter.voterGuard.wait(of: node, promised: voter.promised, at: now)
             if let refusal = voter.refusal(of: heartbeat.ballot, wait: wait) {
@@ -116,7 +117,7 @@ extension Replica {
             ballot: heartbeat.ballot,
             slot: heartbeat.slot,
             sentAt: heartbeat.sentAt,
-            lease: isVoter ? heartbeat.lease : .zero,
+            lease: grants ? heartbeat.lease : .zero,
             durableSlot: recordState.decided?.slot ?? 0,
             writeNumber: recordState.number(after),
             alsoHears: heardDown(of: decided, at: now),

@@ -35,6 +35,12 @@ final class Host {
     /// Whether its programs hold its leadership, and whether they were asked to end.
     var isHeld = false
     var isAsked = false
+    /// The latest end of a lease that these programs have read. They may need until then to end.
+    var jobUntil = Instant.zero
+    /// Whether it ignores the tag for future voters, as release 0.1.0 does.
+    var isOutdated = false
+    /// How much longer its messages take than those of other hosts.
+    var distance = Span.zero
 
     enum Disk: String {
         case good, slow, failing

@@ -31,6 +31,7 @@ extension Stage {
         case "spare": for word in rest { add(entry(word), origin: .join) }
         case "advance": advance(try span(first))
         case "trip": trip = try span(first)
+        case "far": try named(first).distance = try span(second)
         case "sync": sync = try span(first)
         case "settle": settle()
         case "show":
@@ -91,11 +92,13 @@ extension Stage {
         case "stop": step(host, .asked(.stop))
         case "held", "letgo":
             host.isHeld = verb == "held"
+            host.jobUntil = .zero
             note("\(host.label)'s programs " + (host.isHeld ? "hold its leadership" : "have ended"))
             step(host, .asked(.held(host.isHeld)))
         case "calloff":
             note("\(host.label)'s programs do not end in time")
             step(host, .asked(.callOff("job.service did not stop in time")))
+        case "outdated": host.isOutdated = true
         case "image": host.image = host.record
         case "rollback": host.record = host.image ?? host.record
         case "wipe": wipe(host)

@@ -174,6 +174,10 @@ final class Stage {
         for other in hosts where other !== host && other.leads(now) {
             note("TWO LEASES: \(host.label) and \(other.label)")
         }
+        if host.isHeld { host.jobUntil = max(host.jobUntil, answer.validUntil) }
+        for other in hosts where other !== host && other.jobUntil > other.clock(now) {
+            note("TWO JOBS: \(host.label) leads while the programs of \(other.label) may run")
+        }
     }
 
     private func send(_ from: Host, _ envelope: Envelope) {
@@ -185,7 +189,7 @@ final class Stage {
                 toRun: to.replica == nil ? 0 : to.run,
                 session: to.clock(sessions[[from.run, to.run]] ?? now),
                 envelope: envelope,
-                due: now + trip
+                due: now + trip + from.distance
             )
             if cuts.contains(where: { $0.matches(letter) }) {
                 note(letter, .lost, " (lost)")
@@ -266,7 +270,8 @@ final class Stage {
         }
         if to.isPaused { return to.inbox.append(letter) }
         note(letter, now > letter.due ? .cameLate : .came)
-        let message = letter.envelope.message
+        var message = letter.envelope.message
+        if to.isOutdated { message.body.dropFutureVoterTag() }
         step(to, .received(message, from: letter.from.member.id, session: letter.session))
     }
 

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// A chosen decree that its proposer has not taken yet, because that would shorten the published
+/// lease (R24, change of voters).
+///
+/// No other host can know that the decree is chosen (R12), so to wait is as safe as a late reply.
+/// Meanwhile the proposer leads by the old voters, and asks the new ones for promises and grants.
+///
+///     chosen ── asking ── the new voters have granted the published lease ──▶ taken
+///                 └── too late, and programs hold the leadership ──▶ catching up, or interrupting
+struct Transition: Hashable, Sendable {
+    private enum Stage: Hashable, Sendable {
+        case asking(until: Instant)
+        /// The new voters grant a lease that ends earlier, for example because they are farther
+        /// away. The published end stays here until their grants reach it.
+        case catchingUp(to: Instant)
+        /// The decree gives this host no lease, so its programs must end first.
+        case interrupting
+    }
+
+    let decree: Decree
+    private var stage: Stage
+
+    init(to decree: Decree, askingUntil end: Instant) {
+        (self.decree, stage) = (decree, .asking(until: end))
+    }
+
+    var deadline: Instant { if case .asking(let end) = stage { end } else { .never } }
+    var leaseLimit: Instant? { if case .catchingUp(let end) = stage { end } else { nil } }
+    var interrupts: Bool { stage == .interrupting }
+
+    /// Returns whether the decree may be taken now.
+    ///
+    /// - Parameters:
+    ///   - published: The end of the lease that programs of this host rely on.
+    ///   - granted: The end of the lease by the new decree.
+    mutating func advance(
+        published: Instant,
+        granted: Instant,
+        isHeld: Bool,
+        at now: Instant
+    ) -> Bool {
+        if published <= max(granted, now) { return true }
+        if case .asking(let end) = stage {
+            guard end <= now else { return false }
+            stage = granted > now ? .catchingUp(to: published) : .interrupting
+        }
+        return !isHeld
+    }
+}
+
+extension Replica {
+    /// Takes a decree that was chosen under this host's ballot, as soon as R24 allows it.
+    mutating func conclude(_ decree: Decree, at now: Instant) {
+        guard leader.transition == nil else { return }
+        let staysLeader = decree.leader == me
+        if staysLeader, decree.quorum == learner.decided?.quorum { return chose(decree, at: now) }
+        leader.beginTransition(to: decree, patience: staysLeader ? patience : .zero, at: now)
+        advanceTransition(at: now)
+    }
+
+    mutating func advanceTransition(at now: Instant) {
+        guard let decree = leader.transition?.decree else { return }
+        // A host that stops does not need its lease once its programs have ended.
+        guard leader.advanceTransition(of: me, at: now) || (isLeaving && !leader.isHeld) else {
+            return
+        }
+        // These requests are for the slot that is decided now.
+        stopResending(.prepare)
+        chose(decree, at: now)
+    }
+
+    /// The nodes that vote only by the decree of the transition.
+    var futureVoters: [NodeID] {
+        guard let next = leader.transition?.decree, let decided = learner.decided else { return [] }
+        return next.quorum.voters.filter { !decided.quorum.contains($0) }
+    }
+}
