@@ -80,6 +80,12 @@ install -D -m 644 %{top}/Sources/Control/io.electd.varlink \
     %{buildroot}/usr/share/varlink/io.electd.varlink
 
 %pre
+# Release 0.1.0 let more units run on followers. With this file, the upgrade stops none of them.
+if [ ! -e /run/electd-switch/report ] && systemctl --quiet is-active electd-switch.service 2>/dev/null; then
+    mkdir -p /run/electd-switch
+    find /run/systemd/generator -name 10-electd-leader.conf 2>/dev/null |
+        sed 's|\.d/[^/]*$||; s|.*/||' >/run/electd-switch/upgraded
+fi
 systemd-sysusers --replace=/usr/lib/sysusers.d/electd.conf - <<EOF
 u electd         - "electd, the daemon"        /var/lib/electd
 u electd-switch  - "electd, the companion"     -
@@ -99,6 +105,7 @@ fi
 if [ "$1" -eq 0 ]; then
     systemctl --no-reload disable --now %{units} electd-switch-root.socket || :
     systemctl stop electd-guard.service electd-online.service electd-online.target electd-wait-leader.service || :
+    /usr/sbin/electd-switch --keep-gates || :
 fi
 
 # A restart neither changes the leader nor stops its job. The socket stays as it is.

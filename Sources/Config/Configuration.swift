@@ -57,6 +57,8 @@ public struct Configuration: Hashable, Sendable {
     public var runtimeDirectory = "/run/electd"
     /// Nil means a third of what is left of the lease when it is published.
     public var stopGuard: Duration?
+    /// The services that are killed if a demotion fails or is late.
+    public var fence: [String] = []
     /// At most a day; zero means never.
     public var moveAfter = Duration.zero
     /// The line that last set each key. Keys that no file sets are missing.
@@ -93,6 +95,7 @@ public struct Configuration: Hashable, Sendable {
             case .holdLimit: holdLimit != old.holdLimit
             case .state: stateDirectory != old.stateDirectory
             case .runtime: runtimeDirectory != old.runtimeDirectory
+            case .fence: fence != old.fence
             case .stopGuard: stopGuard != old.stopGuard
             case .moveAfter: moveAfter != old.moveAfter
             }
@@ -121,6 +124,7 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
     case restartGrace = "Election.RestartGrace"
     case state = "Paths.State"
     case runtime = "Paths.Runtime"
+    case fence = "Switch.Fence"
     case stopGuard = "Switch.StopGuard"
     case moveAfter = "Switch.MoveAfter"
 
@@ -136,7 +140,7 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
         switch self {
         case .clusterKey, .listen, .state, .runtime: true
         case .clusterName, .nodeName, .join, .address, .role, .priority, .label, .lease, .heartbeat,
-            .admission, .autoReplace, .preemptAfter, .restartGrace, .holdLimit, .stopGuard,
+            .admission, .autoReplace, .preemptAfter, .restartGrace, .holdLimit, .stopGuard, .fence,
             .moveAfter:
             false
         }
@@ -149,12 +153,12 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
             .autoReplace, .preemptAfter:
             true
         case .clusterKey, .join, .nodeName, .listen, .restartGrace, .state, .runtime, .holdLimit,
-            .stopGuard, .moveAfter:
+            .stopGuard, .fence, .moveAfter:
             false
         }
     }
 
-    var isList: Bool { self == .join || self == .listen || self == .address }
+    var isList: Bool { self == .join || self == .listen || self == .address || self == .fence }
 
     static let sections = ["Cluster", "Node", "Election", "Paths", "Switch"]
 

@@ -120,6 +120,14 @@ struct ConfigurationReader {
             configuration.holdLimit =
                 isReset
                 ? standard.holdLimit : try OperatorValue.span(value, .zero ... .seconds(3_600))
+        case .fence:
+            let added = value.split(whereSeparator: \.isWhitespace).map(String.init)
+            if let other = added.first(where: { !$0.hasSuffix(".service") || $0.contains("/") }) {
+                throw OperatorValueError(
+                    "contains \(other): write the full name of a service, such as redis-server.service"
+                )
+            }
+            configuration.fence = isReset ? [] : configuration.fence + added
         case .stopGuard:
             configuration.stopGuard = isReset ? nil : try upToAMinute(value)
         case .moveAfter:

@@ -15,6 +15,11 @@ public struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
 
     public var description: String { "\(request): \(message)" }
 
+    /// Whether the service manager has rejected the name of the unit.
+    public var isBadName: Bool {
+        name.hasSuffix(".UnknownObject") || name.hasSuffix(".InvalidArgs")
+    }
+
     fileprivate init(_ request: String, _ result: Int32) {
         (self.request, name) = (request, "")
         message = unsafe String(cString: strerror(abs(result)))
@@ -27,8 +32,30 @@ public struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 }
 
-/// No call takes longer than `limit`, even if the service manager hangs. Starting or stopping a
-/// unit only queues the job.
+/// A value of D-Bus. Booleans are numbers; arrays and structures are lists.
+public enum BusValue: Equatable, Sendable {
+    case text(String)
+    case number(UInt64)
+    case list([BusValue])
+
+    public var text: String { if case .text(let text) = self { text } else { "" } }
+    public var number: UInt64 { if case .number(let number) = self { number } else { 0 } }
+    public var list: [BusValue] { if case .list(let list) = self { list } else { [] } }
+    public var texts: [String] { list.map(\.text) }
+
+    /// A missing element is an empty list.
+    public subscript(index: Int) -> BusValue { index < list.count ? list[index] : .list([]) }
+}
+
+public enum UnitEvent: Equatable, Sendable {
+    case changed(unit: String)
+    case jobQueued(unit: String)
+    /// The service manager begins or ends a reload.
+    case reload
+}
+
+/// No call takes longer than `limit`, even if the service manager hangs. `start`, `stop` and
+/// `reload` do not wait at all; the service manager handles them before later calls.
 @safe public struct UnitBus: ~Copyable {
     private let bus: OpaquePointer
 
@@ -68,112 +95,125 @@ public struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
     // A flush would block if the service manager hangs, so close without it.
     deinit { _ = unsafe sd_bus_close_unref(bus) }
 
+    /// Readable when an event has arrived. A call may also receive events, so read all of them
+    /// before waiting.
+    public var descriptor: Int32 { unsafe sd_bus_get_fd(bus) }
+
     /// Cancels a job that stops the unit.
-    public func start(_ unit: String) throws(BusError) { try queue("StartUnit", unit) }
+    public func start(_ unit: String) throws(BusError) { try send("StartUnit", [unit, "replace"]) }
 
     /// Cancels a job that starts the unit.
-    public func stop(_ unit: String) throws(BusError) { try queue("StopUnit", unit) }
+    ///
+    /// - Parameter alone: whether to stop it at once, and without the units that depend on it.
+    public func stop(_ unit: String, alone: Bool = false) throws(BusError) {
+        try send("StopUnit", [unit, alone ? "ignore-dependencies" : "replace"])
+    }
 
-    private func queue(_ method: String, _ unit: String) throws(BusError) {
-        let request = "\(method) \(unit)"
-        var message: OpaquePointer?
-        defer { _ = unsafe sd_bus_message_unref(message) }
-        var result = unsafe sd_bus_message_new_method_call(
-            bus,
-            &message,
-            Self.service,
-            Self.path,
-            "\(Self.service).Manager",
-            method
-        )
-        for text in [unit, "replace"] where result >= 0 {
-            result = unsafe text.withCString {
-                unsafe sd_bus_message_append_basic(message, CChar(UInt8(ascii: "s")), $0)
-            }
-        }
-        guard result >= 0 else { throw BusError(request, result) }
-        var error = unsafe sd_bus_error()
-        defer { unsafe sd_bus_error_free(&error) }
-        result = unsafe sd_bus_call(bus, message, 0, &error, nil)
-        if result < 0 { throw unsafe BusError(request, result, error) }
+    public func reload() throws(BusError) { try send("Reload", []) }
+
+    /// Returns the loaded units that match a pattern, and loads none. `job` is the type of the
+    /// queued job, or empty.
+    public func units(
+        matching patterns: [String]
+    ) throws(BusError) -> [(name: String, active: String, sub: String, job: String)] {
+        let arguments: [BusValue] = [.list([]), .list(patterns.map { .text($0) })]
+        let reply = try call("ListUnitsByPatterns", arguments)
+        return (reply.read()?.list ?? []).map { ($0[0].text, $0[3].text, $0[4].text, $0[8].text) }
     }
 
     public func text(_ property: String, of unit: String) throws(BusError) -> String {
-        var text: UnsafeMutablePointer<CChar>?
-        defer { unsafe free(text) }
-        try unsafe get(property, of: unit) { path, interface, error in
-            unsafe sd_bus_get_property_string(
-                bus,
-                Self.service,
-                path,
-                interface,
-                property,
-                &error,
-                &text
-            )
-        }
-        return unsafe text.map { unsafe String(cString: $0) } ?? ""
+        try value(property, of: unit).text
     }
 
-    public func names(_ property: String, of unit: String) throws(BusError) -> [String] {
-        var list: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?
-        try unsafe get(property, of: unit) { path, interface, error in
-            unsafe sd_bus_get_property_strv(
-                bus,
-                Self.service,
-                path,
-                interface,
-                property,
-                &error,
-                &list
-            )
-        }
-        guard let list = unsafe list else { return [] }
-        defer { unsafe free(list) }
-        var names: [String] = []
-        while let name = unsafe list[names.count] {
-            names.append(unsafe String(cString: name))
-            unsafe free(name)
-        }
-        return names
-    }
-
-    /// Returns a timestamp in microseconds of `CLOCK_MONOTONIC`; 0 if the event has not happened.
-    public func instant(_ property: String, of unit: String) throws(BusError) -> UInt64 {
-        var value: UInt64 = 0
-        try unsafe get(property, of: unit) { path, interface, error in
-            unsafe sd_bus_get_property_trivial(
-                bus,
-                Self.service,
-                path,
-                interface,
-                property,
-                &error,
-                CChar(UInt8(ascii: "t")),
-                &value
-            )
-        }
-        return value
-    }
-
-    private func get(
+    /// - Parameter interface: `Unit`, or a type of unit such as `Service`.
+    public func value(
         _ property: String,
-        of unit: String,
-        _ call: (UnsafeMutablePointer<CChar>?, String, inout sd_bus_error) -> Int32
-    ) throws(BusError) {
-        let request = "\(property) of \(unit)"
-        var path: UnsafeMutablePointer<CChar>?
-        defer { unsafe free(path) }
-        var result = unsafe sd_bus_path_encode("\(Self.path)/unit", unit, &path)
-        guard result >= 0 else { throw BusError(request, result) }
+        in interface: String = "Unit",
+        of unit: String
+    ) throws(BusError) -> BusValue {
+        let reply = try call("Get", [.text("\(Self.service).\(interface)"), .text(property)], unit)
+        return reply.read() ?? .list([])
+    }
+
+    /// Reads several properties with one call. A unit has only those of its type.
+    public func values(
+        _ properties: Set<String>,
+        of unit: String
+    ) throws(BusError) -> [String: BusValue] {
+        let reply = try call("GetAll", [.text("")], unit)
+        return reply.readDictionary(keys: properties)
+    }
+
+    /// Returns nil if no event waits. The private socket sends events without a subscription.
+    ///
+    /// - Throws: if the connection is lost.
+    public func nextEvent() throws(BusError) -> UnitEvent? {
+        while true {
+            var received: OpaquePointer?
+            let result = unsafe sd_bus_process(bus, &received)
+            let message = unsafe BusMessage(received)
+            guard result >= 0 else { throw BusError("read from the service manager", result) }
+            if result == 0 { return nil }
+            switch message.member {
+            case "Reloading": return .reload
+            case "JobNew":
+                _ = (message.read(), message.read())
+                return .jobQueued(unit: message.read()?.text ?? "")
+            case "PropertiesChanged":
+                if let unit = message.object(below: "\(Self.path)/unit") {
+                    return .changed(unit: unit)
+                }
+            default: break
+            }
+        }
+    }
+
+    private func send(_ method: String, _ arguments: [String]) throws(BusError) {
+        let message = try request(method, arguments.map { .text($0) }, nil)
+        let result = unsafe sd_bus_send(bus, message.pointer, nil)
+        if result < 0 { throw BusError(method, result) }
+    }
+
+    private func call(
+        _ method: String,
+        _ arguments: [BusValue],
+        _ unit: String? = nil
+    ) throws(BusError) -> BusMessage {
+        let message = try request(method, arguments, unit)
         var error = unsafe sd_bus_error()
         defer { unsafe sd_bus_error_free(&error) }
-        let interface = Self.serviceProperties.contains(property) ? "Service" : "Unit"
-        result = unsafe call(path, "\(Self.service).\(interface)", &error)
-        if result < 0 { throw unsafe BusError(request, result, error) }
+        var reply: OpaquePointer?
+        let result = unsafe sd_bus_call(bus, message.pointer, 0, &error, &reply)
+        let name = unit.map { "\(method) \($0)" } ?? method
+        if result < 0 { throw unsafe BusError(name, result, error) }
+        return unsafe BusMessage(reply)
     }
 
-    private static let serviceProperties = ["Result", "Restart"]
+    /// A call of the manager, or one for the properties of `unit`.
+    private func request(
+        _ method: String,
+        _ arguments: [BusValue],
+        _ unit: String?
+    ) throws(BusError) -> BusMessage {
+        var encoded: UnsafeMutablePointer<CChar>?
+        defer { unsafe free(encoded) }
+        if let unit { _ = unsafe sd_bus_path_encode("\(Self.path)/unit", unit, &encoded) }
+        let path = unsafe encoded.map { unsafe String(cString: $0) } ?? Self.path
+        let interface = unit == nil ? "\(Self.service).Manager" : "org.freedesktop.DBus.Properties"
+        var made: OpaquePointer?
+        var result = unsafe sd_bus_message_new_method_call(
+            bus,
+            &made,
+            Self.service,
+            path,
+            interface,
+            method
+        )
+        let message = unsafe BusMessage(made)
+        for argument in arguments where result >= 0 { result = message.append(argument) }
+        guard result >= 0 else { throw BusError(method, result) }
+        return message
+    }
 }
 
 extension Duration {

@@ -31,6 +31,14 @@ struct ElectdSwitch: ParsableCommand {
     @Flag(name: .customLong("guard"), help: "Kill the units of the target before a lease ends.")
     var isGuard = false
 
+    @Option(
+        help: ArgumentHelp("Write the drop-ins of the units, and exit.", valueName: "directory")
+    )
+    var generate: String?
+
+    @Flag(help: "Write all gates to /etc, name their units, and exit.")
+    var keepGates = false
+
     @Option(help: .hidden)
     var rootSocket = ""
 
@@ -51,27 +59,29 @@ struct ElectdSwitch: ParsableCommand {
 
     private func runToEnd() -> Control.ExitCode {
         ignoreSIGPIPE()
+        if keepGates {
+            GateFiles().keep(UnitSet(UnitFiles(root: "").facts))
+            return .success
+        }
+        if let generate {
+            Generator().write(to: generate)
+            return .success
+        }
         do throws(ConfigurationError) {
             return runToEnd(try Configuration(readingFrom: config))
         } catch {
             say(3, error.description)
             // A guard with default settings is better than none.
-            return isGuard ? runGuard(runtime: "/run/electd", nil) : .configuration
+            return isGuard ? runGuard(runtime: SwitchFile.defaultRuntime, nil) : .configuration
         }
     }
 
     private func runToEnd(_ configuration: Configuration) -> Control.ExitCode {
         let runtime = configuration.runtimeDirectory
-        let guardTime = configuration.stopGuard.map { UInt64(max(0, $0.nanoseconds)) }
+        let guardTime = configuration.stopGuard?.nanoseconds
         if isGuard { return runGuard(runtime: runtime, guardTime) }
         do throws(SystemError) {
-            var companion = try Companion(
-                runtime: runtime,
-                target: target,
-                guardTime: guardTime,
-                holdLimit: configuration.holdLimit,
-                moveAfter: configuration.moveAfter
-            )
+            var companion = try Companion(configuration, target: target)
             try companion.run()
             return .success
         } catch {
@@ -80,9 +90,9 @@ struct ElectdSwitch: ParsableCommand {
         }
     }
 
-    private func runGuard(runtime: String, _ guardTime: UInt64?) -> Control.ExitCode {
+    private func runGuard(runtime: String, _ guardTime: Int64?) -> Control.ExitCode {
         do throws(SystemError) {
-            var watch = Guard(runtime: runtime, guardTime: guardTime)
+            var watch = try Guard(runtime: runtime, guardTime: guardTime)
             try watch.run()
         } catch {
             say(3, "\(error)")

@@ -28,9 +28,13 @@ struct ControlGroupsTests {
         defer { shell("rm -r \(root)") }
         group("system.slice/system-job.slice/job@a.service/inner", .max)
         group("machine.slice/box.scope/system.slice/other.service", .max)
-        #expect(ControlGroups(of: ["job@a.service"], below: [root]).arePopulated)
-        #expect(!ControlGroups(of: ["other.service"], below: [root]).arePopulated)
-        #expect(!ControlGroups(of: ["absent.service"], below: [root]).arePopulated)
+        group("system.slice/_memory.service", .max)
+        func populated(_ units: String...) -> Set<String> {
+            ControlGroups(of: units, below: [root]).populated
+        }
+        #expect(populated("job@a.service") == ["job@a.service"])
+        #expect(populated("job@.service", "memory.service") == ["job@a.service", "memory.service"])
+        #expect(populated("other.service", "absent.service").isEmpty)
     }
 
     @Test("without cgroup.kill every process is killed")

@@ -29,10 +29,10 @@ struct HoldingTests {
     func third() throws {
         let holding = try #require(Holding(page(), guardTime: nil, now: 1_000))
         #expect(holding.stopAt == 1_600)
-        #expect(holding.killAt == 1_800)
+        #expect(holding.killAt == 1_788)
         #expect(holding.epoch == 7)
-        #expect(Holding(page(), guardTime: nil, now: 1_799) != nil)
-        #expect(Holding(page(), guardTime: nil, now: 1_800) == nil)
+        #expect(Holding(page(), guardTime: nil, now: 1_787) != nil)
+        #expect(Holding(page(), guardTime: nil, now: 1_788) == nil)
     }
 
     @Test("StopGuard= replaces the default")
@@ -50,13 +50,13 @@ struct HoldingTests {
         #expect(try #require(Holding(page(), guardTime: .max, now: 0)).stopAt == 1_360)
     }
 
-    @Test("killing begins at most 200 ms before the end of a long lease")
+    @Test("killing begins at most 250 ms before the end of a long lease")
     func longLease() throws {
         var page = page()
         page.validUntil = 60_000_001_000
         let holding = try #require(Holding(page, guardTime: nil, now: 1_000))
         #expect(holding.stopAt == 40_000_001_000)
-        #expect(holding.killAt == 59_800_001_000)
+        #expect(holding.killAt == 59_750_001_000)
     }
 
     @Test("only a leader has a lease", arguments: [LeaseAnswer.unsure, .follower, .closed])

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Linux
+
+/// Gives units their gates before systemd loads them (systemd.generator(7)), so that not even the
+/// first `systemctl enable --now` starts one on the wrong host. It applies the rules of `UnitSet` to
+/// files. The companion applies them to what systemd has loaded, and adds the missing gates.
+struct Generator {
+    private(set) var dropIns: [String: [DropIn]]
+
+    init(root: String = "") {
+        let files = UnitFiles(root: root)
+        let set = UnitSet(files.facts)
+        dropIns = set.gates
+        // During an upgrade the old companion still runs, and would stop a member that is new to it.
+        let oldMembers = contents(of: root + SwitchFile.upgraded.path())?.words
+        for side in Side.allCases {
+            let members = set[side].members.sorted()
+            let addresses = members.filter { $0.floatingAddress != nil && !$0.isTemplate }
+            for unit in members where oldMembers?.contains(unit) ?? true {
+                var text = "[Unit]\nPartOf=\(side.target)\nStartLimitIntervalSec=0\n"
+                // An address is there before the programs that use it, and goes after them. Other
+                // types of units precede all services, so the same order would be a cycle.
+                if unit.isService, unit.floatingAddress == nil, !addresses.isEmpty {
+                    text += "After=\(addresses.joined(separator: " "))\n"
+                }
+                if unit.isService, let own = files.texts[unit] { text += Self.restart(own) }
+                dropIns[unit]?.append(DropIn(name: DropIn.memberName(side), text: text))
+            }
+        }
+    }
+
+    /// A service without `Restart=` runs again a second after it has ended.
+    private static func restart(_ own: UnitText) -> String {
+        guard own["Restart"] == nil else { return "" }
+        // systemd refuses `always` for a oneshot, which is the default type without ExecStart=.
+        let mode = own["Type"] == "oneshot" || own["ExecStart"] == nil ? "on-failure" : "always"
+        return "[Service]\nRestart=\(mode)\n" + (own["RestartSec"] == nil ? "RestartSec=1s\n" : "")
+    }
+
+    func write(to directory: String) {
+        for (unit, dropIns) in dropIns {
+            for var dropIn in dropIns {
+                dropIn.text = "# Made by electd-generator, see electd-switch(8).\n" + dropIn.text
+                do { try dropIn.write(for: unit, in: directory) } catch { say(3, "\(error)") }
+            }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+import Linux
+
+/// Through its control group the kernel shows and kills all processes of a unit, without the service
+/// manager or a bus.
+struct ControlGroups {
+    /// cgroup v2 alone, v2 beside v1, and the tree of systemd in v1.
+    private static let roots = [
+        "/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd",
+    ]
+
+    private var groups: [(unit: String, path: String)] = []
+
+    /// A template stands for all its instances.
+    init(of units: [String], below roots: [String] = roots) {
+        let names = Set(units)
+        var slices = units.isEmpty ? [] : roots
+        while let slice = slices.popLast() {
+            for name in entries(of: slice, onlyDirectories: true) {
+                // systemd escapes names that look like files of the kernel: `_memory.service`.
+                let unit = name.hasPrefix("_") ? String(name.dropFirst()) : name
+                if names.contains(unit) || names.contains(unit.template) {
+                    groups.append((unit, "\(slice)/\(name)"))
+                }
+                // Search only in slices, because a container may have units with the same names.
+                if name.hasSuffix(".slice") { slices.append("\(slice)/\(name)") }
+            }
+        }
+    }
+
+    /// The units that have processes.
+    var populated: Set<String> {
+        Set(groups.filter { !processes(below: $0.path).isEmpty }.map(\.unit))
+    }
+
+    var processes: [pid_t] { groups.flatMap { processes(below: $0.path) } }
+
+    func terminate() { send(SIGTERM, to: processes) }
+
+    /// Returns the units that had processes.
+    @discardableResult
+    func kill() -> [String] {
+        var killed: Set<String> = []
+        for (unit, path) in groups where !processes(below: path).isEmpty {
+            killed.insert(unit)
+            if overwrite("\(path)/cgroup.kill", with: "1") { continue }
+            // Linux before 5.14 has no cgroup.kill. Repeat this, because processes may fork.
+            for _ in 0..<20 { send(SIGKILL, to: processes(below: path)) }
+        }
+        return killed.sorted()
+    }
+
+    private func send(_ signal: Int32, to processes: [pid_t]) {
+        // A process of another PID namespace is shown as 0.
+        for process in processes where process > 0 { _ = Glibc.kill(process, signal) }
+    }
+
+    private func processes(below path: String) -> [pid_t] {
+        let own = (contents(of: "\(path)/cgroup.procs") ?? "").words.compactMap { pid_t($0) }
+        return own
+            + entries(of: path, onlyDirectories: true).flatMap { processes(below: "\(path)/\($0)") }
+    }
+}
+
+/// The addresses that these units have added and that are still on an interface.
+func floatingAddresses(of units: [String]) -> [(unit: String, entry: InterfaceAddress)] {
+    units.flatMap { unit -> [(unit: String, entry: InterfaceAddress)] in
+        guard let text = unit.floatingAddress,
+            let host = SocketAddress(numericHost: text, port: 0)?.host
+        else { return [] }
+        return ((try? InterfaceAddress.all()) ?? [])
+            .filter { $0.address.host.prefix { $0 != "%" } == host }.map { (unit, $0) }
+    }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectClient
+import Linux
+
+/// The lease of this host, with the times of `JobEnd`.
+struct Holding: Equatable {
+    var stopAt: Int64
+    var killAt: Int64
+    var epoch: UInt64
+}
+
+extension Holding {
+    /// Returns nil if this host does not lead, or `killAt` has passed.
+    ///
+    /// - Parameter guardTime: `StopGuard=` in nanoseconds.
+    init?(_ page: LeaseFields, guardTime: Int64?, now: Int64) {
+        let end = JobEnd(
+            writtenAt: Int64(clamping: page.writtenAt),
+            validUntil: Int64(clamping: page.validUntil),
+            guardTime.map { .stopGuard($0) } ?? .standard
+        )
+        guard page.answer == .leader, now < end.killAt else { return nil }
+        self.init(stopAt: end.stopAt, killAt: end.killAt, epoch: page.epoch)
+    }
+}
+
+struct LeaseWatch: ~Copyable {
+    private let runtime: String
+    private let guardTime: Int64?
+    private var page: LeasePageReader?
+    private var status: Status?
+    private var clusterID: [UInt8]?
+    private var askAt: Int64 = 0
+
+    init(runtime: String, guardTime: Int64?) {
+        self.runtime = runtime
+        self.guardTime = guardTime
+    }
+
+    /// Returns nil if this host has no lease or the page is unreadable.
+    mutating func holding() -> Holding? {
+        if page == nil { page = try? LeasePageReader(path: "\(runtime)/lease") }
+        // `lease()` opens a replaced page again, and checks boot and clock.
+        guard page?.lease() != nil, let fields = page?.read() else { return nil }
+        return Holding(fields, guardTime: guardTime, now: BootClock.now())
+    }
+
+    /// Asks electd for the names that the page does not have: once for the cluster, and after each
+    /// decree for the address of the leader if `follows` is set.
+    mutating func learnNames(follows: Bool) {
+        guard let fields = page?.read(), askAt <= BootClock.now(),
+            BootClock.now() < fields.validUntil
+        else { return }
+        let isOld = status?.answer.decree != fields.decree || status?.answer.leader != fields.leader
+        guard clusterID != fields.clusterID || (follows && fields.answer == .follower && isOld),
+            var electd = try? Electd(socket: "\(runtime)/electd.sock")
+        else { return }
+        electd.timeout = UnitWatch.limit
+        if let new = try? electd.status() { (status, clusterID) = (new, fields.clusterID) }
+        askAt = BootClock.now() + 50_000_000
+    }
+
+    /// The variables for the units of this host; none while it is unsure.
+    mutating func environments(_ holding: Holding?) -> [Side: String] {
+        guard let status, let fields = page?.read(), fields.clusterID == clusterID else {
+            return [:]
+        }
+        let cluster = "ELECTD_CLUSTER=\(status.cluster)\n"
+        if let holding {
+            return [
+                .leader:
+                    "\(cluster)ELECTD_LEADER=\(fields.selfName)\nELECTD_EPOCH=\(holding.epoch)\n"
+            ]
+        }
+        guard fields.answer == .follower, BootClock.now() < fields.validUntil,
+            status.answer.leader == fields.leader
+        else { return [:] }
+        let address = status.answer.leaderAddress ?? ""
+        let text = """
+            ELECTD_LEADER=\(fields.leader)
+            ELECTD_LEADER_ADDRESS=\(address)
+            ELECTD_LEADER_HOST=\((try? Endpoint(address))?.host ?? "")
+
+            """
+        return [.follower: cluster + text]
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Glibc
+import Linux
+import Systemd
+
+/// Reads and writes the files of `SwitchFile`, for the companion and the guard.
+struct SwitchDirectory: ~Copyable {
+    private let directory: Directory
+    private let undo: Directory
+    private let runtime: String
+
+    init(runtime: String) throws(SystemError) {
+        let directory = try Directory.open(SwitchFile.directory(runtime: runtime))
+        let undo = try Directory.create(SwitchFile.undo.path(runtime: runtime), mode: 0o755)
+        self.directory = directory
+        self.undo = undo
+        self.runtime = runtime
+    }
+
+    var state: SwitchState {
+        var state = SwitchState(
+            listed: read(.units)?.words,
+            markers: markers,
+            isFenced: has(.fenced),
+            hasObjected: has(.undemoted),
+            isUpgraded: has(.upgraded),
+            inherited: read(.inherited)?.words ?? []
+        )
+        for side in Side.allCases {
+            state.environments[side] = read(side.environment)
+            guard let numbers = read(side.gate)?.words.compactMap({ UInt64($0) }) else { continue }
+            state.grants[side] = Grant(epoch: numbers.first ?? 0, since: numbers.last ?? 0)
+        }
+        return state
+    }
+
+    var markers: [String: Marker] {
+        var markers: [String: Marker] = [:]
+        for name in entries(of: undo.path) where markers[name.stem] != .finished {
+            guard let text = contents(of: "\(undo.path)/\(name)") else { continue }
+            markers[name.stem] = text.isEmpty ? .begun : .finished
+        }
+        return markers
+    }
+
+    func open(_ side: Side, epoch: UInt64) throws(SystemError) {
+        try write(side.gate, "\(epoch) \(monotonicMicroseconds())\n")
+    }
+
+    /// For a promotion that was started before it had the lines that create markers.
+    func markBegun(_ unit: String) {
+        for name in DropIn.markerNames(of: unit) { _ = try? undo.create(name, mode: 0o644) }
+    }
+
+    func markFinished(_ unit: String) {
+        for name in DropIn.markerNames(of: unit) {
+            // The unit's UMask= may have left the file read-only.
+            _ = unsafe chmod("\(undo.path)/\(name)", 0o644)
+            overwrite("\(undo.path)/\(name)", with: "finished\n")
+        }
+    }
+
+    func clearDemotion() throws(SystemError) {
+        try remove(.undemoted)
+        guard has(.fenced) else { return }
+        for name in entries(of: undo.path) { try undo.removeIfPresent(name) }
+        try remove(.fenced)
+    }
+
+    /// Kills the units of `Fence=`, and records it if their processes are gone within 100 ms.
+    func fence() {
+        guard let units = read(.fence)?.words, !units.isEmpty, !has(.fenced) else { return }
+        let groups = ControlGroups(of: units)
+        // systemd may restart the service before its group is seen empty.
+        let killed = Set(groups.processes)
+        groups.kill()
+        for _ in 0..<50 {
+            if killed.isDisjoint(with: groups.processes) {
+                // The guard and the companion may both be here.
+                _ = try? directory.create(SwitchFile.fenced.rawValue, mode: 0o644)
+                return say(
+                    4,
+                    "a demotion has failed or is late: killed \(units.joined(separator: " "))"
+                )
+            }
+            rest(2_000_000)
+        }
+    }
+
+    func has(_ file: SwitchFile) -> Bool { (try? directory.contains(file.rawValue)) ?? false }
+
+    func read(_ file: SwitchFile) -> String? {
+        has(file) ? contents(of: file.path(runtime: runtime)) : nil
+    }
+
+    func write(_ file: SwitchFile, _ text: String) throws(SystemError) {
+        try directory.replace(file.rawValue, with: Array(text.utf8), mode: 0o644, durable: false)
+    }
+
+    func write(_ file: SwitchFile, lines: [String]) throws(SystemError) {
+        try write(file, lines.map { "\($0)\n" }.joined())
+    }
+
+    func remove(_ file: SwitchFile) throws(SystemError) {
+        try directory.removeIfPresent(file.rawValue)
+    }
+}

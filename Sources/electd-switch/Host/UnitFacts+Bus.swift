@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Systemd
+
+extension UnitFacts {
+    private static let stops = [
+        "ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo",
+    ]
+    static let stopsWith = ["PartOf", "BindsTo", "Requires", "Requisite", "StopPropagatedFrom"]
+
+    static let properties = Set(
+        stops + stopsWith + [
+            "Id", "LoadState", "Triggers", "Accept", "Wants", "WantedBy", "Before", "After",
+            "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
+            "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName", "Persistent",
+            "TimersMonotonic",
+        ]
+    )
+
+    /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
+    init(of unit: String, _ values: [String: BusValue]) {
+        func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
+        func names(_ properties: [String]) -> [String] { properties.flatMap { value($0).texts } }
+        func commands(_ name: String) -> [[String]] { value(name).list.map { $0[1].texts } }
+
+        self.init(load: value("LoadState").text)
+        dependents = names(Self.stops + ["Triggers"])
+        if value("Accept").number == 1 {
+            // Each connection is a new instance.
+            let template = "\(unit.stem.prefix { $0 != "@" })@.service"
+            dependents = dependents.filter { $0.template != template } + [template]
+        }
+        dependsOn = names(Self.stopsWith)
+        (needs, neededBy) = (names(["Wants", "Requires"]), names(["WantedBy", "RequiredBy"]))
+        (before, after) = (value("Before").texts, value("After").texts)
+        dropIns = value("DropInPaths").texts.map(\.fileName)
+        conditions = value("Conditions").list
+            .filter { $0[0].text == "ConditionPathExists" && $0[1].number + $0[2].number == 0 }
+            .map { $0[3].text }
+        hasFile =
+            load == "loaded" && value("FragmentPath").text != "" && value("Transient").number == 0
+        isOneshot = value("Type").text == "oneshot"
+        remainsAfterExit = value("RemainAfterExit").number == 1
+        hasStopCommand = (commands("ExecStop") + commands("ExecStopPost")).contains {
+            $0.last?.hasPrefix(SwitchFile.undo.path()) != true
+        }
+
+        let programs = commands("ExecStart").compactMap { $0.first?.fileName }
+        // The stop command of a promotion ends what it has started elsewhere.
+        if !isPromotion {
+            escape = programs.first { ["su", "docker", "docker-compose"].contains($0) }
+        }
+        if value("PAMName").text != "" { escape = "PAMName=" }
+        if value("SourcePath").text.hasSuffix(".kube") { escape = "podman kube" }
+
+        repetition = value("TimersMonotonic").list.map {
+            "\($0[0].text.dropLast("USec".count))Sec="
+        }
+        .first { ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0) }
+        if value("Persistent").number == 1 { repetition = "Persistent=" }
+    }
+}

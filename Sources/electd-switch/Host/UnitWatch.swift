@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Linux
+import Systemd
+
+/// Keeps the set of units and their states up to date. It asks systemd only after an event: for the
+/// definitions after a reload, and for all states with one call when a unit has changed.
+struct UnitWatch: ~Copyable {
+    /// The service manager usually replies within milliseconds. A longer wait could miss the end of
+    /// a lease.
+    static let limit = Duration.milliseconds(200)
+    /// Long work is spread over turns of this length, for the same reason.
+    private static let turn: Int64 = 50_000_000
+    /// While the job runs, states are read no more often than this, so that systemd starts it first.
+    private static let pause: Int64 = 100_000_000
+
+    private(set) var set: UnitSet
+    private(set) var states: [String: UnitState] = [:]
+    /// Counts the changes of `set`.
+    private(set) var generation = 0
+    /// Why the last `update` could not reach systemd.
+    private(set) var error: BusError?
+
+    private let configuredFence: [String]
+    private var bus: UnitBus?
+    private var facts: [String: UnitFacts] = [:]
+    private var realNames: [String: String] = [:]
+    private var watched: Set<String> = []
+    /// Units outside the set that got a job. systemd may have loaded them only now.
+    private var newcomers: Set<String> = []
+    private var details: [String: UnitState] = [:]
+    private var grants: [Side: Grant] = [:]
+    private var isSetStale = true
+    private var areStatesStale = true
+    private var readAt: Int64 = 0
+    private var turnEnd: Int64 = 0
+
+    init(target: String, fence: [String]) {
+        self.set = UnitSet([:], target: target)
+        configuredFence = fence
+    }
+
+    var descriptor: Int32? { mutating get { bus?.descriptor } }
+
+    /// Whether `update` has something to read.
+    var hasWork: Bool { isSetStale || areStatesStale || !newcomers.isEmpty }
+
+    // The supervisor repeats a request that has no effect, so errors need no handling here.
+
+    mutating func start(_ unit: String) {
+        try? bus?.start(unit)
+        (areStatesStale, readAt) = (true, BootClock.now())
+    }
+
+    mutating func stop(_ unit: String, alone: Bool) {
+        try? bus?.stop(unit, alone: alone)
+        areStatesStale = true
+    }
+
+    mutating func reload() {
+        try? bus?.reload()
+        forget()
+    }
+
+    /// Returns whether `set` and `states` are current.
+    mutating func update(_ files: SwitchState) -> Bool {
+        turnEnd = BootClock.now() + Self.turn
+        if files.grants != grants { (grants, details, areStatesStale) = (files.grants, [:], true) }
+        do throws(BusError) {
+            let isCurrent = try read(files)
+            error = nil
+            return isCurrent
+        } catch {
+            (self.error, areStatesStale) = (error, true)
+            return false
+        }
+    }
+
+    private mutating func read(_ files: SwitchState) throws(BusError) -> Bool {
+        if bus == nil {
+            bus = try UnitBus(limit: Self.limit)
+            forget()
+        }
+        try readEvents()
+        guard hasWork else {
+            if states.values.contains(where: { $0.isDown && $0.runs }) { readEvidence() }
+            return true
+        }
+        if grants[.leader] != nil, BootClock.now() < readAt + Self.pause { return false }
+        if isSetStale, try !readSet(files) { return false }
+        try readStates()
+        // A reload or a job that came before these states may have changed the set.
+        try readEvents()
+        guard try readNewcomers(), !isSetStale, try readDetails() else {
+            areStatesStale = true
+            return false
+        }
+        readAt = BootClock.now()
+        try readEvents()
+        return true
+    }
+
+    private mutating func forget() { (facts, newcomers, isSetStale) = ([:], [], true) }
+
+    private mutating func readEvents() throws(BusError) {
+        do throws(BusError) {
+            while let event = try bus?.nextEvent() {
+                switch event {
+                case .reload: forget()
+                case .changed(let unit), .jobQueued(let unit):
+                    if watched.contains(unit) || watched.contains(unit.template) {
+                        (details[unit], areStatesStale) = (nil, true)
+                    } else if event == .jobQueued(unit: unit), facts[unit] == nil {
+                        newcomers.insert(unit)
+                    }
+                }
+            }
+        } catch {
+            bus = nil
+            throw error
+        }
+    }
+
+    // The next functions return false if the turn has ended first.
+
+    private mutating func readSet(_ files: SwitchState) throws(BusError) -> Bool {
+        let listed = files.listed ?? []
+        var unread = configuredFence + (listed + GateFiles().units).filter { !$0.isTemplate }
+        while true {
+            for unit in unread where facts[unit] == nil {
+                guard BootClock.now() < turnEnd else { return false }
+                try readFacts(of: unit)
+            }
+            let fence = configuredFence.map { realNames[$0] ?? $0 }
+            let new = UnitSet(facts, target: set.leader.target, fence: fence)
+            unread = new.unread
+            guard unread.isEmpty else { continue }
+            (set, isSetStale) = (new, false)
+            generation += 1
+            watched = Set([new.leader, new.follower].flatMap { [$0.target] + $0.units })
+            watched.formUnion(listed + [Observation.shutdown])
+            return true
+        }
+    }
+
+    private mutating func readFacts(of unit: String) throws(BusError) {
+        // systemd describes only instances.
+        let name = unit.isTemplate ? unit.with(instance: "electd") : unit
+        var values: [String: BusValue] = ["LoadState": .text("not-found")]
+        do throws(BusError) {
+            values = try bus?.values(UnitFacts.properties, of: name) ?? values
+        } catch {
+            guard error.isBadName else { throw error }
+        }
+        let real = unit.isTemplate ? unit : values["Id"]?.text ?? unit
+        // An alias has no relations of its own.
+        facts[unit] = UnitFacts()
+        facts[real] = UnitFacts(of: real, values)
+        realNames[unit] = real == unit ? nil : real
+    }
+
+    private mutating func readNewcomers() throws(BusError) -> Bool {
+        // A shutdown gives every unit a job, and starts none of ours.
+        if states[Observation.shutdown]?.job == "start" { newcomers = [] }
+        while let unit = newcomers.first {
+            guard BootClock.now() < turnEnd else { return false }
+            if facts[unit] == nil {
+                try readFacts(of: unit)
+                if watched.isDisjoint(with: facts[unit]?.dependsOn ?? []) {
+                    facts[unit] = nil
+                } else {
+                    // Drop the instances and transient units that have gone since the last time.
+                    for gone in watched where states[gone] == nil { facts[gone] = nil }
+                    isSetStale = true
+                }
+            }
+            newcomers.remove(unit)
+        }
+        return true
+    }
+
+    private mutating func readStates() throws(BusError) {
+        let patterns = watched.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
+        let units = try bus?.units(matching: patterns) ?? []
+        (states, areStatesStale) = ([:], false)
+        for unit in units {
+            states[unit.name] = UnitState(active: unit.active, sub: unit.sub, job: unit.job)
+        }
+        readEvidence()
+    }
+
+    /// Asks the kernel what the units without a main process have left.
+    private mutating func readEvidence() {
+        let quiet = watched.union(states.keys).sorted().filter { unit in
+            states[unit].map { $0.isDown || $0.sub == "exited" } ?? true
+        }
+        let populated = ControlGroups(of: quiet).populated
+        let addressed = floatingAddresses(of: quiet).map(\.unit)
+        for unit in populated.union(addressed) where states[unit] == nil {
+            states[unit] = UnitState()
+        }
+        for unit in populated.union(quiet) {
+            states[unit]?.hasProcesses = populated.contains(unit)
+            states[unit]?.hasAddress = addressed.contains(unit)
+        }
+    }
+
+    private mutating func readDetails() throws(BusError) -> Bool {
+        for side in grants.keys {
+            for unit in set[side].expected.union([set[side].target]) {
+                guard var state = states[unit],
+                    state.isDown ? state.job.isEmpty : unit.isService
+                else { continue }
+                if let known = details[unit], known.sub == state.sub {
+                    (state.triedAt, state.result) = (known.triedAt, known.result)
+                    state.restarts = known.restarts
+                } else {
+                    guard BootClock.now() < turnEnd else { return false }
+                    try readDetails(of: unit, into: &state)
+                }
+                (states[unit], details[unit]) = (state, state)
+            }
+        }
+        return true
+    }
+
+    private mutating func readDetails(of unit: String, into state: inout UnitState) throws(BusError)
+    {
+        if state.isDown {
+            state.triedAt = try bus?.value("ConditionTimestampMonotonic", of: unit).number ?? 0
+        }
+        guard unit.isService else { return }
+        state.restarts = try bus?.value("NRestarts", in: "Service", of: unit).number ?? 0
+        if state.isDown || state.awaitsRestart {
+            state.result = try bus?.value("Result", in: "Service", of: unit).text ?? ""
+        }
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The lines of the `UnitReport`, from the same observation as the decisions of the supervisor.
+
+import Control
+
+extension Observation {
+    private static let stopped = "inactive stopped"
+
+    /// One line for the state of each unit.
+    var states: [UnitReport.Line] {
+        Side.allCases.flatMap { side in
+            all(side).dropFirst().map { line(of: $0, side) }
+        }
+    }
+
+    /// The first unit of the leader that fails, and how. One that was stopped by hand does not.
+    var failure: String? {
+        guard files.grants[.leader] != nil else { return nil }
+        return states.first { $0.kind == .missing && $0.detail != Self.stopped }
+            .map { "\($0.unit) \($0.detail)" }
+    }
+
+    private func line(of unit: String, _ side: Side) -> UnitReport.Line {
+        let (state, facts) = (self[unit], set[unit])
+        guard let grant = files.grants[side] else { return line(ofClosed: unit, side) }
+        guard set[side].expected.contains(unit), facts.load != "masked" else {
+            return .init(state.isDown ? .idle : .running, unit)
+        }
+        if state.awaitsRestart { return .init(.missing, unit, "restarting \(state.result)") }
+        if !state.isDown {
+            let isAtWork =
+                state.active != "activating" || (facts.isOneshot && !facts.remainsAfterExit)
+            return .init(isAtWork ? .running : .starting, unit)
+        }
+        if !state.job.isEmpty { return .init(.starting, unit) }
+        if facts.load != "loaded" { return .init(.missing, unit, "\(state.active) \(facts.load)") }
+        if state.triedAt < grant.since {
+            return .init(.missing, unit, "\(state.active) not-started")
+        }
+        if state.active == "failed" {
+            return .init(.missing, unit, "failed \(unit.isService ? state.result : "start-failed")")
+        }
+        let isDone = facts.isOneshot && !facts.remainsAfterExit
+        return isDone ? .init(.idle, unit) : .init(.missing, unit, Self.stopped)
+    }
+
+    private func line(ofClosed unit: String, _ side: Side) -> UnitReport.Line {
+        let state = self[unit]
+        let isAwaited =
+            side == .leader
+            ? files.listed != nil && lease != nil && !state.hasEnded
+            : files.grants[.leader] == nil && state.runs
+        if isAwaited {
+            var what = state.hasAddress ? "has left its address" : "has a queued job"
+            if state.hasProcesses { what = "has left processes" }
+            if !state.isDown { what = unit.isMount ? "is still mounted" : "is \(state.active)" }
+            return .init(.stopping, unit, what)
+        }
+        if state.runs {
+            let kind: UnitReport.Kind = files.inherited.contains(unit) ? .inherited : .stray
+            return .init(kind, unit, set[side].chain(to: unit))
+        }
+        return .init(files.markers[unit] == nil || files.isFenced ? .idle : .undemoted, unit)
+    }
+}
+
+extension UnitSet {
+    /// Every host has these, and the sandbox of a service requires them.
+    private static let systemMounts: Set = [
+        "-", "usr", "var", "tmp", "var-tmp", "var-lib", "var-log", "var-cache", "run", "home",
+    ]
+
+    /// The faults of the set-up, and the limits that apply to it; see LIMITS in electd-switch(8).
+    func limits(runtime: String = SwitchFile.defaultRuntime) -> [UnitReport.Line] {
+        var lines = fenceFaults
+        for side in Side.allCases {
+            let group = self[side]
+            lines += group.vital.map { .init(.vital, $0, group.chain(to: $0)) }
+            for unit in group.units where self[unit].hasFile {
+                let facts = self[unit]
+                if !facts.conditions.contains(side.gate.path(runtime: runtime)) {
+                    lines.append(.init(.ungated, unit))
+                }
+                if group.members.contains(unit) {
+                    if let other = facts.bootTarget {
+                        lines.append(.init(.alsoEnabled, unit, "\(other) \(group.target)"))
+                    }
+                } else if facts.dropIns.contains(DropIn.memberName(side)) {
+                    lines.append(.init(.notEnabled, unit))
+                }
+            }
+        }
+        return lines + leader.units.flatMap(limits(of:))
+    }
+
+    private func limits(of unit: String) -> [UnitReport.Line] {
+        let facts = self[unit]
+        var lines = facts.needs.sorted().filter(isOutside).map {
+            UnitReport.Line(.outside, $0, unit)
+        }
+        if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
+        if let escape = facts.escape { lines.append(.init(.escapes, unit, escape)) }
+        if let repetition = facts.repetition { lines.append(.init(.repeats, unit, repetition)) }
+        if facts.isPromotion, fence.isEmpty { lines.append(.init(.unfenced, unit)) }
+        if unit.isMount { lines.append(.init(.mount, unit)) }
+        return lines
+    }
+
+    /// Whether a unit that the job needs starts on every host, and may not be meant to.
+    private func isOutside(_ unit: String) -> Bool {
+        guard leader.parents[unit] == nil, !unit.hasPrefix("systemd-") else { return false }
+        if unit.isMount { return !Self.systemMounts.contains(unit.stem) }
+        let facts = self[unit]
+        let isDaemon =
+            unit.isService && facts.hasFile && !facts.isOneshot && facts.bootTarget == nil
+        return (isDaemon || unit.hasSuffix(".socket")) && !isVital(unit) && !fence.contains(unit)
+    }
+}

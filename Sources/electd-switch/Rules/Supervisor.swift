@@ -1,0 +1,361 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Decides when units start, stop and are killed. It has no clock, no bus and no file: observations
+// and time go in, and actions come out in the order in which they must be done.
+//
+//              list, open               close                  all have ended: no list
+//      down ───────────────▶ up ─────────────────▶ stopping ───────────────────────────▶ down
+//                             ◀─── called off ────────┘
+//
+// The phase is not a field. It follows from the files `units` and `permitted`, so a companion can
+// crash after any action, and the next one continues. The fields only space out repetitions.
+//
+// The lease page is enough to stop the units. To start them, electd must also have said that this
+// companion holds the leadership.
+
+struct Supervisor {
+    enum Action: Equatable {
+        /// Writes the units that may still run. With nil there are none, and a hand-over continues.
+        case list([String]?)
+        case setEnvironment(Side, String)
+        case open(Side, epoch: UInt64)
+        case close(Side)
+        case start(String)
+        /// With `alone`, systemd ignores the order and the units that depend on this one.
+        case stop(String, alone: Bool)
+        case terminate(String)
+        case kill([String])
+        /// Kills the units of `Fence=`, and records it when their processes are gone.
+        case fence
+        case markFinished(String)
+        /// Tells electd that the demotion of these units has failed.
+        case object([String])
+        /// Removes the objection, and after a fence also its record and the markers.
+        case clearDemotion
+        case inherit([String])
+        case letGo
+        case log(String)
+        case warn(String)
+        case exit
+    }
+
+    private enum Attempt: Hashable {
+        case start(Side)
+        case stop(String)
+        case kill(Side)
+    }
+
+    /// The pause before a start, stop or kill is repeated. It gives `ExecStopPost=` time to run.
+    static let retryTime: Int64 = 1_000_000_000
+    /// From SIGTERM to SIGKILL: for follower units at a promotion, and for the processes that a
+    /// stopped unit leaves behind.
+    static let shortStop: Int64 = 1_000_000_000
+    /// How long a planned stop waits for a promotion. systemd does not undo an interrupted one.
+    static let promotionTime: Int64 = 10_000_000_000
+    /// How long an ending companion waits for killed units.
+    static let killTime: Int64 = 5_000_000_000
+
+    private let holdLimit: Int64
+    private var actions: [Action] = []
+    private var attempts: [Attempt: Int64] = [:]
+    private var terminatedAt: [String: Int64] = [:]
+    private var stoppingSince: Int64?
+    private var endingSince: Int64?
+    private var leadingSince: Int64?
+    /// These units start again if the hand-over is called off.
+    private var ranBefore: [String] = []
+    private var knownStrays: [String] = []
+    /// Whether the last step waits for something that causes no event.
+    private(set) var isPolling = false
+
+    init(holdLimit: Int64) { self.holdLimit = holdLimit }
+
+    /// If there are actions, the caller must do them, observe again, and take the next step.
+    mutating func step(_ seen: Observation, at now: Int64) -> [Action] {
+        (actions, isPolling) = ([], false)
+        attempts = attempts.filter { now < $1 + Self.retryTime }
+        terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
+        endingSince = seen.isEnding ? endingSince ?? now : nil
+        leadingSince = seen.lease == nil ? nil : leadingSince ?? now
+        if seen.isCurrent { recordFinishedPromotions(seen) }
+        stepFollower(seen, at: now)
+        if let grant = seen.files.grants[.leader] {
+            stepUp(seen, grant, at: now)
+        } else if seen.files.listed != nil {
+            stepStopping(seen, at: now)
+        } else {
+            stepDown(seen, at: now)
+        }
+        return actions
+    }
+
+    // The units of the leader.
+
+    private mutating func stepDown(_ seen: Observation, at now: Int64) {
+        if seen.hold == .letGo { actions.append(.letGo) }
+        if seen.isEnding { return actions.append(.exit) }
+        guard seen.isCurrent else { return }
+        guard seen.reasonToStop(at: now) == nil else { return stopStrays(seen, at: now) }
+        // The first release kept no files, so after an upgrade only the target shows its units.
+        if seen.hold == .held || seen[seen.set.leader.target].runs { open(seen, at: now) }
+    }
+
+    private mutating func open(_ seen: Observation, at now: Int64) {
+        guard let lease = seen.lease, let environment = seen.environments[.leader],
+            seen.files.grants[.follower] == nil,
+            seen.set.follower.units.isEmpty
+                || seen.all(.follower).allSatisfy({ !seen[$0].runs || isGivenUp($0, at: now) })
+        else { return }
+        let target = seen.set.leader.target
+        // The list comes first, so that the guard and a hand-over know every unit that starts.
+        actions += [
+            .list(seen.names(.leader)), .clearDemotion, .setEnvironment(.leader, environment),
+            .open(.leader, epoch: lease.epoch), .start(target),
+        ]
+        actions += ranBefore.map { .start($0) }
+        actions.append(.log("this host leads under epoch \(lease.epoch): starting \(target)"))
+        (attempts, stoppingSince, ranBefore) = ([.start(.leader): now], nil, [])
+    }
+
+    /// A busy mount of a follower cannot be killed, and must not keep the job from starting.
+    private func isGivenUp(_ unit: String, at now: Int64) -> Bool {
+        unit.isMount && now >= (leadingSince ?? now) + Self.shortStop
+    }
+
+    private mutating func stepUp(_ seen: Observation, _ grant: Grant, at now: Int64) {
+        var reason = seen.reasonToStop(at: now)
+        if seen.lease?.epoch != grant.epoch || seen.files.isFenced {
+            reason = reason ?? "the lease of this host was interrupted"
+        }
+        if let reason {
+            ranBefore = seen.set.leader.units.filter { !seen[$0].isDown }
+            actions.append(.close(.leader))
+            var closed = seen
+            closed.isCurrent = false
+            stepStopping(closed, at: now)
+            return actions.append(
+                .log("\(reason): stopping \(seen.set.leader.target) and its units")
+            )
+        }
+        if let environment = seen.environments[.leader], seen.files.environments[.leader] == nil {
+            // An earlier release has opened the gate.
+            actions.append(.setEnvironment(.leader, environment))
+        }
+        guard seen.isCurrent else { return }
+        if seen.files.isUpgraded || !seen.files.inherited.isEmpty { actions.append(.inherit([])) }
+        let names = seen.names(.leader)
+        if seen.files.listed != names { actions.append(.list(names)) }
+        startMissing(.leader, seen, at: now)
+    }
+
+    private mutating func stepStopping(_ seen: Observation, at now: Int64) {
+        let since = stoppingSince ?? now
+        stoppingSince = since
+        let all = seen.all(.leader)
+        let left = all.filter { !seen[$0].hasEnded }
+        let promoted = all.filter { seen.files.markers[$0] != nil }
+        let mustFence =
+            !seen.files.promoted.isEmpty && !seen.files.isFenced && !seen.set.fence.isEmpty
+        if seen.isShuttingDown,
+            left.contains(where: { $0.isService && seen[$0].active == "deactivating" })
+        {
+            // At a shutdown, a service has its whole TimeoutStopSec=.
+            endingSince = endingSince.map { _ in now }
+        }
+        let overdue = endingSince.map { now - $0 - holdLimit } ?? 0
+        // Another host may lead now, or will do so without waiting any longer.
+        let isOver = seen.lease == nil || seen.hold == .lost || seen.hasNewEpoch || overdue > 0
+
+        if seen.isCurrent, seen.hold == .held, seen.reasonToStop(at: now) == nil {
+            // Under a new epoch or after a fence, all units must start afresh. A busy mount cannot.
+            let isUnbroken = !isOver && !seen.files.isFenced
+            if isUnbroken || (left.allSatisfy(\.isMount) && !mustFence) {
+                return open(seen, at: now)
+            }
+        }
+        if isOver {
+            if isDue(.kill(.leader), at: now) { actions.append(.kill(seen.files.killable)) }
+        } else if let lease = seen.lease, now < lease.stopAt, now < since + Self.promotionTime,
+            seen.mayBePromoting
+        {
+            return
+        }
+        if mustFence, isOver || (seen.isCurrent && left.isEmpty) { actions.append(.fence) }
+        stop(seen.isCurrent ? left : [seen.set.leader.target], .leader, seen, at: now)
+
+        if overdue > Self.killTime {
+            actions.append(.warn("cannot end \(left.joined(separator: " ")): exiting anyway"))
+            return actions += seen.isShuttingDown ? [.list(nil), .exit] : [.exit]
+        }
+        guard seen.isCurrent else { return }
+        let listed = left + promoted.filter { !left.contains($0) }
+        if !listed.isEmpty, listed != seen.files.listed { return actions.append(.list(listed)) }
+        if left.isEmpty, !mustFence { finishStop(seen, mayObject: !isOver && !seen.isEnding) }
+    }
+
+    private mutating func finishStop(_ seen: Observation, mayObject: Bool) {
+        let undemoted = seen.files.isFenced ? [] : seen.files.promoted
+        // A promotion that never succeeded must not keep the leadership on this host.
+        let failed = undemoted.filter { seen.files.markers[$0] == .finished }
+        if !undemoted.isEmpty, !seen.files.hasObjected {
+            let names = undemoted.joined(separator: " ")
+            actions.append(
+                .warn("the stop command of \(names) has not succeeded, and there is no Fence=")
+            )
+        }
+        if mayObject, !failed.isEmpty {
+            if !seen.files.hasObjected { actions.append(.object(failed)) }
+        } else {
+            actions += [.list(nil), .clearDemotion]
+            (stoppingSince, ranBefore) = (nil, [])
+        }
+        if seen.hold == .letGo { actions.append(.letGo) }
+    }
+
+    private mutating func recordFinishedPromotions(_ seen: Observation) {
+        for unit in seen.files.promoted
+        where seen.files.markers[unit] == .begun && seen[unit].sub == "exited"
+            && !seen[unit].hasProcesses
+        {
+            actions.append(.markFinished(unit))
+        }
+    }
+
+    /// Stops units that were started before they had a gate. A queued start is left to the gate,
+    /// because cancelling it would make `systemctl start` fail on a follower.
+    private mutating func stopStrays(_ seen: Observation, at now: Int64) {
+        let running = seen.all(.leader).filter { seen[$0].runs }
+        let inherited = running.filter {
+            seen.files.isUpgraded || seen.files.inherited.contains($0)
+        }
+        if seen.files.isUpgraded || inherited != seen.files.inherited {
+            actions.append(.inherit(inherited))
+        }
+        let strays = running.filter { !inherited.contains($0) }
+        for unit in strays where !knownStrays.contains(unit) {
+            actions.append(.warn("\(unit) runs although this host does not lead: stopping it"))
+        }
+        knownStrays = strays
+        stop(strays, .leader, seen, at: now)
+    }
+
+    // The units of a follower.
+
+    private mutating func stepFollower(_ seen: Observation, at now: Int64) {
+        let target = seen.set.follower.target
+        let mayFollow = seen.lease == nil && seen.files.listed == nil && !seen.isEnding
+        let environment = seen.environments[.follower]
+        if seen.files.grants[.follower] != nil {
+            if mayFollow, environment == nil || environment == seen.files.environments[.follower] {
+                if seen.isCurrent { startMissing(.follower, seen, at: now) }
+                return
+            }
+            actions.append(.close(.follower))
+            stop(
+                seen.all(.follower).filter { $0 == target || seen[$0].runs },
+                .follower,
+                seen,
+                at: now
+            )
+            return actions.append(
+                .log("this host no longer follows that leader: stopping \(target)")
+            )
+        }
+        guard seen.isCurrent, !seen.set.follower.units.isEmpty else { return }
+        let left = seen.all(.follower).filter { seen[$0].runs }
+        stop(left, .follower, seen, at: now)
+        if !left.isEmpty, let leadingSince, seen.files.grants[.leader] == nil {
+            isPolling = true
+            if now >= leadingSince + Self.shortStop, isDue(.kill(.follower), at: now) {
+                actions.append(.kill(left))
+            }
+        }
+        if left.isEmpty, mayFollow, let environment {
+            actions += [
+                .setEnvironment(.follower, environment), .open(.follower, epoch: 0), .start(target),
+                .log("this host follows: starting \(target)"),
+            ]
+            attempts = [.start(.follower): now]
+        }
+    }
+
+    // Both.
+
+    private mutating func startMissing(_ side: Side, _ seen: Observation, at now: Int64) {
+        let group = seen.set[side]
+        let missing = ([group.target] + group.units).filter { seen.needsStart($0, side) }
+        if !missing.isEmpty, !seen.isShuttingDown, isDue(.start(side), at: now) {
+            actions += missing.map { .start($0) }
+        }
+    }
+
+    /// Asks systemd to stop these units, and ends the processes that it leaves behind.
+    private mutating func stop(_ units: [String], _ side: Side, _ seen: Observation, at now: Int64)
+    {
+        // At a shutdown, systemd would stop mounts and sockets only after this companion. And it
+        // would pass a stop on to a vital unit. In both cases the order is kept here.
+        let alone = seen.isShuttingDown || !seen.set[side].vital.isEmpty
+        for unit in units {
+            let state = seen[unit]
+            if seen.isCurrent, state.isDown, state.job.isEmpty, state.runs {
+                isPolling = true
+                if state.hasProcesses { endLeftovers(of: unit, at: now) }
+                continue
+            }
+            let waits =
+                alone ? seen.set[unit].before.contains(where: units.contains) : state.job == "stop"
+            if !waits, isDue(.stop(unit), at: now) { actions.append(.stop(unit, alone: alone)) }
+        }
+    }
+
+    private mutating func endLeftovers(of unit: String, at now: Int64) {
+        if let last = terminatedAt[unit], now < last + Self.shortStop { return }
+        actions.append(terminatedAt[unit] == nil ? .terminate(unit) : .kill([unit]))
+        terminatedAt[unit] = now
+    }
+
+    private mutating func isDue(_ attempt: Attempt, at now: Int64) -> Bool {
+        guard attempts[attempt] == nil else { return false }
+        attempts[attempt] = now
+        return true
+    }
+}
+
+extension Observation {
+    /// Nil if the units of the leader may run.
+    fileprivate func reasonToStop(at now: Int64) -> String? {
+        if hold == .letGo { return "this host is about to hand over leadership" }
+        if isEnding { return "electd-switch stops" }
+        guard let lease, hold != .lost else { return "this host no longer leads" }
+        if now >= lease.stopAt { return "the lease of this host was not renewed in time" }
+        return mayRun ? nil : "this host is not ready"
+    }
+
+    /// Whether this host leads, and the units were started under another epoch.
+    fileprivate var hasNewEpoch: Bool {
+        guard let new = environments[.leader], let old = files.environments[.leader] else {
+            return false
+        }
+        return new != old
+    }
+
+    fileprivate var mayBePromoting: Bool {
+        self.set.leader.units.contains { unit in
+            self.set[unit].isPromotion
+                && (!isCurrent || (self[unit].active == "activating" && !self[unit].awaitsRestart))
+        }
+    }
+
+    /// systemd restarts failed services. The companion starts other failed members, and units that
+    /// were enabled later, were skipped before the gate opened, or waited for a failed unit.
+    fileprivate func needsStart(_ unit: String, _ side: Side) -> Bool {
+        let (group, state) = (set[side], self[unit])
+        guard state.isDown, state.job.isEmpty, let grant = files.grants[side],
+            unit == group.target || group.expected.contains(unit), set[unit].load == "loaded"
+        else { return false }
+        if state.triedAt < grant.since { return true }
+        let hasRestartRule = unit.isService && set[unit].dropIns.contains(DropIn.memberName(side))
+        return state.active == "failed" && group.members.contains(unit) && !hasRestartRule
+            && self[group.target].runs
+    }
+}

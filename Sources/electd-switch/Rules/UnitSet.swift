@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+
+/// Which units belong to the leader and which to a follower: the members of the target, the units
+/// that stop with a member or are triggered by one, and so on.
+///
+///      electd-leader.target ──▶ postgresql.service ──▶ postgresql@15-main.service
+///                           ──▶ backup.timer ──▶ backup.service
+struct UnitSet {
+    struct Group {
+        var target = ""
+        /// Without the target. A template stands for all its instances.
+        var units: [String] = []
+        /// The units that the target wants or requires.
+        var members: Set<String> = []
+        /// The units that a start of the target starts.
+        var expected: Set<String> = []
+        /// The vital units that were reached. They and the units on the way are left out.
+        var vital: [String] = []
+        var parents: [String: String] = [:]
+
+        /// How the unit was reached, as in `electd-leader.target > a.timer > a.service`.
+        func chain(to unit: String) -> String {
+            let parent = parents[unit] ?? parents[unit.template]
+            return parent.map { "\(chain(to: $0)) > \(unit)" } ?? unit
+        }
+    }
+
+    private(set) var leader = Group()
+    private(set) var follower = Group()
+    /// The units of `Fence=` that may be killed.
+    private(set) var fence: [String] = []
+    private(set) var fenceFaults: [UnitReport.Line] = []
+    let facts: [String: UnitFacts]
+    private let vital: VitalUnits
+
+    init(_ facts: [String: UnitFacts], target: String = Side.leader.target, fence: [String] = []) {
+        self.facts = facts
+        vital = VitalUnits(daemon: facts[VitalUnits.daemon] ?? UnitFacts())
+        var dependents = facts.mapValues(\.dependents)
+        for (unit, facts) in facts {
+            for other in facts.dependsOn { dependents[other, default: []].append(unit) }
+        }
+        leader = group(of: target, dependents)
+        // The follower's target belongs to the companion of the standard target.
+        follower.target = Side.follower.target
+        if target == Side.leader.target { follower = group(of: follower.target, dependents) }
+        for unit in fence {
+            if let fault = fault(ofFence: unit) {
+                fenceFaults.append(.init(.badFence, unit, fault))
+            } else {
+                self.fence.append(unit)
+            }
+        }
+    }
+
+    subscript(side: Side) -> Group { side == .leader ? leader : follower }
+    subscript(unit: String) -> UnitFacts { facts[unit] ?? UnitFacts() }
+
+    /// The units whose facts are still needed to complete the set.
+    var unread: [String] {
+        let reached = [leader, follower].flatMap { group in
+            [group.target] + group.parents.keys
+                + group.units.flatMap { self[$0].needs }
+                .filter(\.isService)
+        }
+        return Set(reached + [VitalUnits.daemon]).filter { facts[$0] == nil }.sorted()
+    }
+
+    func isVital(_ unit: String) -> Bool { vital.contains(unit, self[unit], isChosen: true) }
+
+    /// Whether a unit that has left the leader's group may outlive the leadership. One that was
+    /// only disabled or deleted may not, because the next leader may still start it.
+    func isReleased(_ unit: String) -> Bool {
+        isVital(unit) || leader.parents[unit] != nil
+            || (self[unit].load == "loaded" && self[unit].bootTarget != nil)
+    }
+
+    private func fault(ofFence unit: String) -> String? {
+        if self[unit].load != "loaded" { return "is \(self[unit].load)" }
+        if isVital(unit) { return "is needed by this host" }
+        return self[unit].isOneshot ? "has no process of its own" : nil
+    }
+
+    private func group(of target: String, _ dependents: [String: [String]]) -> Group {
+        let wanted = self[target].needs + facts.filter { $1.neededBy.contains(target) }.keys
+        // `Wants=network-online.target` only asks for an order.
+        let members = Set(wanted).subtracting(VitalUnits.targets)
+        let targets = [target] + Side.allCases.map(\.target)
+        func isVital(_ unit: String) -> Bool {
+            vital.contains(unit, self[unit], isChosen: members.contains(unit))
+        }
+        func next(_ unit: String) -> [String] {
+            let all = (dependents[unit] ?? []) + (unit == target ? members : [])
+            return all.filter { !targets.contains($0) && !$0.hasSuffix(".device") }
+        }
+
+        let reached = search(from: [target]) { isVital($0) ? [] : next($0) }
+        var group = Group(target: target, parents: reached.parents)
+        group.vital = reached.units.filter(isVital)
+        let needed = search(from: group.vital) { unit in
+            reached.units.filter { next($0).contains(unit) }
+        }
+        // The gate of a template would also apply to its vital instance.
+        let spared = Set(
+            group.vital + needed.units.filter { !members.contains($0) || $0.isTemplate }
+        )
+        group.units = search(from: [target]) { next($0).filter { !spared.contains($0) } }.units
+        let units = Set(group.units)
+        group.members = members.intersection(units)
+        let started = search(from: group.members.sorted()) { self[$0].needs.filter(units.contains) }
+        group.expected = group.members.union(started.units)
+        return group
+    }
+}
+
+/// A breadth-first search. The result does not contain the roots.
+private func search(
+    from roots: [String],
+    next: (String) -> [String]
+) -> (units: [String], parents: [String: String]) {
+    var (queue, seen, parents) = (roots, Set(roots), [String: String]())
+    var index = 0
+    while index < queue.count {
+        for unit in next(queue[index]).sorted() where seen.insert(unit).inserted {
+            parents[unit] = queue[index]
+            queue.append(unit)
+        }
+        index += 1
+    }
+    return (Array(queue.dropFirst(roots.count)), parents)
+}

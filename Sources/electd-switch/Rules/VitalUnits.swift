@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The units that boot, login, the network or electd need. electd never gates, stops or kills them.
+struct VitalUnits {
+    static let daemon = "electd.service"
+
+    static let targets = Set(
+        [
+            "basic", "cryptsetup", "default", "emergency", "getty", "graphical", "halt", "local-fs",
+            "local-fs-pre", "multi-user", "network", "network-online", "network-pre", "nss-lookup",
+            "nss-user-lookup", "paths", "poweroff", "reboot", "remote-fs", "remote-fs-pre",
+            "rescue", "shutdown", "sockets", "swap", "sysinit", "time-sync", "timers",
+        ].map { "\($0).target" }
+    )
+
+    private static let units: Set = [
+        "-.mount", "-.slice", "system.slice", "user.slice", "init.scope", "user@.service",
+    ]
+
+    /// Services and sockets, without instance and type.
+    private static let names: Set = [
+        "user-runtime-dir", "dbus", "dbus-broker", "polkit",
+        "systemd-journald", "systemd-udevd", "systemd-logind", "systemd-user-sessions",
+        "ssh", "sshd", "dropbear", "getty", "serial-getty", "console-getty", "sssd",
+        "networking", "ifup", "dhcpcd", "NetworkManager", "wpa_supplicant", "systemd-networkd",
+        "systemd-networkd-wait-online", "systemd-resolved",
+        "electd", "electd-switch", "electd-guard", "electd-online", "electd-wait-leader",
+    ]
+
+    private static let tunnels: Set = [
+        "wg-quick", "openvpn", "openvpn-client", "openvpn-server", "strongswan",
+        "strongswan-starter", "tailscaled", "tinc", "zerotier-one", "nebula",
+    ]
+
+    private static let early = ["sysinit", "network-pre", "network", "network-online"].map {
+        "\($0).target"
+    }
+
+    private let neededByDaemon: Set<String>
+
+    init(daemon: UnitFacts) { neededByDaemon = Set(daemon.after + daemon.needs) }
+
+    /// - Parameter isChosen: whether the administrator has named this very unit. A tunnel or a
+    ///   routing daemon may be the job, but it never becomes a part of the job by a dependency.
+    func contains(_ unit: String, _ facts: UnitFacts, isChosen: Bool) -> Bool {
+        let name =
+            unit.isService || unit.hasSuffix(".socket")
+            ? String(unit.stem.prefix { $0 != "@" }) : ""
+        let isBootMount = unit.isMount && facts.dependents.contains(where: Self.targets.contains)
+        let isSession = unit.hasPrefix("session-") && unit.hasSuffix(".scope")
+        if Self.targets.contains(unit) || Self.names.contains(name) || isBootMount || isSession
+            || Self.units.contains(unit.template) || neededByDaemon.contains(unit)
+            || facts.before.contains(Self.daemon)
+        {
+            return true
+        }
+        return !isChosen
+            && (Self.tunnels.contains(name) || facts.before.contains(where: Self.early.contains))
+    }
+}

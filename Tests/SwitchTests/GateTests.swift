@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Foundation
+import Testing
+
+@testable import electd_switch
+
+@Suite("which units get a gate")
+final class GateTests {
+    private let root = "/tmp/electd-gates.\(UUID())"
+    private let target = Side.leader.target
+    private let wanted = "[Install]\nWantedBy=electd-leader.target\n"
+
+    deinit { try? FileManager.default.removeItem(atPath: root) }
+
+    /// The generated text for each unit. A relative name is below /etc/systemd/system.
+    private func generated(_ files: [String: String]) throws -> [String: String] {
+        for (name, text) in files {
+            let file = URL(
+                filePath: root + (name.hasPrefix("/") ? "" : "/etc/systemd/system/") + name
+            )
+            try FileManager.default.createDirectory(
+                at: file.deletingLastPathComponent(),
+                withIntermediateDirectories: true
+            )
+            try Data(text.utf8).write(to: file)
+        }
+        return Generator(root: root).dropIns.mapValues { $0.map(\.text).joined() }
+    }
+
+    @Test("units that stop with a member or are triggered by one, but not those that it only needs")
+    func closure() throws {
+        let texts = try generated([
+            "\(target).wants/db.service": "",
+            "\(target).d/more.conf": "[Unit]\nWants=network-online.target \\\n# why\n  data.mount",
+            "/usr/lib/systemd/system/db.service": "Requires=cache.service",
+            "/usr/lib/systemd/system/db@.service": "PartOf = db.service",
+            "dump@.service": "BindsTo=db@%i.service",
+            "cache.service": "# PartOf=db.service",
+            "a.timer": "Unit=b.service\n\(wanted)",
+            "c.socket": "Accept=yes\n\(wanted)",
+        ])
+        let units =
+            "a.timer b.service c.socket c@.service data.mount db.service db@.service dump@.service"
+        #expect(texts.keys.sorted() == units.words)
+        #expect(texts["db@.service"] == DropIn.gate(.leader, of: "db@.service").text)
+        #expect(texts["c.socket"]?.contains("After=") == false)
+    }
+
+    @Test("quadlets are found in subdirectories, by drop-ins and under other names")
+    func quadlets() throws {
+        let texts = try generated([
+            "/etc/containers/systemd/below/a.container": "Restart=always\n\(wanted)",
+            "/etc/containers/systemd/b.container": "",
+            "/etc/containers/systemd/b.container.d/leader.conf": wanted,
+            "/etc/containers/systemd/c.container": "ServiceName=d\n\(wanted)",
+        ])
+        #expect(texts.keys.sorted() == ["a.service", "b.service", "d.service"])
+        #expect(texts["a.service"]?.contains("Restart=") == false)
+    }
+
+    @Test("the default of Restart= fits the type, and only a promotion gets markers")
+    func services() throws {
+        let texts = try generated([
+            "a.service": "ExecStart=a\nExecStop=b\n\(wanted)",
+            "b.service":
+                "ExecStart=psql -c \"\\copy t\"\nType=oneshot\nRemainAfterExit=on\nExecStop=b\n\(wanted)",
+        ])
+        #expect(texts["a.service"]?.contains("Restart=always") == true)
+        #expect(texts["b.service"]?.contains("Restart=on-failure") == true)
+        #expect(texts.filter { $1.contains(DropIn.markers.text) }.map(\.key) == ["b.service"])
+    }
+
+    @Test("no unit that the host needs, and none on the way to one; a tunnel may be the job itself")
+    func vital() throws {
+        let texts = try generated([
+            "job.service": wanted,
+            "user.service": wanted,
+            "user@.service": "PartOf=job.service",
+            "keys.service": "PartOf=job.service",
+            "ssh.service": "Requires=keys.service\n\(wanted)",
+            "openvpn@.service": "PartOf=job.service",
+            "mesh@.service": "PartOf=job.service",
+            "electd.service.d/vpn.conf": "After=mesh@a.service",
+            "\(target).d/more.conf": "Wants=srv-a\\x2db.mount srv-c.mount wg-quick@out.service",
+            "/etc/fstab": "/dev/a /srv/a-b ext4 defaults\n/dev/c /srv/c ext4 rw,noauto",
+        ])
+        #expect(
+            texts.keys.sorted() == [
+                "job.service", "srv-c.mount", "user.service", "wg-quick@out.service",
+            ]
+        )
+    }
+
+    @Test(
+        "the companion writes only missing gates, falls back to the second directory, and removes them"
+    )
+    func files() throws {
+        _ = try generated(["/run/keep": ""])
+        let set = UnitSet([
+            target: UnitFacts(needs: ["a.service", "b.mount"]),
+            "a.service": UnitFacts(dropIns: ["zz-electd-leader.conf"]),
+        ])
+        let files = GateFiles(directories: ["\(root)/absent", "\(root)/run"], generated: root)
+        #expect(files.update(to: set.missingGates))
+        #expect(files.units == ["b.mount"])
+        #expect(!files.update(to: set.missingGates))
+        #expect(files.update(to: [:]))
+        #expect(entries(of: "\(root)/run") == ["keep"])
+    }
+
+    @Test("faults of the set-up are reported")
+    func limits() {
+        let facts = [
+            target: UnitFacts(needs: ["a.service"]),
+            Side.follower.target: UnitFacts(needs: ["a.service"]),
+            "a.service": UnitFacts(
+                needs: ["-.mount", "srv.mount"],
+                conditions: [SwitchFile.permitted.path()]
+            ),
+        ]
+        let set = UnitSet(facts, fence: ["ssh.service"])
+        #expect(set.fence.isEmpty)
+        #expect(
+            UnitReport(set.limits()).text == """
+                bad-fence ssh.service is needed by this host
+                ungated a.service
+                outside srv.mount a.service
+                both-targets a.service
+
+                """
+        )
+    }
+}

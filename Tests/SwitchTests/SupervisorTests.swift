@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Glibc
+import Testing
+
+@testable import electd_switch
+
+@Suite("the supervisor of the units")
+struct SupervisorTests {
+    private let target = Side.leader.target
+    private let second: Int64 = 1_000_000_000
+
+    /// A leader on which these members run.
+    private func leading(_ members: [String: UnitFacts]) -> Observation {
+        var seen = Observation(lease: Holding(stopAt: .max, killAt: .max, epoch: 7), hold: .held)
+        seen.set = UnitSet(
+            members.merging([target: UnitFacts(needs: members.keys.sorted())]) { $1 }
+        )
+        seen.units = seen.set.facts.mapValues { _ in UnitState(active: "active", triedAt: 2) }
+        seen.files.grants[.leader] = Grant(epoch: 7, since: 1)
+        seen.files.listed = seen.names(.leader)
+        seen.isCurrent = true
+        return seen
+    }
+
+    private func step(_ seen: Observation) -> [Supervisor.Action] {
+        var supervisor = Supervisor(holdLimit: 90 * second)
+        return supervisor.step(seen, at: 0)
+    }
+
+    @Test("with late, failed and reordered jobs and with crashes, units end in time and run again")
+    func seeds() {
+        let first = unsafe getenv("SEED").flatMap { UInt64(unsafe String(cString: $0)) } ?? 1
+        var reached: Set<String> = []
+        for seed in first..<first + 200 {
+            var host = ModelHost(seed: seed)
+            for _ in 0..<100 { host.advance() }
+            host.hasFaults = false
+            for _ in 0..<30 { host.advance() }
+            #expect(host.violations.first == nil, "SEED=\(seed)")
+            let leads = host.seen.lease != nil
+            let running = (ModelHost.members + [ModelHost.follower]).filter { host[$0].runs }
+            #expect(running == (leads ? ModelHost.members : [ModelHost.follower]), "SEED=\(seed)")
+            #expect(host.isPrimary || !leads, "SEED=\(seed)")
+            reached.formUnion(host.reached)
+        }
+        let wanted: Set = [
+            "handed over", "called off", "objected", "crashed", "fenced", "killed job.service",
+            "killed timed.service", "killed follow.service", "killed promote.service",
+        ]
+        #expect(wanted.subtracting(reached).isEmpty)
+    }
+
+    @Test(
+        "a hand-over waits for a queued start, a process and an address, and names it",
+        arguments: [
+            (UnitState(job: "start"), "has a queued job"),
+            (UnitState(active: "failed", hasProcesses: true), "has left processes"),
+            (UnitState(hasAddress: true), "has left its address"),
+        ]
+    )
+    func evidence(state: UnitState, detail: String) {
+        var seen = leading(["a.service": UnitFacts()])
+        (seen.hold, seen.files.grants, seen.files.listed) = (.letGo, [:], ["a.service"])
+        seen.units = ["a.service": state]
+        #expect(!step(seen).contains(.list(nil)))
+        #expect(seen.states == [.init(.stopping, "a.service", detail)])
+        seen.units = ["a.service": UnitState(active: "failed")]
+        #expect(step(seen) == [.list(nil), .clearDemotion, .letGo])
+    }
+
+    @Test("a hand-over lets a promotion finish, for a limited time")
+    func promotion() {
+        var seen = leading([
+            "a.service": UnitFacts(isOneshot: true, remainsAfterExit: true, hasStopCommand: true)
+        ])
+        (seen.hold, seen.files.grants) = (.letGo, [:])
+        seen.units["a.service"]?.active = "activating"
+        var supervisor = Supervisor(holdLimit: 90 * second)
+        #expect(supervisor.step(seen, at: 0) == [])
+        #expect(supervisor.step(seen, at: 10 * second).first == .stop(target, alone: false))
+    }
+
+    @Test(
+        "at a shutdown a mount stops after its user, and a busy one delays it only for HoldLimit="
+    )
+    func shutdown() {
+        var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts(before: ["a.service"])])
+        (seen.isEnding, seen.files.grants) = (true, [:])
+        seen.units[Observation.shutdown] = UnitState(job: "start")
+        var supervisor = Supervisor(holdLimit: 90 * second)
+        #expect(
+            supervisor.step(seen, at: 0) == [
+                .stop(target, alone: true), .stop("a.service", alone: true),
+            ]
+        )
+        (seen.units[target], seen.units["a.service"]) = (nil, nil)
+        #expect(
+            supervisor.step(seen, at: second) == [
+                .stop("b.mount", alone: true), .list(["b.mount"]),
+            ]
+        )
+        #expect(supervisor.step(seen, at: 96 * second).suffix(2) == [.list(nil), .exit])
+    }
+
+    @Test("a unit that was stopped by hand is reported, but is not started and is not a failure")
+    func stoppedByHand() {
+        var seen = leading(["a.service": UnitFacts()])
+        seen.units["a.service"]?.active = "inactive"
+        #expect(step(seen) == [])
+        #expect(seen.states == [.init(.missing, "a.service", "inactive stopped")])
+        #expect(seen.failure == nil)
+    }
+
+    @Test("a follower stops a stray unit, unless it ran before an upgrade")
+    func strays() {
+        var seen = leading(["a.service": UnitFacts()])
+        (seen.lease, seen.files, seen.units[target]) = (nil, SwitchState(), nil)
+        #expect(step(seen).contains(.stop("a.service", alone: false)))
+        seen.files.isUpgraded = true
+        #expect(step(seen) == [.inherit(["a.service"])])
+        seen.files = SwitchState(inherited: ["a.service"])
+        #expect(step(seen) == [])
+        #expect(seen.states == [.init(.inherited, "a.service", "\(target) > a.service")])
+    }
+
+    @Test("a running unit that leaves the target stays listed until it is enabled for the boot")
+    func former() {
+        var seen = leading(["a.service": UnitFacts()])
+        seen.set = UnitSet(["a.service": UnitFacts()])
+        #expect(step(seen) == [])
+        seen.set = UnitSet(["a.service": UnitFacts(neededBy: ["multi-user.target"])])
+        #expect(step(seen) == [.list([target])])
+    }
+}
