@@ -126,13 +126,7 @@ extension Node {
             "How long the answer of this host is still valid.",
             .init(answer.role == .unsure ? .zero : left)
         )
-        page.add(
-            "electd_job_running",
-            .gauge,
-            "Whether the leader's job runs here: a program holds the leadership, and every unit of "
-                + "electd-leader.target runs.",
-            .init(answer.role == .leader && (control?.holders ?? 0) > 0 && !Self.hasIdleUnits)
-        )
+        addJob(to: &page, leads: answer.role == .leader)
         page.add(
             "electd_paused",
             .gauge,
@@ -250,10 +244,34 @@ extension Node {
         )
     }
 
-    /// electd-switch writes a line for each unit that should run here and does not.
-    private static var hasIdleUnits: Bool {
-        let lines = try? File.contents("/run/electd-switch/status", limit: 1 << 16)
-        return !(lines ?? []).isEmpty
+    private func addJob(to page: inout Exposition, leads: Bool) {
+        let report = UnitReport(text: text(of: .report))
+        let companion = Int32(text(of: .pid).filter(\.isNumber))
+        // The companion holds the leadership even if it has no unit.
+        let hasJob = (control?.holdingProcesses ?? []).contains {
+            $0 != companion || !report.all(.running).isEmpty
+        }
+        page.add(
+            "electd_job_running",
+            .gauge,
+            "Whether the leader's job runs here: a unit or a program that holds the leadership runs, "
+                + "and no unit of electd-leader.target is missing.",
+            .init(leads && hasJob && report.all(.missing, .starting, .stopping).isEmpty)
+        )
+        let states = [
+            ("running", report.all(.running)),
+            ("missing", report.all(.missing)),
+            ("stray", report.all(.stray, .inherited, .undemoted)),
+            ("stopping", report.all(.stopping)),
+            ("unguarded", report.all(.vital, .ungated, .escapes, .bothTargets, .badFence)),
+        ]
+        page.add(
+            "electd_units",
+            .gauge,
+            "Units that run here, should run and do not, run and should not, delay a hand-over, or "
+                + "cannot be kept to one host.",
+            states.map { .init($1.count, ("state", $0)) }
+        )
     }
 }
 

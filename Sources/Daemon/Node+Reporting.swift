@@ -172,9 +172,20 @@ extension Node: ControlHost {
     var unitsMayRun: Bool {
         let now = Instant.now()
         if now - units.seenAt >= .milliseconds(1) {
-            units = (unsafe access(settings.unitsPath, F_OK) == 0, now)
+            units = (unsafe access(path(of: .units), F_OK) == 0, now)
         }
         return units.mayRun
+    }
+
+    var hasFailedDemotion: Bool { unsafe access(path(of: .undemoted), F_OK) == 0 }
+
+    private func path(of file: SwitchFile) -> String {
+        "\(settings.switchDirectory)/\(file.rawValue)"
+    }
+
+    /// Empty if the companion has not written the file.
+    func text(of file: SwitchFile) -> String {
+        String(decoding: (try? File.contents(path(of: file), limit: 1 << 20)) ?? [], as: UTF8.self)
     }
 
     func leader(at now: Instant) -> LeaderReply { reporter.leader(replica.answer(at: now)).reply }
@@ -240,13 +251,16 @@ extension Node: ControlHost {
     }
 
     func callOffHandover() {
-        let bytes = (try? File.contents(settings.unitsPath, limit: 1 << 20)) ?? []
-        let units = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+        let undemoted = text(of: .undemoted)
+        let units = (undemoted.isEmpty ? text(of: .units) : undemoted).split(separator: "\n")
         let first = units.first.map { String($0) } ?? "electd-leader.target"
         let names = units.count > 1 ? "\(first) and \(units.count - 1) more" : first
         let why =
-            "\(names) did not stop on \(name) in \(holdLimit), so \(name) continues to lead: run "
-            + "'systemctl status \(first)' there, or raise HoldLimit="
+            undemoted.isEmpty
+            ? "\(names) did not stop on \(name) in \(holdLimit), so \(name) continues to lead: run "
+                + "'systemctl status \(first)' there, or raise HoldLimit="
+            : "the stop command of \(names) failed on \(name), so \(name) continues to lead: run "
+                + "'journalctl -u \(first)' there, or set Fence="
         warn(why)
         step(.asked(.callOff(why)), at: .now())
     }

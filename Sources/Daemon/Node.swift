@@ -282,7 +282,7 @@ struct NodeSettings {
     var join: [String]
     var holdLimit: Span
     var restartGrace = Span.zero
-    var unitsPath = ""
+    var switchDirectory = ""
     var versions: ClosedRange<UInt8> = WireVersion.supported
     /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
     /// that need ten are broken.

@@ -152,7 +152,7 @@ struct Startup {
                 join: configuration.join.map(\.description),
                 holdLimit: configuration.holdLimit.span,
                 restartGrace: configuration.restartGrace.span,
-                unitsPath: "\(configuration.runtimeDirectory)-switch/units",
+                switchDirectory: SwitchFile.directory(runtime: configuration.runtimeDirectory),
                 setup: setup
             ),
             network: try network(state.key, keys.ring, &random),

@@ -102,6 +102,7 @@ extension WaitingRun: ControlHost {
     var holdLimit: Span { .zero }
     var isStopping: Bool { false }
     var unitsMayRun: Bool { false }
+    var hasFailedDemotion: Bool { false }
     func callOffHandover() {}
 
     func historyBytes(limit: Int) -> [UInt8] { HistoryReply(entries: []).reply() }

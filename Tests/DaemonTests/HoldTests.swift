@@ -181,6 +181,19 @@ struct HoldTests {
     }
 
     @Test(
+        "a failed demotion calls a transfer off at once, but not a stop",
+        arguments: [false, true]
+    )
+    func failedDemotion(isStopping: Bool) throws {
+        change { ($0.unitsMayRun, $0.handsOver, $0.isStopping) = (true, true, isStopping) }
+        holder.close()
+        try server.settle()
+        change { $0.hasFailedDemotion = true }
+        #expect(server.callOffs == (isStopping ? 0 : 1))
+        #expect(server.heldWords == (isStopping ? [true, false] : [true]))
+    }
+
+    @Test(
         "a transfer is called off if the units do not stop in time, and the companion keeps its hold"
     )
     func unitsTooLate() throws {

@@ -28,6 +28,7 @@ final class SocketUnderTest: ControlHost {
     var holdLimit = Span.milliseconds(5000)
     var isStopping = false
     var unitsMayRun = false
+    var hasFailedDemotion = false
     private(set) var callOffs = 0
 
     func callOffHandover() {

@@ -304,6 +304,9 @@ protocol ControlHost: AnyObject {
     /// Whether units of electd-leader.target may run here; see electd-switch(8).
     var unitsMayRun: Bool { get }
 
+    /// Whether those units have ended, but one of them has failed to undo its promotion.
+    var hasFailedDemotion: Bool { get }
+
     /// Cancels the hand-over, because those units have not stopped in time.
     func callOffHandover()
 

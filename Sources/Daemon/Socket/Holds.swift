@@ -46,6 +46,11 @@ enum HoldPhase {
 extension ControlServer {
     var holders: Int { connections.count { $0.holding?.delays ?? false } }
 
+    var holdingProcesses: [Int32] {
+        connections.filter { $0.holding?.delays ?? false }
+            .map { (try? $0.stream.peerCredentials())?.process ?? 0 }
+    }
+
     /// How long the daemon waits for killed units when it stops.
     static let killLimit = Span.milliseconds(5_000)
     private static let unitsLook = Span.milliseconds(5)
@@ -98,8 +103,13 @@ extension ControlServer {
         }
         let until = unitsWait?.until ?? now + host.holdLimit
         unitsWait = (until, now + Self.unitsLook)
-        guard until <= now else { return true }
-        if killsUnits { return now < until + Self.killLimit }
+        if host.hasFailedDemotion {
+            // Waiting does not help, and a stop cannot be called off.
+            if host.isStopping { return false }
+        } else {
+            guard until <= now else { return true }
+            if killsUnits { return now < until + Self.killLimit }
+        }
         unitsWait = nil
         host.callOffHandover()
         return true
