@@ -24,7 +24,8 @@ struct StatusCommand: ParsableCommand {
         if json {
             standardOutput(status.json)
         } else {
-            standardOutput(page: status.page(at: now, Paint(isOn: wantsColour())))
+            let units = UnitReport(besideSocket: socket.path)
+            standardOutput(page: status.page(at: now, Paint(isOn: wantsColour()), units: units))
         }
         if status.answer.role(at: now) == .unsure { throw Failure(.unknown) }
     }
@@ -34,7 +35,7 @@ extension Status {
     func page(
         at now: UInt64,
         _ paint: Paint,
-        idle: [IdleUnit] = IdleUnit.here()
+        units: UnitReport = UnitReport([])
     ) -> [String] {
         [
             "Cluster  \(cluster)",
@@ -42,13 +43,8 @@ extension Status {
             "Leader   \(leadership(at: now, paint))",
             "Quorum   \(majority(paint))",
             "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(text)",
-        ] + pause(at: now, paint) + keyChange(paint) + units(idle, at: now, paint) + [""]
+        ] + pause(at: now, paint) + keyChange(paint) + units.page(paint) + [""]
             + memberTable(at: now, paint)
-    }
-
-    private func units(_ idle: [IdleUnit], at now: UInt64, _ paint: Paint) -> [String] {
-        guard answer.role(at: now) == .leader else { return [] }
-        return idle.map { "Job      \(paint.bad($0.sentence)); see 'journalctl -u \($0.unit)'" }
     }
 
     var summary: String {
@@ -140,29 +136,4 @@ private func brief(_ later: UInt64, minus earlier: UInt64) -> String {
     let unit: Int64 = nanoseconds >= 1_000_000_000 ? 1_000_000_000 : 1_000_000
     let text = Duration.nanoseconds(nanoseconds / unit * unit).timeSpan
     return text.split(separator: " ").prefix(2).joined(separator: " ")
-}
-
-struct IdleUnit: Equatable {
-    var unit: String
-    var state: String
-    var reason: String
-
-    /// electd-switch writes one line for each: `UNIT STATE REASON`.
-    static let path = "/run/electd-switch/status"
-
-    static func here() -> [IdleUnit] { all(in: Look.file(path) ?? "") }
-
-    static func all(in text: String) -> [IdleUnit] {
-        text.split(separator: "\n").compactMap { line in
-            let words = line.split(separator: " ", maxSplits: 2).map(String.init)
-            guard words.count > 1 else { return nil }
-            return IdleUnit(
-                unit: words[0],
-                state: words[1],
-                reason: words.count > 2 ? words[2] : ""
-            )
-        }
-    }
-
-    var sentence: String { "\(unit) is \(state)" + (reason.isEmpty ? "" : ": \(reason)") }
 }

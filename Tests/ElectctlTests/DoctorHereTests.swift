@@ -153,16 +153,18 @@ struct DoctorHereTests {
 
     @Test("a unit of the leader that does not run is found, and a stopped electd-switch")
     func units() {
-        let text = "one-job.service failed exit-code\nbackup.timer inactive\n\n"
-        let idle = IdleUnit.all(in: text)
+        let report = UnitReport(
+            text: "missing one-job.service failed exit-code\nrunning backup.timer\nnewer kind\n\n"
+        )
         #expect(
-            idle.map(\.sentence) == [
-                "one-job.service is failed: exit-code", "backup.timer is inactive",
+            report.page(Paint(isOn: false)) == [
+                "Units    backup.timer",
+                "Job      one-job.service is failed: exit-code; see 'journalctl -u one-job.service'",
             ]
         )
         var figures = UnitFigures(
             units: ["one-job.service", "backup.timer"],
-            idle: [idle[0]],
+            report: report,
             companion: "active",
             stopGuard: .milliseconds(200)
         )
@@ -171,12 +173,12 @@ struct DoctorHereTests {
         #expect(words(found) == ["unit-not-running"])
         #expect(
             found.findings[0].sentence
-                == "this host leads, and one-job.service is failed: exit-code"
+                == "one-job.service is failed: exit-code"
         )
         figures.companion = "inactive"
         #expect(words(figures.examined()) == ["unit-not-running", "unit-companion"])
         // Without a unit there is nothing to start.
-        (figures.units, figures.idle) = ([], [])
+        (figures.units, figures.report.lines) = ([], [])
         #expect(figures.examined().findings.isEmpty)
     }
 
@@ -184,7 +186,7 @@ struct DoctorHereTests {
     func slowUnits() {
         var figures = UnitFigures(
             units: ["one-job.service", "quick.service", "endless.service", "backup.timer"],
-            idle: [],
+            report: UnitReport([]),
             companion: "active",
             stopGuard: .milliseconds(200)
         )

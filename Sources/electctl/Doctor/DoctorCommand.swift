@@ -108,7 +108,7 @@ extension Diagnosis {
             examinations.append(process.examined())
         }
         let units = UnitFigures.here(
-            leads: status.answer.role == .leader,
+            runtime: configuration?.runtimeDirectory ?? SwitchFile.defaultRuntime,
             stopGuard: configuration?.stopGuard ?? .milliseconds(Int64(clamping: timing.lease / 3))
         )
         if let units {

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import Glibc
+import Linux
+
+/// A line of the companion's report, in words.
+struct ReportedUnit: Finding {
+    private let kind: UnitReport.Kind
+    private let unit: String
+    private let detail: String
+
+    /// Returns nil if there is nothing to say about the line.
+    init?(_ line: UnitReport.Line) {
+        if line.kind == .running || line.kind == .idle { return nil }
+        (kind, unit, detail) = (line.kind, line.unit, line.detail)
+    }
+
+    var word: String {
+        switch kind {
+        case .running, .idle, .starting: "unit-starting"
+        case .missing: "unit-not-running"
+        case .stray, .inherited: "unit-stray"
+        case .stopping: "unit-stopping"
+        case .undemoted: "unit-not-demoted"
+        case .vital: "unit-vital"
+        case .ungated: "unit-no-gate"
+        case .escapes: "unit-escapes"
+        case .bothTargets: "unit-both-targets"
+        case .badFence: "unit-bad-fence"
+        case .outside: "unit-outside"
+        case .repeats: "unit-timer-repeats"
+        case .unfenced: "unit-no-fence"
+        case .mount: "unit-mount"
+        case .alsoEnabled: "unit-also-enabled"
+        case .notEnabled: "unit-not-enabled"
+        }
+    }
+
+    var isFault: Bool {
+        switch kind {
+        case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
+            .badFence:
+            true
+        case .running, .idle, .starting, .stopping, .outside, .repeats, .unfenced, .mount,
+            .alsoEnabled, .notEnabled:
+            false
+        }
+    }
+
+    var sentence: String {
+        switch kind {
+        case .running, .idle, .starting: "\(unit) is \(kind.rawValue)"
+        case .missing: "\(unit) is \(words.joined(separator: ": "))"
+        case .stray: "\(unit) must not run on this host, and has not stopped (\(detail))"
+        case .inherited:
+            "\(unit) belongs to the leader (\(detail)), and has run here since before the upgrade"
+        case .stopping: "the hand-over waits for \(unit), which \(detail)"
+        case .undemoted:
+            "the stop command of \(unit) has not succeeded, so this host may still act as the primary"
+        case .vital: "this host needs \(unit), so electd does not keep it to one host (\(detail))"
+        case .ungated: "\(unit) has no gate, so it can start on any host"
+        case .escapes:
+            "processes of \(unit) leave its control group (\(detail)), so electd cannot end them"
+        case .bothTargets: "\(unit) belongs to the leader and to the followers, so it never starts"
+        case .badFence: "Fence= has no effect on \(unit), which \(detail)"
+        case .outside:
+            "\(detail) needs \(unit), which does not belong to the leader and can be active on every host"
+        case .repeats: "\(unit) has \(detail), so each new leader can repeat its last run"
+        case .unfenced:
+            "only its stop command undoes \(unit), and that can fail or be late when a lease is lost"
+        case .mount:
+            "\(unit) stays mounted after a lost lease for as long as another program uses it"
+        case .alsoEnabled:
+            "\(unit) is also enabled in \(words.first ?? ""), so without electd it starts on every host"
+        case .notEnabled: "\(unit) is not enabled on this host, so electd does not start it here"
+        }
+    }
+
+    var step: String {
+        switch kind {
+        case .running, .idle, .starting, .missing, .stopping, .stray:
+            "run 'systemctl status \(unit)'"
+        case .inherited: "run 'systemctl stop \(unit)', or remove that dependency"
+        case .undemoted:
+            "demote the service by hand, run 'rm \(SwitchFile.undo.path())/\(unit).*', and set Fence="
+        case .vital where unit.hasSuffix(".mount"):
+            "if only the leader needs it, add noauto in /etc/fstab and run 'systemctl daemon-reload'"
+        case .vital:
+            "remove one of these dependencies; to take the unit out of the target, run "
+                + "'rm /etc/systemd/system/\(words.first ?? "").wants/\(words.dropFirst(2).first ?? unit)' "
+                + "and 'systemctl daemon-reload'"
+        case .ungated: "run 'systemctl daemon-reload', and see 'journalctl -u electd-switch'"
+        case .escapes:
+            "run 'systemctl edit \(unit)'; use User=, 'runuser -u' or 'podman run' instead"
+        case .bothTargets:
+            "run 'systemctl list-dependencies --reverse \(unit)', and remove it from one target"
+        case .badFence:
+            "name the service that has the processes, and run 'systemctl restart electd-switch'"
+        case .outside:
+            "if only the leader needs it, run 'systemctl edit electd-leader.target' and add Wants=\(unit) to [Unit]"
+        case .repeats: "make the job safe to repeat, or use OnCalendar= without Persistent="
+        case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
+        case .mount: "let only units of the leader use it, or let the storage fence this host"
+        case .alsoEnabled:
+            "run 'systemctl disable \(unit)', then 'systemctl add-wants \(words.last ?? "") \(unit)'"
+        case .notEnabled: "run 'systemctl enable \(unit)'"
+        }
+    }
+
+    private var words: [String] { detail.split(separator: " ").map(String.init) }
+}
+
+extension UnitReport {
+    /// Empty if no companion runs for the daemon of that directory.
+    init(runtime: String) {
+        let companion = Look.file(SwitchFile.pid.path(runtime: runtime)).flatMap { pid_t($0) }
+        let isAlive = companion.map { kill($0, 0) == 0 || errno == EPERM } ?? false
+        let bytes = try? File.contents(SwitchFile.report.path(runtime: runtime), limit: 1 << 20)
+        self.init(text: isAlive ? String(decoding: bytes ?? [], as: UTF8.self) : "")
+    }
+
+    init(besideSocket socket: String) {
+        self.init(runtime: String(socket[..<(socket.lastIndex(of: "/") ?? socket.endIndex)]))
+    }
+
+    /// The lines of `electctl status`.
+    func page(_ paint: Paint) -> [String] {
+        let running = all(.running).map(\.unit).joined(separator: " ")
+        let others = all(.starting, .missing, .stopping, .stray, .inherited, .undemoted)
+        return (running.isEmpty ? [] : ["Units    \(running)"])
+            + others.compactMap { line in
+                ReportedUnit(line).map {
+                    "Job      \($0.isFault ? paint.bad($0.sentence) : $0.sentence); see 'journalctl -u \(line.unit)'"
+                }
+            }
+    }
+}
+
+enum UnitFinding: Finding, Equatable {
+    case noCompanion(state: String)
+    /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
+    case slowToStop(unit: String, timeout: String, stopGuard: Duration)
+
+    var word: String {
+        switch self {
+        case .noCompanion: "unit-companion"
+        case .slowToStop: "unit-slow-to-stop"
+        }
+    }
+
+    var isFault: Bool { true }
+
+    var sentence: String {
+        switch self {
+        case .noCompanion(let state):
+            "electd-switch.service is \(state), so the units of the leader do not start here"
+        case .slowToStop(let unit, let timeout, let stopGuard):
+            "electd-guard.service does not run, so \(unit) may still run when another host leads: it may "
+                + "take \(timeout) to stop, but the lease ends \(stopGuard.timeSpan) after that begins"
+        }
+    }
+
+    var step: String {
+        switch self {
+        case .noCompanion: "run 'systemctl enable --now electd-switch'"
+        case .slowToStop: "run 'systemctl start electd-guard'"
+        }
+    }
+}
+
+struct UnitFigures {
+    var units: [String]
+    var report: UnitReport
+    var companion: String
+    /// `Id=` and `TimeoutStopUSec=` of units without a guard, as systemctl(1) prints them.
+    var unguarded = ""
+    var stopGuard: Duration
+
+    func examined() -> Examination {
+        var findings: [UnitFinding] = []
+        if companion != "active", !units.isEmpty {
+            findings.append(.noCompanion(state: companion))
+        }
+        for part in unguarded.split(separator: "\n\n").map(String.init) {
+            guard let unit = Look.value("Id", in: part, "="),
+                let timeout = Look.value("TimeoutStopUSec", in: part, "=")
+            else { continue }
+            // `infinity` is not a time span.
+            if (try? Duration(timeSpan: timeout)).map({ $0 > stopGuard }) ?? true {
+                findings.append(.slowToStop(unit: unit, timeout: timeout, stopGuard: stopGuard))
+            }
+        }
+        let reported: [any Finding] = report.lines.compactMap { ReportedUnit($0) }
+        let saw = units.isEmpty ? "none belongs to the leader" : units.joined(separator: " ")
+        return Examination("units", saw: saw, reported + findings)
+    }
+
+    /// Returns nil if there is no systemctl(1), or no such target.
+    static func here(runtime: String, stopGuard: Duration) -> UnitFigures? {
+        guard let members = show("ConsistsOf", of: "electd-leader.target"),
+            let companion = show("ActiveState", of: "electd-switch.service")?.first
+        else { return nil }
+        var report = UnitReport(runtime: runtime)
+        let running = report.all(.running).map(\.unit)
+        report.lines += withSessions(running).map { .init(.escapes, $0, "a login session") }
+        let units = Set(members + running).sorted()
+        var figures = UnitFigures(
+            units: units,
+            report: report,
+            companion: companion,
+            stopGuard: stopGuard
+        )
+        if companion == "active", !units.isEmpty,
+            show("ActiveState", of: "electd-guard.service")?.first != "active"
+        {
+            let question = ["systemctl", "show", "-p", "Id", "-p", "TimeoutStopUSec"]
+            figures.unguarded = Look.program(question + units) ?? ""
+        }
+        return figures
+    }
+
+    /// The units that have a child process in a login session, as after `su` in a script.
+    private static func withSessions(_ units: [String]) -> [String] {
+        guard !units.isEmpty else { return [] }
+        let sessions = "cat /sys/fs/cgroup/user.slice/*/session-*.scope/cgroup.procs || true"
+        let processes = (Look.program("sh", "-c", sessions) ?? "").split(separator: "\n")
+        let groups = processes.flatMap { process -> [Substring] in
+            // The parent is the second field after the name of the command.
+            let fields = Look.file("/proc/\(process)/stat")?.split(separator: ")").last
+            let parent = fields?.split(separator: " ").dropFirst().first ?? ""
+            return Look.file("/proc/\(parent)/cgroup")?.split(separator: "/") ?? []
+        }
+        return units.filter { groups.contains($0[...]) }
+    }
+
+    private static func show(_ property: String, of unit: String) -> [String]? {
+        Look.program("systemctl", "show", "-P", property, unit)?
+            .split(whereSeparator: \.isWhitespace).map(String.init)
+    }
+}
