@@ -55,13 +55,15 @@ for page, beginning in [
     ("electd-status.5", "[Service]"),
     ("electd-switch.8", "[Unit]"),
     ("electd-switch.8", "[Service]"),
-    ("electd-switch.8", "# systemctl edit "),
+    ("electd-switch.8", "# systemctl edit electd.service"),
     ("electd.8", "[Install]"),
     ("electd.8", "[Service]"),
     ("electd.8", "systemctl enable "),
     ("electd.8", "vrrp_script "),
 ]:
     ELSEWHERE[page, beginning] = (MACHINES, f'"{page}", "{beginning}"')
+for beginning in ("systemctl disable ", "# systemctl edit electd-leader", "# redis-primary", "# redis-replica"):
+    ELSEWHERE["electd-switch.8", beginning] = ("Tests/Systemd/services.py", f'"electd-switch.8", "{beginning}"')
 
 used = set()
 

@@ -63,7 +63,7 @@ def drop_ins_of_the_pages():
     machine.run("cp", "/etc/electd/cluster.key", "/srv/cluster.key", check=True)
     path = "/etc/systemd/system/electd.service.d/example.conf"
     try:
-        for shown in (("electd.8", "[Service]"), ("electd-switch.8", "# systemctl edit ")):
+        for shown in (("electd.8", "[Service]"), ("electd-switch.8", "# systemctl edit electd.service")):
             machine.write(path, example(*shown))
             machine.run("systemctl", "daemon-reload", check=True)
             machine.run("systemctl", "restart", "electd", check=True)

@@ -49,12 +49,14 @@ class Fleet:
     # Longer than the default, because a busy test machine must not change the leader.
     lease = os.environ.get("ELECTD_LAB_LEASE", "1s")
     suite = os.environ.get("ELECTD_LAB_SUITE", "bookworm")
+    # Further Debian packages on each machine.
+    packages = ()
 
     def __enter__(self):
         """Switches the machines on. The package is not installed yet."""
         need()
         self.package = package("electd")
-        self._lab = Lab(4, self.suite).__enter__()
+        self._lab = Lab(4, self.suite, self.packages).__enter__()
         *self.machines, self.client = self._lab.machines
         return self
 

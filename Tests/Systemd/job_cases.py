@@ -236,7 +236,7 @@ def killed_at_the_limit():
 
 
 @contextlib.contextmanager
-def handing_over(giver, taker):
+def handing_over(giver, taker, unit="ticking.service"):
     """Runs the block during a transfer that waits for the job."""
     asked = None
 
@@ -252,7 +252,7 @@ def handing_over(giver, taker):
         yield
     finally:
         asked.wait()
-    runs_on(taker)
+    runs_on(taker, unit)
 
 
 def permitted(machine):

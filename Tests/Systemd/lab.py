@@ -70,9 +70,14 @@ def mirror():
     raise Skipped("no Debian mirror in /etc/apt")
 
 
-def root_file_system(suite):
-    """The root file system of a Debian release, which is built at the first call."""
-    key = hashlib.md5((PACKAGES + QUADLET).encode()).hexdigest()[:8]
+def root_file_system(suite, more=()):
+    """The root file system of a Debian release, which is built at the first call.
+
+    The packages of `more` are installed too, and their files stay in /root/packages.
+    """
+    packages = ",".join([PACKAGES, *more])
+    keep = f"mkdir /root/packages && cd /root/packages && apt-get download -qq {' '.join(more)}" if more else ":"
+    key = hashlib.md5((packages + QUADLET).encode()).hexdigest()[:8]
     root = CACHE / f"{suite}-{key}"
     if (root / ".done").exists():
         return root
@@ -84,7 +89,8 @@ def root_file_system(suite):
             "--quiet",
             "--mode=root",
             "--variant=minbase",
-            f"--include={PACKAGES}",
+            f"--include={packages}",
+            f"--customize-hook=chroot \"$1\" sh -c '{keep}'",
             f"--customize-hook=chroot \"$1\" sh -c '{QUADLET}'",
             '--customize-hook=rm -f "$1/etc/hostname" "$1/etc/resolv.conf"; : >"$1/etc/machine-id"',
             '--customize-hook=chroot "$1" systemctl --quiet mask'
@@ -296,17 +302,18 @@ class Machine:
 class Lab:
     """A switch and the machines that are connected to it."""
 
-    def __init__(self, count, suite):
+    def __init__(self, count, suite, packages=()):
         need()
         self.prefix = f"electd-lab-{os.getpid()}"
         self.switch = f"{self.prefix}-sw"
         self.directory = pathlib.Path("/var/tmp") / self.prefix
         self.suite = suite
+        self.packages = packages
         self.base = None
         self.machines = [Machine(self, i + 1) for i in range(count)]
 
     def __enter__(self):
-        self.base = root_file_system(self.suite)
+        self.base = root_file_system(self.suite, self.packages)
         try:
             self.directory.mkdir()
             command("ip", "netns", "add", self.switch)

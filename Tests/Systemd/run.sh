@@ -7,6 +7,7 @@
 #   Tests/Systemd/run.sh [CASE...]
 #
 #   ALL=1                      on trixie (systemd 257) as well as on bookworm (252)
+#   SERVICES=1                 the cases of services.py instead, with Debian's own services
 #   KEEPALIVED=1               also the case beside_keepalived, which compares electd-address@ with keepalived
 #   ELECTD_LAB_CACHE=DIR       the directory for the root file systems (default /var/cache/electd-lab)
 set -euo pipefail
@@ -15,9 +16,11 @@ cd "$(dirname "$0")/../.."
 if [ "$(id -u)" -eq 0 ]; then
     Packaging/need.sh dpkg-dev iproute2 mmdebstrap python3 systemd-container util-linux
 fi
+cases=systemd_tests
+[ -z "${SERVICES:-}" ] || cases=services
 status=0
 for suite in bookworm ${ALL:+trixie}; do
     echo "systemd tests on $suite"
-    ELECTD_LAB_SUITE=$suite python3 -B Tests/Systemd/systemd_tests.py "$@" || status=1
+    ELECTD_LAB_SUITE=$suite python3 -B "Tests/Systemd/$cases.py" "$@" || status=1
 done
 exit "$status"

@@ -16,6 +16,7 @@ import job_cases
 import key_cases
 import leader_cases
 import package_cases
+import unit_cases
 from fleet import fleet
 
 # The machines are fresh for the first case; the last one leaves one of them without polkit.
@@ -28,6 +29,7 @@ CASES = [
     *key_cases.CASES,
     *example_cases.CASES,
     *job_cases.CASES,
+    *unit_cases.CASES,
     *package_cases.CASES,
 ]
 

@@ -1,0 +1,227 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Debian's own services, unchanged and set up as electd-switch(8) says, run on exactly one host."""
+
+import pathlib
+import statistics
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
+
+import cases
+import effects
+from example_cases import example
+from fleet import expect, fleet, page
+from hosts import Failed
+from leader_cases import led_since
+from unit_cases import INSTALL, UNITS, cut_off, doctor_says, everywhere, findings, installed, prints, soon, transferred
+
+PACKAGES = (
+    *("postgresql", "postgresql-common", "redis-server", "nginx", "cron", "uuid-runtime"),
+    *("postfix", "mosquitto", "memcached", "at", "vsftpd"),
+    *("openssh-server", "openvpn", "libpam-systemd"),
+)
+ADDRESS = "10.88.0.100"
+
+
+def write(files):
+    for machine in fleet.machines:
+        for name, text in files.items():
+            machine.write(str(pathlib.Path(UNITS, name)), text)
+
+
+def add(units):
+    everywhere(example("electd-switch.8", "systemctl disable ").replace("postgresql.service", units))
+
+
+def is_on(leader, watch):
+    rounds = watch.rounds + 2
+
+    def look():
+        return watch.rounds >= rounds and all(place == [leader.name] for place in watch.places.values())
+
+    try:
+        soon(f"everything is on {leader.name}", look, within=60)
+    except Failed as failed:
+        raise Failed(f"{failed}: {watch.places}\n{findings(leader)}{leader.journal('-n', '40')}") from None
+
+
+def survive(units, packages, probes):
+    """Causes each event in turn. Nothing may be on two hosts, or be away for longer than it must."""
+
+    def own_stop_and_start(leader):
+        leader.run("sh", "-ec", f"systemctl stop electd-leader.target {units}; systemctl start electd-leader.target")
+
+    def start_on_every_host(_):
+        everywhere(f"systemctl start {units}")
+
+    def cut_cable(leader):
+        is_on(cut_off(leader), watch)
+        leader.plug_in()
+
+    def power_cut(leader):
+        epoch = page(leader).epoch
+        leader.cut()
+        is_on(fleet.agreed(fleet.others(leader), above=epoch), watch)
+        leader.boot()
+
+    def reboot_of_the_leader(leader):
+        leader.reboot()
+
+    def reboot_of_a_follower(leader):
+        fleet.others(leader)[0].reboot()
+
+    def reinstall(leader):
+        follower = fleet.others(leader)[0]
+        files = " ".join(f"/root/packages/{name}_*" for name in packages.split())
+        follower.run("sh", "-c", f"DEBIAN_FRONTEND=noninteractive dpkg -i {files}", check=True)
+        for machine in (follower, leader):
+            fleet.install(machine)
+            fleet.agreed()
+
+    events = [own_stop_and_start, start_on_every_host, transferred, cut_cable, power_cut]
+    events += [reboot_of_the_leader, reboot_of_a_follower, reinstall]
+    with effects.Effects(fleet.machines, probes) as watch:
+        is_on(fleet.agreed(), watch)
+        # Before the set-up, the packages ran on every host.
+        watch.overlaps.clear()
+        gaps = []
+        for event in events:
+            watch.gaps = {}
+            event(fleet.agreed())
+            is_on(fleet.agreed(), watch)
+            gap, name = max((gap, name) for name, gap in watch.gaps.items())
+            print(f"  {event.__name__.replace('_', ' ')}: longest gap {gap:.1f} s ({name})", flush=True)
+            expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
+            gaps.append(gap)
+    lease = page(fleet.agreed())
+    # Both parts are doubled, because the machines share their processors. A leftover process has a second.
+    limit = 2 * ((lease.valid_until - lease.written_at) / 1e9 + gaps[0] + 1)
+    expect(max(gaps) <= limit, f"a gap is longer than {limit:.1f} s")
+
+
+def named_services():
+    """PostgreSQL, Redis, nginx on an address, cron, a mount, a socket and a timer are never on two hosts"""
+    fleet.ready()
+    write(
+        {
+            "/etc/fstab": "tmpfs /srv/data tmpfs noauto 0 0\n",
+            "electd-leader.target.d/data.conf": example("electd-switch.8", "# systemctl edit electd-leader"),
+            "/etc/nginx/sites-available/default": f"server {{ listen {ADDRESS}:80; return 200; }}\n",
+            # Without its stamp, cron runs this line at each start.
+            "/etc/cron.d/long": "@reboot root rm /run/crond.reboot; /usr/local/bin/cron-job 999\n",
+            "timed.timer": f"[Timer]\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
+            "timed.service": "[Service]\nExecStart=/usr/local/bin/timed-job 999\n",
+            "redis-primary.service": example("electd-switch.8", "# redis-primary"),
+            "redis-replica.service": example("electd-switch.8", "# redis-replica"),
+        }
+    )
+    everywhere(r"""
+        ln -s /bin/sleep /usr/local/bin/cron-job; ln -s /bin/sleep /usr/local/bin/timed-job; rm -f /run/crond.reboot
+        runuser -u postgres -- psql -c 'CREATE ROLE root SUPERUSER LOGIN' -c 'CREATE TABLE writes (n int)'
+        printf '%s\n' 'replicaof 127.0.0.1 1' 'bind *' 'protected-mode no' 'unixsocket /run/redis/redis.sock' \
+            >>/etc/redis/redis.conf
+        printf '[Switch]\nFence=redis-server.service\n' >>/etc/electd/electd.conf
+        systemctl restart redis-server electd-switch
+    """)
+    own = f"electd-address@{ADDRESS}-24 timed.timer redis-primary redis-replica"
+    everywhere(f"systemctl enable --now {own}")
+    packaged = "postgresql.service nginx.service cron.service uuidd.socket"
+    add(packaged)
+    probes = {name: effects.process(name) for name in ("postgres", "nginx", "cron", "cron-job", "timed-job")}
+    probes |= {
+        "writes to PostgreSQL": effects.postgresql_write,
+        "writes to Redis": effects.redis_write,
+        "mount": effects.listed("mountinfo", " /srv/data "),
+        "address": effects.listed("net/fib_trie", f" {ADDRESS}\n"),
+        "port 80": effects.listed("net/tcp", ":0050 00000000:0000 0A"),
+        "socket": effects.listed("net/unix", "/run/uuidd/request"),
+    }
+    try:
+        units = f"{packaged} {own} srv-data.mount timed.service"
+        survive(units, "postgresql-common redis-server nginx cron uuid-runtime", probes)
+        leader = fleet.agreed()
+        for machine in fleet.others(leader):
+            prints(machine, "redis-cli role", f"slave\n{leader.address}\n6379\nconnected")
+        doctor_says(leader, "unit-mount: srv-data.mount")
+        print(findings(leader), end="")
+    finally:
+        everywhere(f"rm -r {UNITS}/electd-leader.target.d; systemctl disable --now {packaged} {own}")
+
+
+def more_services():
+    """Postfix, Mosquitto, memcached, atd and vsftpd are never on two hosts"""
+    fleet.ready()
+    units = "postfix.service mosquitto.service memcached.service atd.service vsftpd.service"
+    add(units)
+    probes = {name: effects.process(name) for name in ("master", "mosquitto", "memcached", "atd", "vsftpd")}
+    try:
+        survive(units, "postfix mosquitto memcached at vsftpd", probes)
+        print(findings(fleet.agreed()), end="")
+    finally:
+        everywhere(f"systemctl disable --now {units}")
+
+
+def host_unharmed():
+    """sshd and OpenVPN keep their processes although a member reaches them, and the doctor finds `su`"""
+    files = {
+        "work.service": f"[Service]\nExecStart=/bin/sh -c 'su - root -c \"sleep 40\"; :'\n{INSTALL}",
+        "ssh.service.d/work.conf": "[Unit]\nRequires=work.service\n",
+        "openvpn@.service.d/work.conf": "[Unit]\nPartOf=work.service\n",
+        "/etc/openvpn/lab.conf": "dev null\nlocal 127.0.0.1\n",
+    }
+
+    def processes():
+        return [m.show(unit, "MainPID")["MainPID"] for m in fleet.machines for unit in ("ssh", "openvpn@lab")]
+
+    with installed(files) as leader:
+        everywhere("systemctl restart ssh openvpn@lab")
+        before = processes()
+        for text in ("needs ssh.service", "needs openvpn@lab.service", "unit-escapes: processes of work.service"):
+            doctor_says(leader, text)
+        cut_off(transferred(leader))
+        expect("0" not in before and processes() == before, f"{before} became {processes()}")
+
+
+def many_units():
+    """measures the cost of an idle PID 1 and the start of the job, alone and beside 50 timers"""
+
+    def used(machine):
+        return int(pathlib.Path(f"/proc/{machine.pid()}/schedstat").read_text().split()[0])
+
+    def began(machine):
+        time.sleep(1.5)
+        fleet.job_runs_on(machine)
+        return int(machine.show("job", "ExecMainStartTimestampMonotonic").popitem()[1])
+
+    def measure(title):
+        by_electd, by_hand = [], []
+        for _ in range(5):
+            leader = transferred(fleet.agreed())
+            by_electd.append((began(leader) - led_since(leader)) / 1000)
+            leader.run("systemctl", "stop", "electd-leader.target", "job", check=True)
+            time.sleep(0.5)
+            asked = int(leader.run("sh", "-c", "date +%s%N; systemctl start electd-leader.target").stdout)
+            asked -= time.time_ns() - time.monotonic_ns()
+            by_hand.append((began(leader) - asked / 1000) / 1000)
+        before = {machine: used(machine) for machine in (leader, fleet.others(leader)[0])}
+        time.sleep(10)
+        shares = [(used(machine) - start) / 1e8 for machine, start in before.items()]
+        print(
+            f"  {title}: PID 1 uses {shares[0]:.2f} % of a core on the leader, {shares[1]:.2f} % on a follower; "
+            f"job after {statistics.median(by_electd):.0f} ms, by systemctl {statistics.median(by_hand):.0f} ms"
+        )
+
+    fleet.ready()
+    measure("1 unit")
+    files = {f"idle{n}.timer": f"[Timer]\nOnCalendar=yearly\n{INSTALL}" for n in range(50)}
+    files |= {f"idle{n}.service": "[Service]\nExecStart=/bin/true\n" for n in range(50)}
+    with installed(files):
+        measure("50 timers more")
+
+
+if __name__ == "__main__":
+    fleet.packages = PACKAGES
+    with fleet:
+        fleet.client.cut()
+        sys.exit(cases.run([many_units, named_services, more_services, host_unharmed]))

@@ -1,0 +1,358 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Units that pull others in, leave something behind, promote a service, or are needed by the host."""
+
+import contextlib
+import json
+import pathlib
+import time
+
+import ticks
+from fleet import expect, fleet, page
+from hosts import eventually
+from job_cases import WANTED, handing_over, runs_on
+from lease_page import boottime
+from package_cases import earlier_release
+
+UNITS = "/etc/systemd/system"
+CONFIGURATION = "/etc/electd/electd.conf"
+ONESHOT = "[Service]\nType=oneshot\nRemainAfterExit=yes\n"
+INSTALL = f"[Install]\n{WANTED}\n"
+TICKS = f"/usr/bin/perl {ticks.PROGRAM}"
+
+
+def everywhere(script):
+    for machine in fleet.machines:
+        machine.run("sh", "-ec", script, check=True)
+
+
+@contextlib.contextmanager
+def installed(files, switch=""):
+    """Writes files, enables and starts their units on every host, and yields the leader.
+
+    A relative name is below /etc/systemd/system. `switch` is added to [Switch] of electd.conf. At the end, no two
+    hosts may have ticked at once.
+    """
+    leader = fleet.ready()
+    units = " ".join(name for name in files if "/" not in name and "@." not in name)
+    enabled = " ".join(name for name, text in files.items() if "[Install]" in text)
+    restart = "systemctl restart electd-switch" if switch else ":"
+    before = {}
+    for machine in fleet.machines:
+        own = {ticks.PROGRAM: ticks.SCRIPT, **files}
+        own[CONFIGURATION] = (machine.root / CONFIGURATION[1:]).read_text() + f"[Switch]\n{switch}\n"
+        for name, text in own.items():
+            path = str(pathlib.Path(UNITS, name))
+            file = machine.root / path[1:]
+            before[file] = file.read_text() if file.exists() else None
+            machine.write(path, text)
+    began = boottime()
+    try:
+        everywhere(f"{restart}; systemctl enable --now {enabled}")
+        yield leader
+        ticks.never_at_once(fleet.machines, began)
+    finally:
+        for machine in fleet.machines:
+            machine.plug_in()
+            machine.run("sh", "-c", f"systemctl disable {enabled}; systemctl stop {units}")
+        for file, text in before.items():
+            if text is not None:
+                file.write_text(text)
+                continue
+            file.unlink()
+            if file.parent.suffix == ".d" and not any(file.parent.iterdir()):
+                file.parent.rmdir()
+        everywhere(f"systemctl daemon-reload; rm -f /run/electd-switch/undo/*; {restart}")
+
+
+def findings(machine):
+    """What `electctl doctor` says about units: `word: sentence` on each line."""
+    groups = json.loads(machine.run("electctl", "doctor", "--json").stdout)["examinations"]
+    found = [one for group in groups if group["group"] == "units" for one in group["findings"]]
+    return "".join(f"{one['word']}: {one['sentence']}\n" for one in found)
+
+
+def soon(what, look, within=15):
+    """Like `eventually`, for a look that starts processes."""
+    return eventually(what, lambda: look() or time.sleep(0.1), within=within)
+
+
+def doctor_says(machine, text):
+    soon(f"the doctor of {machine.name} says {text!r}", lambda: text in findings(machine))
+
+
+def prints(machine, command, text):
+    soon(f"{command} on {machine.name} prints {text!r}", lambda: text in machine.run("sh", "-c", command).stdout)
+
+
+def is_ticking(machine, *names):
+    since = boottime()
+    soon(f"{names} tick on {machine.name}", lambda: set(names) <= {run.name for run in ticks.runs([machine], since)})
+
+
+def transferred(leader):
+    heir = fleet.others(leader)[0]
+    fleet.transfer(heir)
+    return heir
+
+
+def cut_off(leader):
+    epoch = page(leader).epoch
+    leader.pull_out()
+    return fleet.agreed(fleet.others(leader), above=epoch)
+
+
+SHELL = {
+    "db.service": f"[Unit]\nWants=db@main.service\n{ONESHOT}ExecStart=/bin/true\n{INSTALL}WantedBy=multi-user.target\n",
+    "db@.service": ticks.unit("db-${ELECTD_CLUSTER}-${ELECTD_LEADER}-${ELECTD_EPOCH}", more="PartOf=db.service"),
+}
+
+
+def pulled_in():
+    """an instance that a member pulls in gets the epoch and runs on no follower, not even at boot"""
+    with installed(SHELL) as leader:
+        is_ticking(leader, f"db-lab-{leader.name}-{page(leader).epoch}")
+        heir = transferred(leader)
+        leader.reboot()
+        fleet.agreed()
+        everywhere("systemctl start db db@main")
+        heir.run("systemctl", "restart", "electd-leader.target", check=True)
+        is_ticking(heir, f"db-lab-{heir.name}-{page(heir).epoch}")
+        doctor_says(leader, "unit-also-enabled: db.service")
+        prints(heir, "electctl metrics", "\nelectd_job_running 1")
+        heir.run("systemctl", "stop", "db@main", check=True)
+        doctor_says(heir, "unit-not-running: db@main.service is inactive: stopped")
+        prints(heir, "electctl metrics", "\nelectd_job_running 0")
+
+
+def left_behind():
+    """processes that KillMode=process leaves end before another host leads, also in an escaped control group"""
+    unit = f"[Service]\nExecStart=/bin/sh -c 'STOP=60 {TICKS} child & exec sleep 999'\nKillMode=process\n{INSTALL}"
+    with installed({"memory.service": unit}) as leader:
+        is_ticking(leader, "child")
+        heir = transferred(leader)
+        is_ticking(heir, "child")
+        is_ticking(cut_off(heir), "child")
+
+
+def queued_start():
+    """a start that is still queued does not survive a hand-over, and the doctor names a timer that repeats"""
+    files = {
+        "work.timer": f"[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n{INSTALL}",
+        "work.service": ticks.unit("work", more="Wants=slow.service\nAfter=slow.service"),
+        "slow.service": f"{ONESHOT}ExecStart=/bin/sh -c 'until rm /run/go 2>&-; do sleep 0.2; done'\n",
+    }
+    with installed(files) as leader:
+        prints(leader, "systemctl list-jobs", "work.service")
+        heir = transferred(leader)
+        expect("work.service" not in leader.run("systemctl", "list-jobs").stdout, "the start is still queued")
+        for machine in (leader, heir):
+            machine.run("touch", "/run/go")
+        is_ticking(heir, "work")
+        doctor_says(heir, "unit-timer-repeats: work.timer has OnActiveSec=")
+
+
+def mount_and_socket():
+    """a hand-over waits for a busy mount and names it; a reboot ends mounts and sockets, then hands over"""
+    files = {
+        "/etc/fstab": "tmpfs /srv/data tmpfs noauto 0 0\n",
+        "electd-leader.target.d/data.conf": "[Unit]\nWants=srv-data.mount\n",
+        "user.service": ticks.unit("user", WANTED, service="WorkingDirectory=/srv/data\n"),
+        "talk.socket": f"[Socket]\nListenStream=127.0.0.1:7001\nAccept=yes\n{INSTALL}WantedBy=sockets.target\n",
+        "talk@.service": ticks.unit("talk", stop=1),
+    }
+    with installed(files) as leader:
+        runs_on(leader, "srv-data.mount")
+        runs_on(leader, "talk.socket")
+        leader.run("bash", "-c", "for i in 1 2 3; do : >/dev/tcp/127.0.0.1/7001; done", check=True)
+        is_ticking(leader, "user", "talk")
+        leader.run("systemd-run", "-u", "busy", "sh", "-c", "cd /srv/data; touch here; sleep 60", check=True)
+        prints(leader, "ls /srv/data", "here")
+        heir = fleet.others(leader)[0]
+        with handing_over(leader, heir, "srv-data.mount"):
+            prints(leader, "electctl status", "the hand-over waits for srv-data.mount, which is still mounted")
+            leader.run("systemctl", "stop", "busy", check=True)
+        is_ticking(heir, "user")
+        epoch = page(heir).epoch
+        heir.reboot()
+        last = fleet.agreed(above=epoch)
+        runs_on(last, "srv-data.mount")
+        said = heir.journal("-b", "-1")
+        expect("ordering cycle" not in said + heir.journal("-b"), "there is an ordering cycle")
+        expect(said.rindex("Unmounted srv-data") < said.rindex("Stopping electd.service"), said[-3000:])
+        last.run("systemctl", "stop", "srv-data.mount", check=True)
+
+
+def gate_in_etc():
+    """a member that only systemd knows gets a gate in /etc, which goes when the unit leaves the target"""
+    gate = f"{UNITS}/srv-data.mount.d/zz-electd.conf"
+    files = {
+        "/etc/fstab": "tmpfs /srv/data tmpfs x-systemd.wanted-by=electd-leader.target 0 0\n",
+        "other.service": ticks.unit("other", WANTED),
+    }
+    with installed(files) as leader:
+        follower = fleet.others(leader)[0]
+        prints(follower, "systemctl show -P DropInPaths srv-data.mount", gate)
+        expect(not (follower.root / UNITS[1:] / "other.service.d").exists(), "there is a needless gate")
+        follower.run("systemctl", "start", "srv-data.mount", check=True)
+        expect(follower.show("srv-data.mount", "ConditionResult") == {"ConditionResult": "no"}, "it was mounted")
+        runs_on(leader, "srv-data.mount")
+        runs_on(transferred(leader), "srv-data.mount")
+        everywhere("systemctl stop srv-data.mount")
+    soon("the gate is gone", lambda: not (follower.root / gate[1:]).exists())
+
+
+# A service that runs everywhere and starts as a replica. It ticks while it is the primary.
+STORE = {
+    "/usr/local/bin/store": f"""
+        trap '{TICKS} primary & primary=$!' USR1
+        trap 'kill $primary' USR2
+        systemd-notify --ready
+        sleep infinity &
+        while :; do wait; done
+    """,
+    "store.service": "[Service]\nType=notify\nNotifyAccess=all\nExecStart=/bin/sh /usr/local/bin/store\n"
+    "Restart=always\n[Install]\nWantedBy=multi-user.target\n",
+    "/usr/local/bin/before-demotion": "",
+    "promote.service": f"[Unit]\nWants=store.service\nAfter=store.service\n{ONESHOT}"
+    f"ExecStart=/bin/sh -c 'pgrep -f [t]icks.primary || systemctl kill --kill-whom=main -s USR1 store'\n"
+    "ExecStop=/bin/sh /usr/local/bin/before-demotion\n"
+    f"ExecStop=/bin/sh -c 'systemctl kill --kill-whom=main -s USR2 store; pidwait -f [t]icks.primary; :'\n{INSTALL}",
+}
+
+
+def is_promoted(machine):
+    is_ticking(machine, "primary")
+    prints(machine, "cat /run/electd-switch/undo/*", "finished")
+    return machine.show("store", "MainPID")
+
+
+def fenced():
+    """Fence= kills the service if its demotion fails or is late, and only then; a late demotion may finish"""
+    with installed(STORE, switch="Fence=store.service") as first:
+        process = is_promoted(first)
+        second = transferred(first)
+        expect(first.show("store", "MainPID") == process, "the service was killed after a good demotion")
+        is_promoted(second)
+        second.write("/usr/local/bin/before-demotion", "exit 1")
+        fleet.transfer(first)
+        is_promoted(first)
+        first.write("/usr/local/bin/before-demotion", "sleep 4; echo finished >/run/demotion")
+        # Only the guard is left to act.
+        first.run("systemctl", "kill", "-s", "STOP", "electd-switch", check=True)
+        is_promoted(cut_off(first))
+        prints(first, "cat /run/demotion && rm /run/demotion", "finished")
+
+
+def not_demoted():
+    """without Fence=, a failed demotion calls a transfer off; a stop of electd continues, and the doctor reports it"""
+    files = {"promote.service": f"{ONESHOT}ExecStart=/bin/true\nExecStopPost=/bin/false\n{INSTALL}"}
+    with installed(files) as leader:
+        doctor_says(leader, "unit-no-fence")
+        epoch = page(leader).epoch
+        prints(leader, "electctl transfer 2>&1", "the stop command of promote.service failed")
+        expect(page(fleet.agreed()).epoch == epoch, "the leader has changed")
+        runs_on(leader, "promote.service")
+        fleet.job_runs_on(leader)
+        leader.run("timeout", "20", "systemctl", "stop", "electd", check=True)
+        fleet.agreed(fleet.others(leader), above=epoch)
+        fleet.ready()
+        doctor_says(leader, "unit-not-demoted")
+        prints(leader, "electctl metrics", 'electd_units{state="stray"} 1')
+
+
+def followers():
+    """follower units learn each new leader, continue while their host is unsure, and end before it leads"""
+    script = 'trap "" TERM; echo $ELECTD_LEADER $ELECTD_LEADER_HOST $ELECTD_LEADER_ADDRESS >/run/followed; sleep 999'
+    files = {
+        "/usr/local/bin/follow": script,
+        "follow.service": "[Service]\nExecStart=/bin/sh /usr/local/bin/follow\nTimeoutStopSec=3\n"
+        "[Install]\nWantedBy=electd-follower.target\n",
+        "lead.service": ticks.unit("lead", WANTED, service="Restart=no\nExecStartPre=sh -c '! pgrep -f /[f]ollow'\n"),
+    }
+
+    def follow(leader):
+        is_ticking(leader, "lead")
+        for machine in fleet.others(leader):
+            prints(machine, "cat /run/followed", f"{leader.name} {leader.address} {leader.address}:7377")
+
+    with installed(files) as leader:
+        follow(leader)
+        follow(transferred(leader))
+        process = leader.show("follow", "MainPID", "ActiveState")
+        leader.pull_out()
+        prints(leader, "electctl status", "unsure")
+        time.sleep(0.5)
+        leader.plug_in()
+        fleet.agreed()
+        expect(leader.show("follow", "MainPID", "ActiveState") == process, "the unit was stopped")
+
+
+def vital_units():
+    """a VPN of electd and a mount of the boot are never gated or stopped, and the doctor names them"""
+    files = {
+        "/etc/fstab": "tmpfs /srv/boot tmpfs defaults 0 0\n",
+        "electd-leader.target.d/boot.conf": "[Unit]\nWants=srv-boot.mount\n",
+        "electd.service.d/vpn.conf": "[Unit]\nAfter=vpn.service\n",
+        "vpn.service": "[Unit]\nPartOf=work.service\n[Service]\nExecStart=sleep 999\n",
+        "work.service": ticks.unit("work", WANTED),
+    }
+    with installed(files) as leader:
+        everywhere("systemctl start vpn srv-boot.mount")
+        doctor_says(leader, "(electd-leader.target > work.service > vpn.service)")
+        doctor_says(leader, "unit-vital: this host needs srv-boot.mount")
+        heir = transferred(leader)
+        is_ticking(heir, "work")
+        is_ticking(cut_off(heir), "work")
+        everywhere("systemctl is-active vpn; umount /srv/boot")
+
+
+def blocked_without_the_package():
+    """a removal of the package names the units that stay blocked, and they do not start at the next boot"""
+    with installed(SHELL) as leader:
+        machine = fleet.others(leader)[0]
+        said = machine.run("dpkg", "-r", "electd", check=True).stdout
+        expect("db.service stays blocked" in said and "db@.service stays blocked" in said, said)
+        machine.reboot()
+        runs_on(leader, "db@main.service")
+        fleet.ready()
+        soon("no gate is left in /etc", lambda: not list((machine.root / UNITS[1:]).glob("*/zz-electd.conf")))
+
+
+def upgrade_stops_nothing():
+    """units that the last release let run on followers survive the upgrade, and the doctor names them"""
+    idle = "[Service]\nExecStart=sleep 999\n"
+    files = {
+        **SHELL,
+        "db@.service": f"[Unit]\nPartOf=db.service\n{idle}",
+        "wanted.service": idle,
+        "electd-leader.target.d/more.conf": "[Unit]\nWants=wanted.service\n",
+    }
+
+    def processes():
+        return [m.show(unit, "MainPID")["MainPID"] for m in fleet.machines for unit in ("db@main", "wanted")]
+
+    with earlier_release("d4ef23d"), installed(files) as leader:
+        everywhere("systemctl start wanted db@main")
+        before = processes()
+        for machine in fleet.machines:
+            fleet.install(machine)
+            fleet.agreed()
+        everywhere("systemctl restart electd-switch")
+        for machine in fleet.others(leader):
+            doctor_says(machine, "(electd-leader.target > db.service > db@main.service), and has run here since")
+        expect("0" not in before and processes() == before, f"{before} became {processes()}")
+
+
+CASES = [
+    pulled_in,
+    left_behind,
+    queued_start,
+    mount_and_socket,
+    gate_in_etc,
+    fenced,
+    not_demoted,
+    followers,
+    vital_units,
+    blocked_without_the_package,
+    upgrade_stops_nothing,
+]
