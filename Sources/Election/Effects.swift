@@ -66,6 +66,8 @@ public enum Request: Hashable, Sendable {
     /// Whether programs of this host hold its leadership. While they do, a planned hand-over waits,
     /// and `Replica.handsOver` is true.
     case held(Bool)
+    /// Whether this host can do the leader's work. A replica starts as ready.
+    case ready(Bool)
     /// The programs of this host have not ended in time. Every hand-over that waits for them is
     /// refused with this sentence.
     case callOff(String)

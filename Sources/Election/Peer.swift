@@ -24,6 +24,10 @@ struct Peer: Hashable, Sendable {
     var pulledAt: Instant?
     /// By the leader's last heartbeat.
     var isHeardByLeader = false
+    /// By its last ack, or by the leader's last heartbeat.
+    var isReady = true
+    /// When it was last heard as the leader.
+    var ledAt: Instant?
     /// How often this host made it the leader without a command, since it was last heard as the
     /// leader.
     var vainHandovers = 0

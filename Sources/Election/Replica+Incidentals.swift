@@ -32,7 +32,7 @@ extension Replica {
 extension Peer {
     fileprivate mutating func forgetIncidentals() {
         roundTrip = RoundTrip()
-        pulledAt = nil
+        (pulledAt, ledAt) = (nil, nil)
         (offeredSlot, offeredAt) = (0, .zero)
         (runSince, session, writeHeardAt, greetedOver) = (.zero, .zero, .zero, .zero)
         heartbeatHistory = HeartbeatHistory()

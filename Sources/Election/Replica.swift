@@ -331,6 +331,7 @@ struct OwnHost: Hashable, Sendable {
     /// heard this run.
     private(set) var firstWrite: UInt64 = 0
     var wasMember = false
+    var isReady = true
 
     init() {}
 

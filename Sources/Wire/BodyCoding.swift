@@ -136,6 +136,8 @@ extension Heartbeat {
         if !table.isEmpty { row.put(Tag.table, table.encoded) }
         for name in applicants { row.put(Tag.applicant, name) }
         if isForFutureVoter { row.put(Tag.futureVoter, true) }
+        let unready = table.indices.filter { !table[$0].isReady }.map { UInt8($0) }
+        if !unready.isEmpty { row.put(Tag.unready, unready) }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -151,6 +153,13 @@ extension Heartbeat {
             applicants: try row.names(Tag.applicant, atMost: Self.applicantLimit),
             isForFutureVoter: try row.isSet(Tag.futureVoter)
         )
+        let unready = try row.field(ifAny: Tag.unready)?.reading { field throws(FieldError) in
+            try field.bytes(atMost: ClusterState.memberLimit)
+        }
+        for place in unready ?? [] {
+            guard Int(place) < table.count else { throw .fields(.value(tag: Tag.unready)) }
+            table[Int(place)].isReady = false
+        }
     }
 }
 
@@ -197,6 +206,7 @@ extension Ack {
         row.put(Tag.writeNumber, number: writeNumber)
         for node in alsoHears { row.put(Tag.alsoHears, node) }
         if let leaderAddress { row.put(Tag.leaderAddress, leaderAddress) }
+        if !isReady { row.put(Tag.ready, false) }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -210,7 +220,10 @@ extension Ack {
             alsoHears: try row.list(Tag.alsoHears, atMost: ClusterState.memberLimit) {
                 field throws(FieldError) in try NodeID(field)
             },
-            leaderAddress: try row.text(ifAny: Tag.leaderAddress, atMost: Member.addressLength)
+            leaderAddress: try row.text(ifAny: Tag.leaderAddress, atMost: Member.addressLength),
+            isReady: try row.field(ifAny: Tag.ready)?.reading { field throws(FieldError) in
+                try field.flag()
+            } ?? true
         )
     }
 }

@@ -276,6 +276,37 @@ struct MessageSample: CustomTestStringConvertible {
             )
         ),
         MessageSample(
+            "ack-unready",
+            "A grant of a voter that is not ready.",
+            .ack(
+                Ack(
+                    ballot: ballot,
+                    slot: 1,
+                    sentAt: sentAt,
+                    lease: lease,
+                    durableSlot: 1,
+                    writeNumber: 12,
+                    isReady: false
+                )
+            )
+        ),
+        MessageSample(
+            "heartbeat-unready",
+            "The leader reports that the second member is not ready.",
+            .heartbeat(
+                Heartbeat(
+                    ballot: ballot,
+                    slot: 1,
+                    sentAt: sentAt,
+                    lease: lease,
+                    leaseLeft: .milliseconds(430),
+                    table: [true, false, true].map {
+                        .init(writeNumber: 12, isHeard: true, isReady: $0)
+                    }
+                )
+            )
+        ),
+        MessageSample(
             "release",
             "db1 gives up leadership, and names db2 as the next leader (R18, release).",
             slot: 2,

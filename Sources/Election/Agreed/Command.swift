@@ -111,6 +111,7 @@ extension Request: CustomStringConvertible {
             "members "
                 + members.map { "\($0.id)=\($0.role)/\($0.priority)" }.joined(separator: " ")
         case .held(let held): held ? "held" : "let go"
+        case .ready(let ready): ready ? "ready" : "not ready"
         case .stop: "stop"
         case .callOff(let why): "hand-over called off: \(why)"
         case .restart(let grace): "restart, with \(grace)"

@@ -9,6 +9,7 @@ struct HeartbeatHistory: Hashable, Sendable {
     private var refusedAt: Instant?
     /// Since when it has answered without a gap.
     private(set) var steadySince = Instant.zero
+    private var unreadyAt = Instant.zero
     private(set) var streak = 0
     private var lastBeat: UInt64 = 0
 
@@ -23,6 +24,11 @@ struct HeartbeatHistory: Hashable, Sendable {
         streak = beat == lastBeat + 1 ? streak + 1 : 1
         lastBeat = beat
     }
+
+    mutating func wasUnready(at now: Instant) { unreadyAt = now }
+
+    /// Since when it has answered as a ready host without a gap.
+    var readySince: Instant { max(steadySince, unreadyAt) }
 
     mutating func refused(at now: Instant) { refusedAt = now }
 

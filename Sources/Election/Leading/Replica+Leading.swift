@@ -210,7 +210,8 @@ extension Replica {
                 let isHeard = peer?.repliedAt.map { now - $0 <= lately } ?? false
                 return Heartbeat.TableEntry(
                     writeNumber: node == me ? recordState.written : peer?.writeNumber ?? 0,
-                    isHeard: node == me || isHeard
+                    isHeard: node == me || isHeard,
+                    isReady: node == me ? own.isReady : peer?.isReady ?? true
                 )
             },
             applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now)
@@ -225,6 +226,7 @@ extension Replica {
             withPeer(node) { peer in
                 peer.roundTrip.sample(now - ack.sentAt)
                 peer.holds(ack.durableSlot, at: now)
+                peer.isReady = ack.isReady
             }
             noteWrite(ack.writeNumber, of: node, at: now)
             noteAnswer(ack, of: node, at: now)

@@ -22,9 +22,9 @@ struct Maintenance: Hashable, Sendable {
     var fastEnoughAt = Instant.zero
     /// Whether a better candidate takes over as soon as the programs of this host have ended.
     var waitsForHolders = false
-    /// False after a hand-over was called off. Otherwise the programs of this host would be stopped
-    /// and started again and again.
-    var mayPreempt = true
+    /// When a hand-over without a command was last called off. The next one must wait, or the
+    /// programs of this host would be stopped and started again and again.
+    var calledOffAt: Instant?
     var joiners: [Joiner] = []
     var applicants: [Applicant] = []
     /// When the heartbeats were sent that may still be answered, the newest last.
@@ -68,6 +68,7 @@ extension Replica {
         let isOfNewest = ack.slot == learner.slot
         withPeer(node) { peer in
             peer.heartbeatHistory.answered(beat, gap: gap, at: now)
+            if !ack.isReady { peer.heartbeatHistory.wasUnready(at: now) }
             peer.alsoHears = ack.alsoHears
             peer.ownLocation = isOfNewest ? ack.leaderAddress : nil
         }
@@ -190,7 +191,7 @@ extension Replica {
         return true
     }
 
-    private func isHeard(_ node: NodeID, at now: Instant) -> Bool {
+    func isHeard(_ node: NodeID, at now: Instant) -> Bool {
         node == me || peer(node)?.isHeard(within: lately, at: now) ?? false
     }
 
@@ -238,31 +239,36 @@ extension Replica {
         return true
     }
 
-    /// Hands over to a better candidate that has answered for long.
+    /// Hands over to a ready host if this one is not ready, or to one with a higher priority.
     private mutating func preempt(
         _ state: inout ClusterState,
         after decided: Decree,
         at now: Instant
     ) -> Bool {
         maintenance.waitsForHolders = false
-        guard let wait = settings.preemptAfter, maintenance.mayPreempt, pauseEnd(at: now) == nil,
-            let own = state.member(me)
-        else { return false }
-        let better = Succession.successors(of: decided).first { node in
-            guard let member = state.member(node), member.priority > own.priority,
-                let peer = peer(node), peer.heartbeatHistory.answeredAt != nil
-            else { return false }
-            // A host that was made the leader and never led may be reachable only from
-            // here. It waits longer.
-            let wait = wait * (1 << min(peer.vainHandovers, 10))
-            return peer.durableSlot >= decided.slot && isHeard(node, at: now)
-                && now - max(peer.heartbeatHistory.steadySince, maintenance.since) >= wait
-        }
+        guard pauseEnd(at: now) == nil else { return false }
+        let better =
+            own.isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now)
         guard let better else { return false }
         maintenance.waitsForHolders = leader.isHeld
         if leader.isHeld { return false }
         withPeer(better) { $0.vainHandovers += 1 }
         (state.leader, state.epoch, state.cause) = (better, state.epoch + 1, .transfer)
         return true
+    }
+
+    /// A ready host with a higher priority that has answered for long.
+    private func preferredSuccessor(by decided: Decree, at now: Instant) -> NodeID? {
+        guard let wait = settings.preemptAfter, maintenance.calledOffAt == nil,
+            let own = decided.state.member(me)
+        else { return nil }
+        return readySuccessors(by: decided, at: now).first { peer in
+            guard let member = decided.state.member(peer.id), member.priority > own.priority
+            else { return false }
+            // A host that was made the leader and never led may be reachable only from
+            // here. It waits longer.
+            let wait = wait * (1 << min(peer.vainHandovers, 10))
+            return now - max(peer.heartbeatHistory.readySince, maintenance.since) >= wait
+        }?.id
     }
 }

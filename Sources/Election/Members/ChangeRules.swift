@@ -21,9 +21,10 @@ struct HostHealth: Hashable, Sendable {
     /// How many heartbeats in a row it has answered.
     var streak = 0
     var versions: ClosedRange<UInt8>?
+    var isReady = true
 
     /// Whether it can take over leadership now (R18).
-    var isReady: Bool { isHeard && isUpToDate }
+    var canTakeOver: Bool { isHeard && isUpToDate }
 
     var isLive: Bool { isUpToDate && isReportNew }
 
@@ -67,7 +68,11 @@ struct ChangeRules {
         hosts.first { $0.id == node } ?? HostHealth(id: node)
     }
 
-    private func isReady(_ node: NodeID) -> Bool { health(of: node).isReady }
+    /// The first of these hosts that can take over, and a ready one if there is any.
+    private func best(of nodes: [NodeID]) -> NodeID? {
+        let able = nodes.filter { health(of: $0).canTakeOver }
+        return able.first { health(of: $0).isReady } ?? able.first
+    }
 
     // Commands of operators.
 
@@ -78,7 +83,7 @@ struct ChangeRules {
     ) throws(Refused) -> ClusterState {
         var state = next
         switch command {
-        case .transfer(let name): try transfer(&state, to: name)
+        case .transfer(let name): try transfer(&state, to: name, force: force)
         case .admit(let name, let role): try announce(&state, name, role)
         case .remove(let name): try remove(&state, name)
         case .replace(let name, let other) where name == other: try returnPlace(&state, name)
@@ -103,7 +108,9 @@ struct ChangeRules {
         return state
     }
 
-    private func transfer(_ state: inout ClusterState, to name: String?) throws(Refused) {
+    private func transfer(_ state: inout ClusterState, to name: String?, force: Bool)
+        throws(Refused)
+    {
         let successor: NodeID
         if let name {
             let member = state.members[try Self.find(name, in: state)]
@@ -118,7 +125,7 @@ struct ChangeRules {
                 )
             }
             let health = health(of: member.id)
-            guard member.isUp, health.isReady else {
+            guard member.isUp, health.canTakeOver else {
                 throw Refused(
                     "\(name) is not heard or lags; wait until it is back",
                     mayPass: health.isHeard
@@ -127,7 +134,7 @@ struct ChangeRules {
             successor = member.id
         } else {
             let successors = Succession.successors(of: decided)
-            guard let next = successors.first(where: isReady) else {
+            guard let next = best(of: successors) else {
                 throw Refused(
                     "no other voter that may lead is heard and up to date; start one, undrain it, "
                         + "or set its priority above 0",
@@ -135,6 +142,13 @@ struct ChangeRules {
                 )
             }
             successor = next
+        }
+        // The successor would hand leadership on at once, perhaps back to this host.
+        let rivals = [leader] + Succession.successors(of: decided)
+        if !force, !health(of: successor).isReady, let rival = best(of: rivals),
+            health(of: rival).isReady
+        {
+            throw Refused("\(successor) is not ready; run 'electctl status' there to see why")
         }
         state.leader = successor
         state.epoch += 1
@@ -295,7 +309,7 @@ struct ChangeRules {
         }
         // Some members may be able to lead only by this change.
         let others = state.members.filter { $0.mayLead && $0.isUp }.map(\.id)
-        guard let successor = (successors + others).first(where: isReady) else {
+        guard let successor = best(of: successors + others) else {
             let isLagging = state.members.contains { $0.mayLead && health(of: $0.id).isHeard }
             throw Refused(
                 "\(leader) leads, and no other voter that may lead is heard and up to date; "

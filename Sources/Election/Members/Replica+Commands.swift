@@ -13,8 +13,13 @@ extension Replica {
         switch request {
         case .stop: stop(at: now)
         case .restart(let grace): prepareRestart(grace: grace, at: now)
-        case .held(let held): leader.isHeld = held
-        case .callOff(let why): callOffHandover(why)
+        case .held(let held):
+            leader.isHeld = held
+            hurryIfUnready(at: now)
+        case .ready(let ready):
+            own.isReady = ready
+            hurryIfUnready(at: now)
+        case .callOff(let why): callOffHandover(why, at: now)
         case .members(let members, let id):
             guard carriesOut(at: now) else { return tell(.answered(id, .noLeader)) }
             // The list of members replaces the command, which has no effect here.
@@ -186,6 +191,7 @@ extension Replica {
         let needed = leaseNeeded(by: settings, byAll: true)
         var own = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
         own.versions = self.own.versions
+        own.isReady = self.own.isReady
         return ChangeRules(
             leader: me,
             decided: decided,
@@ -206,14 +212,15 @@ extension Replica {
             isUpToDate: peer.durableSlot >= slot,
             isReportNew: peer.durableAt.map { now - $0 <= settings.heartbeat * 2 } ?? false,
             streak: peer.heartbeatHistory.streak,
-            versions: peer.versions
+            versions: peer.versions,
+            isReady: peer.isReady
         )
     }
 
-    private mutating func callOffHandover(_ why: String) {
+    private mutating func callOffHandover(_ why: String, at now: Instant) {
         for order in queue.callOff() { reply(to: order, .refused(why)) }
         if maintenance.waitsForHolders {
-            (maintenance.waitsForHolders, maintenance.mayPreempt) = (false, false)
+            (maintenance.waitsForHolders, maintenance.calledOffAt) = (false, now)
         }
     }
 
@@ -242,6 +249,7 @@ extension Replica {
                     id: RequestID(random.next()),
                     command: .transfer(to: nil),
                     from: me,
+                    force: true,
                     patience: now + stopPatience,
                     isStop: true
                 )

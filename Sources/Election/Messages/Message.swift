@@ -245,10 +245,12 @@ public struct Heartbeat: Hashable, Sendable {
         public var writeNumber: UInt64
         /// Whether it has answered the leader within the last two leases.
         public var isHeard: Bool
+        public var isReady: Bool
 
-        public init(writeNumber: UInt64, isHeard: Bool) {
+        public init(writeNumber: UInt64, isHeard: Bool, isReady: Bool = true) {
             self.writeNumber = writeNumber
             self.isHeard = isHeard
+            self.isReady = isReady
         }
     }
 
@@ -287,6 +289,8 @@ public struct Ack: Hashable, Sendable {
     /// The address that the leader's messages come from, if that is not one of its own. A host
     /// cannot see its own address.
     public var leaderAddress: String?
+    /// Whether the sender can do the leader's work. The grant does not depend on it.
+    public var isReady: Bool
 
     public init(
         ballot: Ballot,
@@ -296,7 +300,8 @@ public struct Ack: Hashable, Sendable {
         durableSlot: Slot,
         writeNumber: UInt64,
         alsoHears: [NodeID] = [],
-        leaderAddress: String? = nil
+        leaderAddress: String? = nil,
+        isReady: Bool = true
     ) {
         self.ballot = ballot
         self.slot = slot
@@ -306,6 +311,7 @@ public struct Ack: Hashable, Sendable {
         self.writeNumber = writeNumber
         self.alsoHears = alsoHears
         self.leaderAddress = leaderAddress
+        self.isReady = isReady
     }
 }
 

@@ -118,7 +118,8 @@ extension Replica {
         )
         guard let free else { return nil }
         let rank = candidate.rank(of: me, by: decided, canvassing)
-        return max(free + successionStep * rank, candidate.backoffUntil)
+        let wait = successionStep * rank + waitForReadyHosts(by: decided)
+        return max(free + wait, candidate.backoffUntil)
     }
 
     /// Takes a ballot if a majority is free now. Otherwise the voters are asked again: the leader

@@ -121,7 +121,8 @@ extension Replica {
             durableSlot: recordState.decided?.slot ?? 0,
             writeNumber: recordState.number(after),
             alsoHears: heardDown(of: decided, at: now),
-            leaderAddress: newAddress(of: node, by: decided)
+            leaderAddress: newAddress(of: node, by: decided),
+            isReady: own.isReady
         )
         send(to: node, .ack(ack), after: after)
     }
@@ -156,7 +157,7 @@ extension Replica {
             candidate.setbacks = 0
             leader.demand.end()
             endRelease(at: now)
-            withPeer(node) { $0.vainHandovers = 0 }
+            withPeer(node) { ($0.vainHandovers, $0.ledAt) = (0, now) }
         }
         let members = decided.state.members
         guard heartbeat.table.count == members.count else { return }
@@ -166,6 +167,7 @@ extension Replica {
             } else {
                 withPeer(member.id) { peer in
                     peer.isHeardByLeader = entry.isHeard
+                    peer.isReady = entry.isReady
                     peer.wrote(entry.writeNumber, at: now)
                 }
             }
@@ -187,8 +189,8 @@ extension Replica {
         guard voter.promised.owner == node || learner.decided?.leader == node else { return }
         candidate.departedLeader = node
         candidate.departureCause = release.isUnfit ? .unhealthy : .stop
-        // A leader that stops hands over even during a pause. If it names no successor, none was
-        // ready, and any voter may now become the leader.
+        // A leader that stops hands over even during a pause. If it names no successor, none could
+        // take over, and any voter may now become the leader.
         if release.successor == nil, learner.decided?.leader == node {
             candidate.pause.until = .zero
         }

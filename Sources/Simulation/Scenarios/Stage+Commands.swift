@@ -95,6 +95,9 @@ extension Stage {
             host.jobUntil = .zero
             note("\(host.label)'s programs " + (host.isHeld ? "hold its leadership" : "have ended"))
             step(host, .asked(.held(host.isHeld)))
+        case "ready", "unready":
+            note("\(host.label) is " + (verb == "ready" ? "ready" : "not ready"))
+            step(host, .asked(.ready(verb == "ready")))
         case "calloff":
             note("\(host.label)'s programs do not end in time")
             step(host, .asked(.callOff("job.service did not stop in time")))

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Paxos
+
+// A host is ready if it can do the leader's work. This is a hint for the choice of a leader. No
+// vote, grant or lease depends on it, and it is in no decree.
+//
+//     member ── ack: not ready ──▶ leader ── heartbeat: these are not ready ──▶ all members
+
+extension Replica {
+    /// The time from a hand-over that was called off to the next attempt of an unready leader.
+    private static var reliefPause: Span { .milliseconds(60_000) }
+    /// For this time a former leader is the last choice of an unready one.
+    private static var formerLeaderTime: Span { .milliseconds(600_000) }
+
+    /// The members that are up and were last reported as not ready, in the order of the decree.
+    public var unreadyMembers: [NodeID] {
+        if own.isReady, peers.indices.allSatisfy({ peers[$0].isReady }) { return [] }
+        return (recordState.decided?.state.members ?? []).filter { member in
+            member.id == me ? !own.isReady : member.isUp && peer(member.id)?.isReady == false
+        }.map(\.id)
+    }
+
+    /// How much later this host takes a ballot, so that every ready candidate goes first.
+    ///
+    /// The voters become free up to a heartbeat apart. A host that was named as the leader does not
+    /// wait, because the others wait for it.
+    func waitForReadyHosts(by decided: Decree) -> Span {
+        if own.isReady || decided.leader == me || candidate.successor == me { return .zero }
+        return successionStep * decided.quorum.voters.count + settings.heartbeat
+    }
+
+    /// The service of an unready leader is down, so its hand-over does not wait for a heartbeat.
+    mutating func hurryIfUnready(at now: Instant) {
+        if !own.isReady, leaseEnd(at: now) != nil { maintenance.due = now }
+    }
+
+    /// The hosts that have told this leader that they are ready, and can take over now.
+    func readySuccessors(by decided: Decree, at now: Instant) -> [Peer] {
+        Succession.successors(of: decided).compactMap { peer($0) }.filter { peer in
+            peer.isReady && peer.heartbeatHistory.answeredAt != nil
+                && peer.durableSlot >= decided.slot && isHeard(peer.id, at: now)
+        }
+    }
+
+    /// The host to which this unready leader hands over; nil if it stays the leader for now.
+    func relief(by decided: Decree, at now: Instant) -> NodeID? {
+        if let last = maintenance.calledOffAt, now - last < Self.reliefPause { return nil }
+        let ready = readySuccessors(by: decided, at: now).filter { peer in
+            // A host that was made the leader and never led may be reachable only from here.
+            let leases: Int = (1 << min(peer.vainHandovers, 4)) - 1
+            return now - maintenance.since >= settings.lease * leases
+        }
+        // Some failures show only while a host leads. Two such hosts must not take turns forever.
+        func rest(_ peer: Peer) -> Span {
+            min(peer.ledAt.map { now - $0 } ?? Self.formerLeaderTime, Self.formerLeaderTime)
+        }
+        let longest = ready.map(rest).max()
+        return ready.first { rest($0) == longest }?.id
+    }
+}
