@@ -23,6 +23,9 @@ for seeds in 1..2000 "$fresh..$fresh"; do
     fi
 done
 
+echo "seeds: 1..300 with changing readiness"
+"$electsim" run --seeds 1..300 --profile ready
+
 while read -r seed profile nodes what; do
     case $seed in '' | '#'*) continue ;; esac
     [ "$nodes" = - ] && nodes= || nodes="--nodes $nodes"

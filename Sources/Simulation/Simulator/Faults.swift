@@ -34,10 +34,14 @@ package enum Fault: Int, CaseIterable, Sendable {
     case move
     case recovery
     case upgrade
+    case readiness
 
     /// All faults except copied disks and older images, which the protocol does not survive (R23,
-    /// copies and old images), and replayed datagrams, which only real sessions reject.
-    static let survivable = allCases.filter { $0 != .replay && $0 != .clone && $0 != .rollback }
+    /// copies and old images), and replayed datagrams, which only real sessions reject. Readiness has
+    /// a profile of its own.
+    static let survivable = allCases.filter {
+        ![.replay, .clone, .rollback, .readiness].contains($0)
+    }
 
     var sentence: String {
         switch self {
@@ -70,6 +74,7 @@ package enum Fault: Int, CaseIterable, Sendable {
         case .move: "addresses change"
         case .recovery: "majorities are lost or seem to be, and survivors are recovered"
         case .upgrade: "hosts support different protocol versions, and are upgraded"
+        case .readiness: "hosts become unready, and ready again"
         }
     }
 }
@@ -84,6 +89,7 @@ package enum Profile: String, CaseIterable, Sendable {
     case clones
     case slewed
     case far
+    case ready
 
     var isSealed: Bool { self == .session || self == .clones }
 
@@ -100,6 +106,8 @@ package enum Profile: String, CaseIterable, Sendable {
         case .slewed:
             Fault.survivable.filter { dice.chance(ppm: 250_000) || $0 == .drift }
         case .far: Fault.survivable.filter { _ in dice.chance(ppm: 150_000) }
+        case .ready where dice.one(in: 4): [.readiness]
+        case .ready: Fault.survivable.filter { _ in dice.chance(ppm: 250_000) } + [.readiness]
         }
     }
 }

@@ -46,6 +46,7 @@ struct Host {
     /// The number of its present address (`Place`).
     var move = 0
     var staysDown = false
+    var isReady = true
 }
 
 final class StoredRecord {
@@ -75,6 +76,8 @@ final class Process {
     var isStarted = false
     var isPaused = false
     var isStopping = false
+    /// The readiness that the replica knows.
+    var isReady = true
     /// Whether it exits as soon as the replica allows it, and leaves its page as it is.
     var isRestarting = false
     /// The newest write that the process knows to be on disk.

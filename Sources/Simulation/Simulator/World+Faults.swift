@@ -8,7 +8,7 @@ extension Fault {
     var isTimed: Bool {
         switch self {
         case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,
-            .membership, .clone, .rollback, .move, .recovery, .upgrade:
+            .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness:
             true
         case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
             .hangingSync, .tornWrite, .lateTimer, .hint, .replay:
@@ -21,6 +21,7 @@ extension World {
     mutating func planFault(_ fault: Fault) {
         let often: ClosedRange<Int64> =
             switch fault {
+            case .readiness: plan.lease / 20...plan.lease * 4
             case .blackout: plan.lease * 4...plan.lease * 32
             case .wipe, .recovery: plan.lease * 6...plan.lease * 40
             default: plan.lease / 2...plan.lease * 12
@@ -50,6 +51,7 @@ extension World {
         case .move: move(host)
         case .recovery: recover(host)
         case .upgrade: upgrade(host)
+        case .readiness: toggleReadiness(host)
         case .transfer:
             order(.transfer(to: faultDice.one(in: 2) ? anyName() : nil))
         case .stop:

@@ -138,7 +138,8 @@ extension World {
         // For a while hosts still forward older commands and repeat releases, and they suspect a
         // session that a restart has ended only once a second.
         let rest = max(plan.lease * 6, plan.isSealed ? 3_000_000_000 : 0)
-        queue.plan(.settled, at: now + rest)
+        let handOver = expectReadyLeader()
+        queue.plan(.settled, at: now + handOver + rest)
     }
 
     mutating func settled() {

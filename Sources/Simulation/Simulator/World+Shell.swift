@@ -40,6 +40,7 @@ extension World {
             toldHostsLetGo(host)
             setTimer(host)
             endForRestart(host)
+            passReadiness(host)
         }
     }
 

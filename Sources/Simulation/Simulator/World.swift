@@ -42,6 +42,8 @@ struct World {
     var calmSince: Moment?
     /// When all hosts agreed for the first time after that.
     var agreedAt: Moment?
+    /// The members that were ready then, and to which the leader could hand over.
+    var readyAtAgreement: [NodeID] = []
     /// The newest slot of each cluster at the beginning of the idle time.
     var slotsAgreed: [Slot] = [0]
     /// The sum of the newest slots at the last check.
@@ -83,6 +85,7 @@ struct World {
         case part([Int], time: Int64)
         case calm
         case deadline
+        case readyDue
         case settled
         case end
     }
@@ -197,6 +200,7 @@ struct World {
         case .part(let pairs, let time): cut(pairs, for: time)
         case .calm: calm()
         case .deadline: missed()
+        case .readyDue: readyHostLeads()
         case .settled: settled()
         case .end: stillAgreed()
         }

@@ -125,7 +125,8 @@ struct WorldOptions: ParsableArguments {
     @Option(
         help: """
             calm: no faults; swarm: a random part of the faults; storm: all of them; session: over \
-            real sessions; clones: copied disks must be noticed; slewed: clocks that are slewed; far: \
+            real sessions; clones: copied disks must be noticed; slewed: clocks that are slewed; \
+            ready: readiness changes; far: \
             slow disks and far hosts; canary: hosts forget promises, so seeds must fail.
             """
     )

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Readiness changes at random while there are faults, without the delays that the daemon adds.
+// Afterwards each host stays as it is.
+
+extension World {
+    mutating func toggleReadiness(_ host: Int) {
+        hosts[host].isReady.toggle()
+        let isReady = hosts[host].isReady
+        trace.note(now, host, 63, isReady ? 1 : 0, isReady ? "IS READY" : "IS NOT READY")
+        passReadiness(host)
+    }
+
+    /// A process that was paused or has just started gets the change after its next step.
+    mutating func passReadiness(_ host: Int) {
+        guard let process = hosts[host].process, process.isReady != hosts[host].isReady,
+            process.isStarted, !process.isPaused
+        else { return }
+        process.isReady.toggle()
+        step(host, .asked(.ready(process.isReady)))
+    }
+
+    /// Plans the check, and returns the time until then. After hand-overs that other faults have
+    /// spoiled, a leader waits up to 15 leases before the next one.
+    mutating func expectReadyLeader() -> Int64 {
+        guard plan.has(.readiness) else { return 0 }
+        let lease = max(plan.lease, history.newest?.state.settings.lease.nanoseconds ?? 0)
+        let limit = lease * (plan.faults == [.readiness] ? 2 : 20)
+        readyAtAgreement = readyCandidates
+        queue.plan(.readyDue, at: now + limit)
+        return limit
+    }
+
+    private var readyCandidates: [NodeID] {
+        guard histories.count == 1, let state = history.newest?.state, state.pause == nil else {
+            return []
+        }
+        return hosts.filter { host in
+            guard let member = state.member(host.node) else { return false }
+            return host.isReady && host.process != nil && member.mayLead && member.isUp
+        }.map(\.node)
+    }
+
+    mutating func readyHostLeads() {
+        guard isElectable, let ready = readyCandidates.first(where: readyAtAgreement.contains),
+            !hosts.indices.contains(where: { hosts[$0].isReady && leads($0) })
+        else { return }
+        violate("readyHostLeads", "\(ready) is ready, and no ready host leads; " + activities)
+    }
+}
