@@ -90,6 +90,7 @@ systemd-sysusers --replace=/usr/lib/sysusers.d/electd.conf - <<EOF
 u electd         - "electd, the daemon"        /var/lib/electd
 u electd-switch  - "electd, the companion"     -
 u electd-address - "electd, the address"       -
+u electd-check   - "electd, the checks"        -
 g electd-admin   -
 m electd-switch  electd
 EOF

@@ -156,14 +156,25 @@ int clinux_interface_changes_take(int fd, uint32_t index) {
     }
 }
 
-int clinux_interface_hardware_address(const char *name, uint8_t *six_bytes) {
-    struct ifreq request = {0};
-    if (strlen(name) >= sizeof request.ifr_name) return -ENODEV;
-    strcpy(request.ifr_name, name);
+static int query(const char *name, unsigned long what, struct ifreq *request) {
+    if (strlen(name) >= sizeof request->ifr_name) return -ENODEV;
+    strcpy(request->ifr_name, name);
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0) return -errno;
-    int failed = ioctl(fd, SIOCGIFHWADDR, &request) < 0 ? -errno : 0;
+    int failed = ioctl(fd, what, request) < 0 ? -errno : 0;
     close(fd);
+    return failed;
+}
+
+int clinux_interface_is_running(const char *name) {
+    struct ifreq request = {0};
+    int failed = query(name, SIOCGIFFLAGS, &request);
+    return failed ? failed : (request.ifr_flags & IFF_RUNNING) != 0;
+}
+
+int clinux_interface_hardware_address(const char *name, uint8_t *six_bytes) {
+    struct ifreq request = {0};
+    int failed = query(name, SIOCGIFHWADDR, &request);
     if (failed) return failed;
     if (request.ifr_hwaddr.sa_family != ARPHRD_ETHER) return -EAFNOSUPPORT;
     memcpy(six_bytes, request.ifr_hwaddr.sa_data, 6);

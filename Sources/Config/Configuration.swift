@@ -51,6 +51,7 @@ public struct Configuration: Hashable, Sendable {
     public var restartGrace = Duration.seconds(3)
     /// At most an hour.
     public var holdLimit = Duration.seconds(90)
+    public var ready = ReadySettings()
     /// An absolute path.
     public var stateDirectory = "/var/lib/electd"
     /// An absolute path.
@@ -93,6 +94,14 @@ public struct Configuration: Hashable, Sendable {
             case .preemptAfter: preemptAfter != old.preemptAfter
             case .restartGrace: restartGrace != old.restartGrace
             case .holdLimit: holdLimit != old.holdLimit
+            case .readyUnit: ready.values(of: .unit) != old.ready.values(of: .unit)
+            case .readyLink: ready.values(of: .link) != old.ready.values(of: .link)
+            case .readyCommand: ready.values(of: .command) != old.ready.values(of: .command)
+            case .readyProgram: ready.values(of: .program) != old.ready.values(of: .program)
+            case .readyInterval: ready.interval != old.ready.interval
+            case .readyFailures: ready.failures != old.ready.failures
+            case .readyUser: ready.user != old.ready.user
+            case .readyStrict: ready.isStrict != old.ready.isStrict
             case .state: stateDirectory != old.stateDirectory
             case .runtime: runtimeDirectory != old.runtimeDirectory
             case .fence: fence != old.fence
@@ -122,6 +131,14 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
     case autoReplace = "Election.AutoReplace"
     case preemptAfter = "Election.PreemptAfter"
     case restartGrace = "Election.RestartGrace"
+    case readyUnit = "Ready.Unit"
+    case readyLink = "Ready.Link"
+    case readyCommand = "Ready.Command"
+    case readyProgram = "Ready.Program"
+    case readyInterval = "Ready.Interval"
+    case readyFailures = "Ready.Failures"
+    case readyUser = "Ready.User"
+    case readyStrict = "Ready.Strict"
     case state = "Paths.State"
     case runtime = "Paths.Runtime"
     case fence = "Switch.Fence"
@@ -138,6 +155,9 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
     /// The key, the sockets and the directories of a host are fixed when electd starts.
     public var needsRestart: Bool {
         switch self {
+        case .readyUnit, .readyLink, .readyCommand, .readyProgram, .readyInterval, .readyFailures,
+            .readyUser, .readyStrict:
+            false
         case .clusterKey, .listen, .state, .runtime: true
         case .clusterName, .nodeName, .join, .address, .role, .priority, .label, .lease, .heartbeat,
             .admission, .autoReplace, .preemptAfter, .restartGrace, .holdLimit, .stopGuard, .fence,
@@ -149,6 +169,9 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
     /// After the cluster is founded, the members use what they have agreed on.
     public var countsAtFounding: Bool {
         switch self {
+        case .readyUnit, .readyLink, .readyCommand, .readyProgram, .readyInterval, .readyFailures,
+            .readyUser, .readyStrict:
+            false
         case .clusterName, .address, .role, .priority, .label, .lease, .heartbeat, .admission,
             .autoReplace, .preemptAfter:
             true
@@ -160,7 +183,7 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
 
     var isList: Bool { self == .join || self == .listen || self == .address || self == .fence }
 
-    static let sections = ["Cluster", "Node", "Election", "Paths", "Switch"]
+    static let sections = ["Cluster", "Node", "Election", "Ready", "Paths", "Switch"]
 
     static func names(in section: String) -> [String] {
         allCases.filter { $0.section == section }.map(\.name)

@@ -116,6 +116,21 @@ struct ConfigurationReader {
                 ? standard.preemptAfter : try OperatorValue.span(value, .zero ... .seconds(86_400))
         case .restartGrace:
             configuration.restartGrace = isReset ? standard.restartGrace : try upToAMinute(value)
+        case .readyUnit: try configuration.ready.add(.unit, value)
+        case .readyLink: try configuration.ready.add(.link, value)
+        case .readyCommand: try configuration.ready.add(.command, value)
+        case .readyProgram: try configuration.ready.add(.program, value)
+        case .readyInterval:
+            configuration.ready.interval =
+                isReset
+                ? standard.ready.interval
+                : try OperatorValue.span(value, .milliseconds(100) ... .seconds(60))
+        case .readyFailures:
+            configuration.ready.failures =
+                isReset ? standard.ready.failures : try OperatorValue.number(value, 1...100)
+        case .readyUser: configuration.ready.user = isReset ? nil : value
+        case .readyStrict:
+            configuration.ready.isStrict = isReset ? false : try OperatorValue.boolean(value)
         case .holdLimit:
             configuration.holdLimit =
                 isReset

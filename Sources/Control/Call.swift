@@ -54,13 +54,19 @@ extension ControlError {
     )
 }
 
+/// A call of any method that electd serves.
+package enum AnyCall {
+    case request(Call)
+    case setReady(SetReady, oneway: Bool)
+}
+
 /// Parses calls. Use one decoder for each connection.
 ///
 /// Clients ask for the leader again and again with the same bytes. So the decoder keeps the last
 /// message and its call, and does not parse an equal message again.
 public struct CallDecoder {
     private var lastMessage: [UInt8] = []
-    private var lastCall: Call?
+    private var lastCall: AnyCall?
     /// The number of messages that were parsed.
     public private(set) var parsed = 0
 
@@ -68,6 +74,14 @@ public struct CallDecoder {
 
     /// Parses a message without its NUL. Close the connection after the error `malformed`.
     public mutating func decode(_ message: [UInt8]) throws(CallFault) -> Call {
+        switch try decodeAny(message) {
+        case .request(let call): return call
+        case .setReady(_, let oneway):
+            throw CallFault(error: .methodNotFound(SetReady.method), oneway: oneway)
+        }
+    }
+
+    package mutating func decodeAny(_ message: [UInt8]) throws(CallFault) -> AnyCall {
         if let lastCall, message == lastMessage { return lastCall }
         parsed += 1
         let call = try parse(message)
@@ -84,7 +98,7 @@ private struct Head: Decodable {
     var upgrade: Bool?
 }
 
-private func parse(_ message: [UInt8]) throws(CallFault) -> Call {
+private func parse(_ message: [UInt8]) throws(CallFault) -> AnyCall {
     let data = Data(message)
     let head: Head
     do {
@@ -94,8 +108,11 @@ private func parse(_ message: [UInt8]) throws(CallFault) -> Call {
     }
     let oneway = head.oneway ?? false
     do {
+        if head.method == SetReady.method {
+            return .setReady(try SetReady(parsing: data), oneway: oneway)
+        }
         let method = try findMethod(head)
-        return Call(try request(method, data), more: head.more ?? false, oneway: oneway)
+        return .request(Call(try request(method, data), more: head.more ?? false, oneway: oneway))
     } catch {
         throw CallFault(error: error, oneway: oneway)
     }

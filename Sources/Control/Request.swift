@@ -2,8 +2,7 @@
 
 import FoundationEssentials
 
-/// A request to electd. A new method needs a line in the IDL and a case here, in `method` and in
-/// `request`.
+/// A request to electd. The cases never change, because applications may switch over them.
 public enum Request: Hashable, Sendable {
     case getLeader
     case getStatus

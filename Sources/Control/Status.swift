@@ -39,6 +39,10 @@ public struct Status: Hashable, Sendable, Decodable {
     public var pausedUntil: UInt64
     /// The members that do not have the new cluster key yet, during a change of the key.
     public var withoutNewKey: [String] = []
+    /// The members that are up, but cannot do the leader's work.
+    public var unready: [String] = []
+    /// Why this host is not ready; empty if it is ready.
+    public var unreadyReasons: [String] = []
     /// A fixed word for the reason of this answer, such as `expired`.
     public var cause: String
     /// The same as a sentence.
@@ -90,18 +94,21 @@ public struct Status: Hashable, Sendable, Decodable {
         members = try object.decode([Member].self, forKey: .members)
         pausedUntil = try object.decode(UInt64.self, forKey: .pausedUntil)
         withoutNewKey = try object.decodeIfPresent([String].self, forKey: .withoutNewKey) ?? []
+        unready = try object.decodeIfPresent([String].self, forKey: .unready) ?? []
+        unreadyReasons = try object.decodeIfPresent([String].self, forKey: .unreadyReasons) ?? []
         cause = try object.decode(String.self, forKey: .cause)
         text = try object.decode(String.self, forKey: .text)
     }
 
     private enum CodingKeys: String, CodingKey {
-        case schema, version, cluster, since, quorum, members, cause, text
+        case schema, version, cluster, since, quorum, members, unready, cause, text
         case clusterID = "cluster_id"
         case selfName = "self"
         case sequence = "seq"
         case sinceBoottime = "since_boottime_ns"
         case pausedUntil = "paused_until_boottime_ns"
         case withoutNewKey = "without_new_key"
+        case unreadyReasons = "unready_reasons"
     }
 }
 
@@ -136,6 +143,8 @@ extension Status: JSONWritable {
             if !withoutNewKey.isEmpty {
                 writer.field("without_new_key", withoutNewKey)
             }
+            if !unready.isEmpty { writer.field("unready", unready) }
+            if !unreadyReasons.isEmpty { writer.field("unready_reasons", unreadyReasons) }
             writer.field("cause", cause)
             writer.field("text", text)
         }

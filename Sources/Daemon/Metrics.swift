@@ -160,6 +160,18 @@ extension Node {
                 return .init(count, ("role", role.rawValue), ("state", isUp ? "up" : "down"))
             }
         )
+        page.add(
+            "electd_members_unready",
+            .gauge,
+            "Members that are up and not ready.",
+            .init(status.unready.count)
+        )
+        page.add(
+            "electd_ready",
+            .gauge,
+            "Whether this host can do the leader's work.",
+            .init(status.unreadyReasons.isEmpty)
+        )
         page.add("electd_voters", .gauge, "Voters of the cluster.", .init(status.quorum.voters))
         page.add(
             "electd_voters_reachable",

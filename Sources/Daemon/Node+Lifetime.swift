@@ -46,7 +46,7 @@ extension Node {
         var recovered = recovered
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())
-        if reporter.publisher.published.standing == .leader { control?.expectHolders(at: .now()) }
+        if isWorking { control?.expectHolders(at: .now()) }
         if let decided { checkClusterName(of: decided) }
         connect(at: .now())
         finishTurn()

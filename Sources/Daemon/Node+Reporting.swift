@@ -12,6 +12,7 @@ struct Reporter: ~Copyable {
     var journal: JournalLines
     var history: History
     var counters = Counters()
+    var readiness = ReportedReadiness()
     var lateness = Measurements()
     /// The longest lease that this host ever granted (R7, hold-off after a start).
     var longestGrant = Span.zero
@@ -94,6 +95,7 @@ extension Node {
     }
 
     func finishTurn() {
+        followReadiness()
         let now = Instant.now()
         if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }
@@ -134,7 +136,7 @@ extension Node {
         }
     }
 
-    private func tell(kind: String, cause: String?, text: String) {
+    func tell(kind: String, cause: String?, text: String) {
         reporter.sequence += 1
         guard let control, control.hasWatchers else { return }
         let status = status(at: .now())
@@ -202,6 +204,8 @@ extension Node: ControlHost {
             at: now
         )
         status.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
+        status.unready = reporter.readiness.unready.map(\.name)
+        status.unreadyReasons = reporter.readiness.reasons
         return status
     }
 

@@ -250,6 +250,7 @@ final class Node {
         next = earlier(next, network.deadline)
         next = earlier(next, writer.deadline)
         next = earlier(next, diskDeadline)
+        next = earlier(next, control?.readiness.deadline)
         next = earlier(next, measurements.deadline)
         return earlier(next, lifetime.stopBy) ?? .never
     }
@@ -316,6 +317,7 @@ struct HeldReplica: ~Copyable {
     var renewedUntil: Instant { replica.renewedUntil }
     var heartbeats: Bool { replica.heartbeats }
     var handsOver: Bool { replica.handsOver }
+    var unreadyMembers: [NodeID] { replica.unreadyMembers }
     func view(at now: Instant) -> View { replica.view(at: now) }
     func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }
 }

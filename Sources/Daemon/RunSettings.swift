@@ -153,6 +153,7 @@ final class Reload {
             holdLimit: current.holdLimit.span,
             restartGrace: current.restartGrace.span
         )
+        node.configure(current.ready)
         let isNewKey = isOtherFile && node.takeKey(read.key)
         let key =
             if Prerequisite.hasKey(credential) {

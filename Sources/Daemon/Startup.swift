@@ -197,6 +197,7 @@ struct Startup {
             loop: loop
         )
         node.control = control
+        node.configure(configuration.ready)
         let files = WatchedFile.ofRun(
             state: configuration.stateDirectory,
             runtime: configuration.runtimeDirectory

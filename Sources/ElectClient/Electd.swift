@@ -83,6 +83,33 @@ public struct Electd: ~Copyable {
         try call(.getInfo)
     }
 
+    /// States whether a program can do the leader's work on this host.
+    ///
+    /// Repeat the call every second, because electd forgets the statement when it restarts.
+    ///
+    /// - Parameters:
+    ///   - name: a name that `Program=` in electd.conf lists.
+    ///   - isReady: whether the program can do the work.
+    ///   - reason: why it cannot, for operators.
+    ///   - duration: how long the statement lasts, or nil for as long as this connection.
+    /// - Returns: false if the configuration does not list the name. Then the call has no effect.
+    @discardableResult
+    public mutating func setReady(
+        _ name: String,
+        _ isReady: Bool = true,
+        reason: String? = nil,
+        for duration: Duration? = nil
+    ) throws(ClientError) -> Bool {
+        let call = SetReady(
+            name: name,
+            isReady: isReady,
+            reason: reason,
+            milliseconds: duration.map(milliseconds)
+        )
+        let reply: SetReadyReply = try read(try ask(call.bytes(), deadline(after: timeout)))
+        return reply.counts
+    }
+
     /// Hands leadership over, and returns when the new leader is decided.
     ///
     /// - Parameters:

@@ -52,6 +52,15 @@ public struct InterfaceAddress: Hashable, Sendable {
         UInt32(try checked(unsafe clinux_interface_index(interface), "interface", interface))
     }
 
+    /// Why an interface cannot carry traffic; nil if it is up and has a carrier.
+    public static func linkFailure(of interface: String) -> String? {
+        switch unsafe clinux_interface_is_running(interface) {
+        case 1: nil
+        case 0: "no carrier"
+        default: "no such interface"
+        }
+    }
+
     /// Whether another address is in the same network, and so is reached through this interface.
     public func isInNetwork(of other: SocketAddress) -> Bool {
         address.isIPv4 == other.isIPv4

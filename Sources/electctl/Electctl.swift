@@ -32,6 +32,7 @@ struct Electctl: ParsableCommand {
                 subcommands: [
                     RunCommand.self, TransferCommand.self, DrainCommand.self, UndrainCommand.self,
                     PauseCommand.self, ResumeCommand.self, HoldAddressCommand.self,
+                    CheckCommand.self,
                 ]
             ),
             CommandGroup(

@@ -43,7 +43,7 @@ extension Status {
             "Leader   \(leadership(at: now, paint))",
             "Quorum   \(majority(paint))",
             "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(text)",
-        ] + pause(at: now, paint) + keyChange(paint) + units.page(paint) + [""]
+        ] + pause(at: now, paint) + keyChange(paint) + readiness(paint) + units.page(paint) + [""]
             + memberTable(at: now, paint)
     }
 
@@ -87,6 +87,10 @@ extension Status {
         ]
     }
 
+    private func readiness(_ paint: Paint) -> [String] {
+        unreadyReasons.map { "Ready    \(paint.bad("no")): \($0)" }
+    }
+
     static let ofPause =
         "no other member becomes leader automatically; see 'electctl resume --help'"
 
@@ -113,12 +117,15 @@ extension Status {
         let lines = table(rows, isNumber: [3])
         return [paint.head(lines[0])]
             + zip(members, lines.dropFirst()).map { member, line in
-                member.up && member.reachable ? line : paint.bad(line)
+                member.up && member.reachable && !unready.contains(member.name)
+                    ? line : paint.bad(line)
             }
     }
 
     private func state(of member: Member, at now: UInt64) -> String {
-        let agreed = (member.up ? "up" : "down") + (member.drained ? ", drained" : "")
+        let agreed =
+            (member.up ? "up" : "down") + (member.drained ? ", drained" : "")
+            + (unready.contains(member.name) ? ", not ready" : "")
         if member.name == selfName { return "\(agreed), this host" }
         if member.reachable { return agreed }
         guard let lastHeard = member.lastHeard else { return "\(agreed), never heard" }

@@ -73,6 +73,17 @@ struct ConfigurationTests {
             AutoReplace=no
             PreemptAfter=30s
             RestartGrace=1min
+            [Ready]
+            Unit=gone.service
+            Unit=
+            Unit=a.service b@1.service a.service
+            Link=eth1
+            Command=redis-cli -a secret ping
+            Program=run
+            Interval=2s
+            Failures=3
+            User=redis
+            Strict=yes
             [Paths]
             State=/srv/electd
             Runtime=/run/user/1000/electd
@@ -107,8 +118,28 @@ struct ConfigurationTests {
         #expect(configuration.stopGuard == .milliseconds(7))
         #expect(configuration.moveAfter == .seconds(120))
         #expect(configuration.holdLimit == .seconds(2))
+        let ready = configuration.ready
+        #expect(
+            ready.conditions.map(\.description) == [
+                "Unit=a.service", "Unit=b@1.service", "Link=eth1", "Command=redis-cli",
+                "Program=run",
+            ]
+        )
+        #expect(ready.values(of: .command) == ["redis-cli -a secret ping"])
+        #expect(ready.interval == .seconds(2) && ready.failures == 3)
+        #expect(ready.user == "redis" && ready.isStrict)
         #expect(configuration.places[.address]?.description == "electd.conf:8")
         #expect(Set(configuration.places.keys) == Set(ConfigurationKey.allCases))
+    }
+
+    @Test("a condition that cannot be checked is refused")
+    func wrongConditions() {
+        #expect(problem("Ready", "Unit=a'b").contains("is not a unit"))
+        #expect(problem("Ready", "Link=10.0.0.1/24").contains("is not a network interface"))
+        #expect(problem("Ready", "Program=Link=eth1").contains("Program="))
+        #expect(problem("Ready", "Program=electd:switch").contains("Program="))
+        #expect(problem("Ready", "Failures=0").contains("from 1 to 100"))
+        #expect(problem("Ready", "Interval=1ms").contains("out of range"))
     }
 
     @Test("lists grow, later values win, and an empty value removes earlier ones")
@@ -174,7 +205,7 @@ struct ConfigurationTests {
         #expect(
             problems(text) == [
                 "electd.conf:2: unknown key Nmae= in [Cluster]; its keys are Name, Key and Join",
-                "electd.conf:3: unknown section [Nodes]; the sections are [Cluster], [Node], [Election], [Paths] and [Switch]",
+                "electd.conf:3: unknown section [Nodes]; the sections are [Cluster], [Node], [Election], [Ready], [Paths] and [Switch]",
                 "electd.conf:6: Priority= '1001' must be a whole number from 0 to 1000",
                 "electd.conf:7: 'nonsense' is neither a [Section] nor a Key=value",
                 "electd.conf: the name of the cluster is missing: add Name= to [Cluster], the same on all hosts",

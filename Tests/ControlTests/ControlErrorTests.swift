@@ -51,7 +51,7 @@ struct ControlErrorTests {
                 .compactMap { $0.split(separator: " ")[1].split(separator: "(").first }
                 .map { "\(interface.rawValue).\($0)" }
         }
-        #expect(Set(described) == Set(Method.allCases.map(\.rawValue)))
+        #expect(Set(described) == Set(Method.allCases.map(\.rawValue) + [SetReady.method]))
     }
 
     @Test("each error that scripts must distinguish has its own exit status")

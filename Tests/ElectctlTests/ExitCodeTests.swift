@@ -18,7 +18,7 @@ struct ExitCodeTests {
     ]
     /// The commands that do not need electd.
     static let local = [
-        "hold-address 10.0.0.9/24",
+        "hold-address 10.0.0.9/24", "check",
         "init --member db1=10.0.0.1", "key generate", "recover --follow", "recover inspect .",
         "completion bash",
     ]

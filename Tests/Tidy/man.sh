@@ -313,6 +313,7 @@ same "man/electd.8: signals"
 
 between man/electd.8 methods | tags | tr -d ' ' >"$work/page"
 type Control Method | sed -n 's/^ *case [A-Za-z]* = "\(.*\..*\)"$/\1/p' >"$work/code"
+code Control | sed -n 's/.* static let method = "\(.*\)"$/\1/p' >>"$work/code"
 same "man/electd.8: methods"
 
 columns man/electctl.1 kinds 1 >"$work/page"

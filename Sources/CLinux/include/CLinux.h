@@ -74,6 +74,12 @@ int clinux_udp_send(
 // other error, 0 if the queue is empty.
 int clinux_udp_take_error(int fd, struct clinux_address *peer);
 
+// Shell commands
+// Returns the ID of a user of /etc/passwd.
+int64_t clinux_local_user(const char *name);
+// Returns the process, which leads a new session. An empty `user` keeps that of this process.
+int clinux_start_shell(const char *command, const char *user);
+
 // Network interfaces, rtnetlink(7) and packet(7)
 struct clinux_interface_address {
     struct clinux_address address;
@@ -84,6 +90,8 @@ struct clinux_interface_address {
 // Returns how many addresses this host has, and writes the first `capacity`.
 int clinux_interface_addresses(struct clinux_interface_address *list, int capacity);
 int clinux_interface_index(const char *name);
+// Returns 1 if the interface is up and has a carrier, else 0.
+int clinux_interface_is_running(const char *name);
 // Adds or renews the address; the kernel removes it after `seconds`. 0 removes it now.
 int clinux_interface_address_set(const struct clinux_interface_address *entry, uint32_t seconds);
 int clinux_interface_changes_open(void);

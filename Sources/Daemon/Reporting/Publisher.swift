@@ -15,6 +15,8 @@ struct Publisher: ~Copyable {
     private var renewedUntil = Instant.zero
     private var filesWrittenAt = Instant.zero
     private(set) var trouble: SystemError?
+    /// Whether the file exists by which `Strict=yes` forbids the jobs. It outlasts a restart.
+    private(set) var isBlocked: Bool
 
     static let refreshMin = Span.milliseconds(100)
 
@@ -29,6 +31,7 @@ struct Publisher: ~Copyable {
         inherited: Instant?,
         at now: Instant
     ) {
+        isBlocked = (try? directory.contains(SetReady.blockedFile)) ?? false
         self.directory = directory
         self.page = page
         if let inherited {
@@ -37,6 +40,19 @@ struct Publisher: ~Copyable {
             published = Answer(standing: .unsure, decree: decided, validUntil: .zero)
             self.page.withdraw(to: published, at: now)
         }
+    }
+
+    /// After a failure the next call tries again. `write` reports the trouble with the directory.
+    mutating func setBlocked(_ blocked: Bool) {
+        guard blocked != isBlocked else { return }
+        do throws(SystemError) {
+            if blocked {
+                try directory.replace(SetReady.blockedFile, with: [], mode: 0o644, durable: false)
+            } else {
+                try directory.removeIfPresent(SetReady.blockedFile)
+            }
+            isBlocked = blocked
+        } catch {}
     }
 
     /// An answer that has expired must be withdrawn before anything else.

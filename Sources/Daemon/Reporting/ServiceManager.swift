@@ -88,6 +88,7 @@ extension Status {
         let line =
             "leader=\(leader) epoch=\(answer.epoch) role=\(answer.role.rawValue) "
             + "voters=\(voters) quorum=\(hasQuorum ? "ok" : "no")"
+            + (unreadyReasons.isEmpty ? "" : " ready=no")
         // Before there is a cluster, only the reason is useful.
         return answer.epoch == 0 ? "\(line): \(text)" : line
     }

@@ -327,7 +327,7 @@ extension Cause {
         switch self {
         case .elected: "the first leader"
         case .expired: "the lease of the previous leader expired"
-        case .transfer: "a command or PreemptAfter= named this leader"
+        case .transfer: "a command, readiness or PreemptAfter= named this leader"
         case .stop: "electd was stopped on the previous leader"
         case .drain: "a member was drained"
         case .unhealthy: "the disk of the previous leader failed"

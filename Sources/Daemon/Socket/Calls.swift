@@ -113,7 +113,7 @@ extension ControlServer {
         host.ask(command, force: force, id: order.id)
     }
 
-    private func refuseChange(to connection: Connection) {
+    func refuseChange(to connection: Connection) {
         let text = """
             only root and members of the group \(AdminRights.groupName) may change anything: \
             use sudo, or have yourself added to that group

@@ -106,7 +106,7 @@ final class Connection {
 
     enum Next {
         case nothing
-        case call(Call)
+        case call(AnyCall)
         /// The input is not a valid call. The error is sent unless the call wants no reply.
         case fault(ControlError, isOneway: Bool)
     }
@@ -120,7 +120,7 @@ final class Connection {
             }
             incompleteSince = nil
             do throws(CallFault) {
-                return .call(try decoder.decode(frame))
+                return .call(try decoder.decodeAny(frame))
             } catch {
                 return .fault(error.error, isOneway: error.oneway)
             }

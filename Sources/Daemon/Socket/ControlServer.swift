@@ -15,6 +15,7 @@ final class ControlServer {
     let loop: EventLoop
 
     var connections: [Connection] = []
+    var readiness = Readiness()
     var nextToken = Token.firstConnection
     private var buffer = [UInt8](repeating: 0, count: 16 << 10)
     private var unfinished: [UInt64] = []
@@ -193,6 +194,7 @@ final class ControlServer {
     private func close(_ connection: Connection) {
         guard !connection.isClosed else { return }
         connection.isClosed = true
+        readiness.close(connection.token)
         try? loop.remove(connection.stream.descriptor)
         connections.removeAll { $0 === connection }
         unfinished.removeAll { $0 == connection.token }
@@ -210,7 +212,10 @@ final class ControlServer {
             switch connection.next(at: now) {
             case .nothing:
                 return updateInterest(connection)
-            case .call(let call):
+            case .call(.setReady(let call, let isOneway)):
+                connection.isOneway = isOneway
+                setReady(call, of: connection)
+            case .call(.request(let call)):
                 begin(call, of: connection)
             case .fault(let error, let isOneway):
                 if case .malformed = error { connection.isEnding = true }

@@ -71,15 +71,15 @@ extension ControlServer {
         guard isHeld || isAsked || mayReturn || host.unitsMayRun else { return }
         let answer = host.leader(at: now)
         let epoch = answer.role == .leader ? answer.epoch : nil
-        if epoch != nil, !isHeld, !handsOver, isAsked {
+        if epoch != nil, !isHeld, !jobsMustEnd, isAsked {
             // The election must know about the hold before the program does.
             tellHost(true)
         }
         let unitsHold = epoch != nil && unitsHold(at: now)
-        let handsOver = handsOver
+        let mustEnd = jobsMustEnd
         for connection in connections {
             guard !connection.isClosed, let phase = connection.holding else { continue }
-            if let next = next(after: phase, epoch, handsOver, at: now) {
+            if let next = next(after: phase, epoch, mustEnd, at: now) {
                 enter(next, connection, answer)
             }
         }
@@ -88,6 +88,8 @@ extension ControlServer {
     }
 
     /// Whether programs and units must stop now.
+    private var jobsMustEnd: Bool { handsOver || readiness.isBlocked && holdersReturnBy == nil }
+
     private var handsOver: Bool { host.handsOver && holdersReturnBy == nil }
 
     /// Whether to kill units that do not stop in time. Otherwise the hand-over is called off.
@@ -126,20 +128,20 @@ extension ControlServer {
     private func next(
         after phase: HoldPhase,
         _ leads: UInt64?,
-        _ handsOver: Bool,
+        _ mustEnd: Bool,
         at now: Instant
     ) -> HoldPhase? {
         guard let leads else { return phase.epoch == nil ? nil : .waiting }
         if let epoch = phase.epoch, epoch != leads { return .waiting }
         switch phase {
-        case .waiting: return handsOver ? nil : .held(epoch: leads)
-        case .held: return handsOver ? .asked(epoch: leads, until: now + host.holdLimit) : nil
+        case .waiting: return mustEnd ? nil : .held(epoch: leads)
+        case .held: return mustEnd ? .asked(epoch: leads, until: now + host.holdLimit) : nil
         case .asked(_, let until):
-            if !handsOver { return .held(epoch: leads) }
+            if !mustEnd { return .held(epoch: leads) }
             guard until <= now else { return nil }
             // `waiting` sends `lost`, and electd-switch kills the units then.
             return killsUnits ? .waiting : .overdue(epoch: leads)
-        case .overdue: return handsOver ? nil : .held(epoch: leads)
+        case .overdue: return mustEnd ? nil : .held(epoch: leads)
         }
     }
 

@@ -102,6 +102,9 @@ extension Diagnosis {
             ).examined(),
             examine(versions: figures.hosts, daemon: status.version, program: Release.version),
         ]
+        if let ready = examine(readinessOf: status, configuration?.ready ?? ReadySettings()) {
+            examinations.append(ready)
+        }
         if let setup = figures.setup { examinations.append(examine(filesOf: setup)) }
         let state = figures.setup?.stateDirectory ?? configuration?.stateDirectory
         if let process = Self.process(state) {

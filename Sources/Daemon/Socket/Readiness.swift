@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Config
+internal import Control
+internal import Election
+
+/// Decides from the statements of local programs whether this host is ready.
+///
+///     ready ── a condition fails ──▶ failing ── all hold ──▶ recovering ── after a wait ──▶ ready
+///
+/// The wait doubles with each relapse, so a check that flaps cannot make leadership flap.
+struct Readiness {
+    private struct Statement {
+        let name: String
+        /// Nil if the statement lasts for a time instead.
+        var connection: UInt64?
+        var until = Instant.never
+        /// Nil means ready.
+        var failure: String?
+    }
+
+    private enum Phase: Equatable {
+        case ready
+        case failing
+        case recovering(until: Instant)
+    }
+
+    private var settings = ReadySettings()
+    private var statements: [Statement] = []
+    private var phase = Phase.failing
+    private var wait = Span.zero
+    private var failedAt: Instant?
+    /// Why this host is not ready; empty if it is ready.
+    private(set) var reasons: [String] = []
+    /// Whether `Strict=yes` forbids the leader's jobs.
+    private(set) var isBlocked = false
+
+    private static let waits = Span.milliseconds(2_000)...Span.milliseconds(60_000)
+    /// A failure within this time after the last one is a relapse.
+    private static let memory = Span.milliseconds(600_000)
+    private static let reasonLimit = 200
+
+    /// When `update` must be called even if nothing happens.
+    var deadline: Instant? {
+        let expiry = statements.lazy.map(\.until).min()
+        if case .recovering(let until) = phase { return earlier(until, expiry) }
+        return expiry
+    }
+
+    /// - Parameter isWorking: whether the leader's jobs may be running. Then each new condition
+    ///   holds until its program has had time to report.
+    mutating func configure(_ new: ReadySettings, isWorking: Bool, at now: Instant) {
+        for condition in new.conditions where isWorking && !settings.conditions.contains(condition)
+        {
+            let grace = condition.kind == .program ? ReadySettings.grace : new.validity
+            statements.append(Statement(name: condition.name, until: now + grace.span))
+        }
+        settings = new
+        statements = statements.filter { counts($0.name) }
+    }
+
+    func counts(_ name: String) -> Bool {
+        name.hasPrefix(SetReady.ownPrefix) || settings.conditions.contains { $0.name == name }
+    }
+
+    /// Whether a program without the right to change anything may use this name.
+    func isOpen(_ name: String) -> Bool {
+        !counts(name) || settings.values(of: .program).contains(name)
+    }
+
+    mutating func take(_ call: SetReady, from connection: UInt64, at now: Instant) {
+        guard counts(call.name) else { return }
+        statements.removeAll { $0.name == call.name && ($0.connection ?? connection) == connection }
+        var statement = Statement(name: call.name, connection: connection)
+        if let time = call.milliseconds {
+            (statement.connection, statement.until) = (nil, now + .milliseconds(time))
+        }
+        if !call.isReady {
+            let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
+            statement.failure = String(decoding: reason, as: UTF8.self).printable
+        }
+        statements.append(statement)
+    }
+
+    mutating func close(_ connection: UInt64) {
+        statements.removeAll { $0.connection == connection }
+    }
+
+    /// - Parameter staysLeader: whether this host leads, and no hand-over has begun. It does not
+    ///   wait then, because the wait could only cause a needless hand-over.
+    mutating func update(staysLeader: Bool, at now: Instant) {
+        statements.removeAll { $0.until <= now }
+        reasons = settings.conditions.compactMap(failure)
+        isBlocked = settings.isStrict && !reasons.isEmpty
+        reasons += statements.filter { $0.name.hasPrefix(SetReady.ownPrefix) }.compactMap(\.failure)
+            .sorted()
+        guard reasons.isEmpty else { return fail(at: now) }
+        if phase == .failing { phase = .recovering(until: now + wait) }
+        if case .recovering(let until) = phase, now < until, !staysLeader {
+            reasons = [
+                "it has just recovered, and must stay well for \(wait.millisecondsUp / 1000) s"
+            ]
+        } else {
+            phase = .ready
+        }
+    }
+
+    private mutating func fail(at now: Instant) {
+        defer { phase = .failing }
+        guard phase == .ready else { return }
+        let isRelapse = failedAt.map { now - $0 < Self.memory } ?? false
+        wait = isRelapse ? min(wait * 2, Self.waits.upperBound) : Self.waits.lowerBound
+        failedAt = now
+    }
+
+    /// Of several processes with one name, one that is ready is enough.
+    private func failure(of condition: ReadySettings.Condition) -> String? {
+        let name = condition.name
+        if statements.contains(where: { $0.name == name && $0.failure == nil }) { return nil }
+        let stated = statements.filter { $0.name == name }.compactMap(\.failure).min()
+        let silence =
+            condition.kind == .program
+            ? "no such program has reported" : "no result from 'electctl check'"
+        return "\(condition): \(stated ?? silence)"
+    }
+}
+
+extension ControlServer {
+    func setReady(_ call: SetReady, of connection: Connection) {
+        guard readiness.isOpen(call.name) || mayChange(connection.stream) else {
+            return refuseChange(to: connection)
+        }
+        readiness.take(call, from: connection.token, at: .now())
+        say(SetReadyReply(counts: readiness.counts(call.name)).reply(), to: connection)
+    }
+}

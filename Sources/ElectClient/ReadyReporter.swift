@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import Control
+import Linux
+
+/// Keeps electd informed of statements about readiness, also across its restarts. It never waits,
+/// so a loop that must end a job in time can use it.
+package final class ReadyReporter {
+    private let socket: String
+    private var connection: Connection?
+    private var stated: [SetReady] = []
+    /// When `state` must be called again, on `BootClock`.
+    package private(set) var due = Int64.max
+    /// Why the last statements had no effect.
+    package private(set) var failure: ClientError?
+
+    package init(socket: String) { self.socket = socket }
+
+    /// Sends the statements if they have changed, and once a second.
+    package func state(_ statements: [SetReady]) {
+        let now = BootClock.now()
+        guard statements != stated || due <= now else { return }
+        (stated, due) = (statements, statements.isEmpty ? .max : now + 1_000_000_000)
+        readReplies()
+        if statements.isEmpty { return connection = nil }
+        do throws(ClientError) {
+            if connection == nil { connection = try Connection(socket: socket, deadline: now) }
+            try connection?.send(statements.flatMap { $0.bytes() }, deadline: now)
+        } catch {
+            connection = nil
+            failure = error
+        }
+    }
+
+    package func renew() { state(stated) }
+
+    /// Makes the host unready, without any configuration, until the reason is nil.
+    package func report(_ reason: String?, of part: String) {
+        let statement = SetReady(name: SetReady.ownPrefix + part, isReady: false, reason: reason)
+        state(reason == nil ? [] : [statement])
+    }
+
+    private func readReplies() {
+        do throws(ClientError) {
+            while let message = try connection?.next(deadline: 0) {
+                do throws(ControlError) {
+                    _ = try Reply<SetReadyReply>(message)
+                    failure = nil
+                } catch {
+                    failure = .answered(error)
+                }
+            }
+        } catch {
+            connection = nil
+        }
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import Election
+import Testing
+
+@testable import Daemon
+
+@Suite struct ReadinessTests {
+    private final class Host {
+        var readiness = Readiness()
+        var now = Instant.zero
+        var leads: Bool
+        var reasons: [String] { readiness.reasons }
+
+        init(_ lines: String, leads: Bool = false) throws {
+            self.leads = leads
+            let text = "[Cluster]\nName=prod\n[Ready]\n\(lines)"
+            let settings = try Configuration(text: text, hostName: "db1").ready
+            readiness.configure(settings, isWorking: leads, at: now)
+            pass(0)
+        }
+
+        func pass(_ milliseconds: Int) {
+            now = now + .milliseconds(milliseconds)
+            readiness.update(staysLeader: leads, at: now)
+        }
+
+        func state(
+            _ name: String,
+            _ isReady: Bool,
+            for time: UInt64? = nil,
+            from connection: UInt64 = 1
+        ) {
+            let call = SetReady(name: name, isReady: isReady, reason: "a\nb", milliseconds: time)
+            readiness.take(call, from: connection, at: now)
+            pass(0)
+        }
+
+        /// Fails once, and returns the seconds until the host is ready again.
+        func relapse() -> Int {
+            state("app", false)
+            state("app", true)
+            var seconds = 0
+            while !reasons.isEmpty, seconds < 1000 {
+                pass(1000)
+                seconds += 1
+            }
+            return seconds
+        }
+    }
+
+    @Test("a statement ends with its time, or else with its connection")
+    func ends() throws {
+        let host = try Host("Program=app\nLink=eth1")
+        #expect(host.reasons.count == 2)
+        host.state("app", true)
+        host.state("Link=eth1", true, for: 500)
+        #expect(host.reasons.isEmpty && host.readiness.deadline == host.now + .milliseconds(500))
+        host.readiness.close(1)
+        host.pass(499)
+        #expect(host.reasons == ["Program=app: no such program has reported"])
+        host.pass(1)
+        #expect(host.reasons.last == "Link=eth1: no result from 'electctl check'")
+    }
+
+    @Test("one ready process of a name is enough")
+    func several() throws {
+        let host = try Host("Program=app")
+        host.state("app", true)
+        host.state("app", false, from: 2)
+        #expect(host.reasons.isEmpty)
+        host.state("app", false)
+        #expect(host.reasons == ["Program=app: a b"])
+    }
+
+    @Test("only listed names count, and only those of programs are open to every client")
+    func names() throws {
+        let host = try Host("Program=app\nLink=eth1", leads: true)
+        host.state("other", false)
+        #expect(host.reasons.isEmpty)
+        #expect(["app", "Link=eth1", "electd:switch"].filter(host.readiness.isOpen) == ["app"])
+    }
+
+    @Test("each relapse doubles the wait, until ten quiet minutes have passed")
+    func relapses() throws {
+        let host = try Host("Program=app")
+        host.state("app", true)
+        #expect((1...7).map { _ in host.relapse() } == [2, 4, 8, 16, 32, 60, 60])
+        host.pass(600_000)
+        #expect(host.relapse() == 2)
+        host.leads = true
+        #expect(host.relapse() == 0)
+    }
+
+    @Test("a restarted leader waits three seconds for its programs")
+    func grace() throws {
+        let host = try Host("Program=app\nStrict=yes", leads: true)
+        host.pass(2999)
+        #expect(host.reasons.isEmpty && !host.readiness.isBlocked)
+        host.pass(1)
+        #expect(host.readiness.isBlocked)
+    }
+
+    @Test("electd-switch makes a host unready without a condition, and does not block the jobs")
+    func own() throws {
+        let host = try Host("Strict=yes")
+        host.state("electd:switch", false)
+        #expect(host.reasons == ["a b"] && !host.readiness.isBlocked)
+    }
+}
