@@ -4,12 +4,11 @@
 # Runs the tests of `make test` on the debug build. The tests of modules compute, and run first. The tests of
 # processes mostly wait, so their suites run side by side, each in a process of its own.
 #
-#   BESIDE=N    how many suites run at the same time (default: twice the number of processors)
+#   BESIDE=N    how many of these suites run at the same time (default: twice the number of processors)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 tests=".build/debug/electdPackageTests.xctest --testing-library swift-testing"
-beside=${BESIDE:-$((2 * $(nproc)))}
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
 
@@ -27,17 +26,18 @@ suite() { # NAME COMMAND...
 export -f suite
 export logs
 
-side_by_side() { xargs -L 1 -P "$beside" bash -c 'suite "$@"' -; }
+side_by_side() { xargs -L 1 -P "$1" bash -c 'suite "$@"' -; }
 
-echo "modules $tests --skip ^ProcessTests" | side_by_side
+names=$($tests --list-tests)
+# In one process, a child that a test starts would briefly keep the sockets of all other tests open.
+sed '/^ProcessTests/d; s/\..*//' <<<"$names" | sort -u | sed "s|.*|& $tests --filter ^&[.]|" | side_by_side "$(nproc)"
 {
     echo "Examples python3 -B Tests/Examples/examples.py"
     for file in Tests/Python/*.py; do
         if grep -q __main__ "$file"; then echo "${file#Tests/} .venv/bin/python -B $file"; fi
     done
-    $tests --list-tests | sed -n 's|^ProcessTests\.\(.*\)/[^/]*$|\1|p' | sort -u |
-        sed "s|.*|& $tests --filter ^ProcessTests.&/|" | grep .
-} | side_by_side
+    sed -n '/^ProcessTests/{s|(.*||; s|/[^/]*$|/|; p}' <<<"$names" | sort -u | sed "s|.*|& $tests --filter ^&|"
+} | side_by_side "${BESIDE:-$((2 * $(nproc)))}"
 
 if [ -e "$logs/failed" ]; then
     echo "These suites have failed: $(xargs <"$logs/failed")"
