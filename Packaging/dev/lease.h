@@ -28,6 +28,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -56,6 +57,8 @@ struct electd_lease {
     uint64_t boot[2];
     int is_in_memory;
     uint64_t opened_at;
+    uint64_t time_namespace, shift;
+    int knows_shift;
 };
 
 /* Returns CLOCK_BOOTTIME in nanoseconds, the clock of all leases. */
@@ -104,18 +107,63 @@ static inline int electd_boot_id_(unsigned char id[16])
     return count == 16 ? 0 : -1;
 }
 
+/* Notes the time namespace of this process, and the nanoseconds that it adds to the clock. */
+static inline void electd_own_clock_(struct electd_lease *lease)
+{
+    struct stat own, next;
+    long long seconds, rest;
+    FILE *text;
+
+    lease->time_namespace = stat("/proc/self/ns/time", &own) == 0 ? (uint64_t)own.st_ino : 0;
+    lease->shift = 0;
+    lease->knows_shift = lease->time_namespace == 0;
+    /* The offsets are those of future children, whose namespace may be another one. */
+    if (stat("/proc/self/ns/time_for_children", &next) != 0 || next.st_ino != lease->time_namespace)
+        return;
+    text = fopen("/proc/self/timens_offsets", "re");
+    if (!text)
+        return;
+    if (fscanf(text, "%*s %*s %*s %*s %lld %lld", &seconds, &rest) == 2) {
+        lease->shift = (uint64_t)seconds * 1000000000u + (uint64_t)rest;
+        lease->knows_shift = 1;
+    }
+    fclose(text);
+}
+
+static inline int electd_same_clock_(const struct electd_lease *lease)
+{
+    uint64_t theirs = electd_load64_(lease->page + 208);
+    if (lease->knows_shift && electd_load64_(lease->page + 224) == theirs)
+        return electd_load64_(lease->page + 216) == lease->shift;
+    return theirs == lease->time_namespace;
+}
+
+static inline int electd_open_page_(const char *path)
+{
+    char beside[128]; /* the path of a socket has 107 bytes at most */
+    const char *named = path ? NULL : getenv("ELECTD_SOCKET");
+    if (named && *named) {
+        const char *slash = strrchr(named, '/');
+        int length = slash ? (int)(slash - named) + 1 : 0;
+        if (snprintf(beside, sizeof beside, "%.*slease", length, named) >= (int)sizeof beside)
+            return -1;
+        path = beside;
+    }
+    return open(path ? path : ELECTD_LEASE_PATH, O_RDONLY | O_CLOEXEC);
+}
+
 /* Maps the file again. Leaves `page` null if there is no valid one. */
 static inline void electd_lease_reopen_(struct electd_lease *lease)
 {
     unsigned char id[16];
-    struct stat file, clock;
+    struct stat file;
     struct statfs system;
     void *at;
     int fd;
 
     electd_lease_close(lease);
     lease->opened_at = electd_now();
-    fd = open(lease->path, O_RDONLY | O_CLOEXEC);
+    fd = electd_open_page_(lease->path);
     if (fd < 0)
         return;
     if (electd_boot_id_(id) == 0 && fstat(fd, &file) == 0 && file.st_size == 4096) {
@@ -129,24 +177,24 @@ static inline void electd_lease_reopen_(struct electd_lease *lease)
     if (!lease->page)
         return;
     memcpy(lease->boot, id, 16);
-    if (stat("/proc/self/ns/time", &clock) != 0)
-        clock.st_ino = 0;
-    if (memcmp(lease->page, "ELECTLP1", 8) != 0 ||
-        electd_load64_(lease->page + 208) != (uint64_t)clock.st_ino)
+    electd_own_clock_(lease);
+    if (memcmp(lease->page, "ELECTLP1", 8) != 0)
         electd_lease_close(lease);
 }
 
-/* Opens the page at `path`, or at ELECTD_LEASE_PATH if that is NULL. The string must stay valid. A page
- * that does not exist yet is opened by a later call of electd_lease_epoch, at most every 10 ms. */
+/* Opens the page at `path`, which must stay valid. NULL means the page beside $ELECTD_SOCKET, or
+ * ELECTD_LEASE_PATH without that variable. A page that does not exist yet is opened by a later call of
+ * electd_lease_epoch, at most every 10 ms. */
 static inline void electd_lease_open(struct electd_lease *lease, const char *path)
 {
-    lease->path = path ? path : ELECTD_LEASE_PATH;
-    lease->page = NULL;
+    memset(lease, 0, sizeof *lease);
+    lease->path = path;
     electd_lease_reopen_(lease);
 }
 
-/* Returns the epoch if this host leads for at least `guard` nanoseconds from now, otherwise 0. The guard
- * is the duration of the planned action, plus its possible delay. */
+/* Returns the epoch if this host leads, with a lease that does not expire within `guard` nanoseconds;
+ * otherwise 0. The guard is the duration of the planned action, plus its possible delay. A hand-over can
+ * end the lease earlier. */
 static inline uint64_t electd_lease_epoch(struct electd_lease *lease, uint64_t guard)
 {
     uint64_t begun = 0, epoch, until, now;
@@ -166,6 +214,7 @@ static inline uint64_t electd_lease_epoch(struct electd_lease *lease, uint64_t g
         is_ours = lease->is_in_memory ||
                   (electd_load64_(lease->page + 16) == lease->boot[0] &&
                    electd_load64_(lease->page + 24) == lease->boot[1]);
+        is_ours = is_ours && electd_same_clock_(lease);
         epoch = electd_load64_(lease->page + 32);
         until = electd_load64_(lease->page + 48);
         __atomic_thread_fence(__ATOMIC_ACQUIRE);
@@ -174,7 +223,7 @@ static inline uint64_t electd_lease_epoch(struct electd_lease *lease, uint64_t g
             if (answer == ELECTD_LEADER && is_ours && now < until && guard < until - now)
                 return epoch;
             has_ended = now > until && now - until > 1000000000u;
-            if ((answer == ELECTD_CLOSED || has_ended) && now - lease->opened_at >= 10000000u)
+            if ((answer == ELECTD_CLOSED || has_ended || !is_ours) && now - lease->opened_at >= 10000000u)
                 electd_lease_reopen_(lease); /* for the next time */
             return 0;
         }

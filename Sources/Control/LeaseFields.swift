@@ -32,11 +32,15 @@ public enum LeasePageLayout {
     public static let clusterIDOffset = 192
     /// The inode of the daemon's time namespace, 8 bytes.
     public static let timeNamespaceOffset = 208
+    /// The nanoseconds that the daemon's time namespace adds to `CLOCK_BOOTTIME`, 8 bytes, signed.
+    public static let clockShiftOffset = 216
+    /// The inode again if the shift is valid, 8 bytes. Release 0.1.0 writes neither field.
+    public static let shiftNamespaceOffset = 224
 
     public static let nameLength = 64
     /// The first protected word. The answer is before it.
     public static let wordsOffset = bootIDOffset
-    public static let wordCount = (timeNamespaceOffset + 8 - wordsOffset) / 8
+    public static let wordCount = (shiftNamespaceOffset + 8 - wordsOffset) / 8
 }
 
 /// The answer on the lease page: whether this host leads.
@@ -72,6 +76,8 @@ public struct LeaseFields: Hashable, Sendable {
     public var clusterID: [UInt8]
     /// The inode of the daemon's time namespace.
     public var timeNamespace: UInt64
+    /// The nanoseconds that this namespace adds to `CLOCK_BOOTTIME`; nil if the page does not say.
+    public var clockShift: Int64?
 
     /// Makes the fields. Ids have 16 bytes, names at most 64.
     public init(
@@ -105,13 +111,21 @@ extension LeaseFields {
     /// The protected words, in a little-endian machine's order.
     public var words: [UInt64] {
         wordsOf(bootID) + [epoch, decree, validUntil, writtenAt] + wordsOf(padded(leader))
-            + wordsOf(padded(selfName)) + wordsOf(clusterID) + [timeNamespace]
+            + wordsOf(padded(selfName)) + wordsOf(clusterID) + clockWords
     }
+
+    private var clockWords: [UInt64] {
+        guard let clockShift else { return [timeNamespace, 0, 0] }
+        return [timeNamespace, UInt64(bitPattern: clockShift), timeNamespace]
+    }
+
+    package var clock: LeaseClock { LeaseClock(namespace: timeNamespace, shift: clockShift) }
 
     /// Reads the words. An unknown answer counts as `unsure`.
     public init(answer: UInt32, words: [UInt64]) {
+        // Release 0.1.0 has 25 words.
         precondition(
-            words.count == LeasePageLayout.wordCount,
+            words.count == LeasePageLayout.wordCount || words.count == 25,
             "a lease page of \(words.count) words"
         )
         self.init(
@@ -126,6 +140,9 @@ extension LeaseFields {
             clusterID: bytesOf(words[22..<24]),
             timeNamespace: words[24]
         )
+        if words.count > 25 {
+            clockShift = LeaseClock(words: words[24], words[25], words[26]).shift
+        }
     }
 
     /// Returns a whole page. The sequence number must be even.
@@ -138,10 +155,31 @@ extension LeaseFields {
     /// Reads a page that no daemon is writing. Returns nil if the size or the magic is wrong.
     public static func read(page: [UInt8]) -> (sequence: UInt32, fields: LeaseFields)? {
         guard page.count == LeasePageLayout.size else { return nil }
-        let words = wordsOf(Array(page[..<(LeasePageLayout.timeNamespaceOffset + 8)]))
+        let words = wordsOf(Array(page[..<(LeasePageLayout.shiftNamespaceOffset + 8)]))
         guard words[0] == LeasePageLayout.magic else { return nil }
         let fields = LeaseFields(answer: UInt32(words[1] >> 32), words: Array(words[2...]))
         return (UInt32(truncatingIfNeeded: words[1]), fields)
+    }
+}
+
+/// The `CLOCK_BOOTTIME` of one time namespace.
+package struct LeaseClock: Sendable {
+    let namespace: UInt64
+    let shift: Int64?
+
+    package init(namespace: UInt64, shift: Int64?) {
+        (self.namespace, self.shift) = (namespace, shift)
+    }
+
+    /// Reads the last three words of a page.
+    package init(words namespace: UInt64, _ shift: UInt64, _ owner: UInt64) {
+        self.init(namespace: namespace, shift: owner == namespace ? Int64(bitPattern: shift) : nil)
+    }
+
+    /// Whether both show the same time. A container may have its own namespace with the host's time.
+    package func agrees(with other: LeaseClock) -> Bool {
+        guard let shift, let otherShift = other.shift else { return namespace == other.namespace }
+        return shift == otherShift
     }
 }
 

@@ -135,6 +135,7 @@ struct Startup {
             identity: LeasePage.Identity(
                 bootID: environment.bootID ?? ownBootID,
                 timeNamespace: try BootClock.timeNamespace(),
+                clockShift: BootClock.offset(),
                 name: record.node.name
             ),
             formerBootID: ownBootID

@@ -26,20 +26,24 @@ public struct LeasePageReader: ~Copyable {
     /// The page of a default installation.
     public static let defaultPath = "/run/electd/lease"
 
+    /// The page beside ``Electd/socket``, so that both belong to the same daemon.
+    public static var usualPath: String { path(beside: Electd.socket) }
+
+    package static func path(beside socket: String) -> String {
+        "\(socket.lastIndex(of: "/").map { socket[...$0] } ?? "")lease"
+    }
+
     private let path: String
     private let bootID: (UInt64, UInt64)
-    private let timeNamespace: UInt64
+    private let clock: LeaseClock
     private var page: SharedMapping
     /// Whether the file is in memory. Such a page was written in this boot, even if a container
     /// shows another boot id.
     private var isOfThisBoot: Bool
-    /// Whether the page comes from another time namespace, whose clock cannot be compared with
-    /// ours.
-    private var isForeign: Bool
     private var openedAt: Int64
 
     /// Opens and maps the page.
-    public init(path: String = LeasePageReader.defaultPath) throws(ClientError) {
+    public init(path: String = LeasePageReader.usualPath) throws(ClientError) {
         do throws(SystemError) {
             self = try LeasePageReader(opening: path)
         } catch {
@@ -54,22 +58,24 @@ public struct LeasePageReader: ~Copyable {
         let mapped = try LeasePageReader.map(path, isInMemory: &isInMemory)
         self.path = path
         bootID = (word(bytes[0..<8]), word(bytes[8..<16]))
-        timeNamespace = namespace
+        clock = LeaseClock(namespace: namespace, shift: BootClock.offset())
         page = mapped
         isOfThisBoot = isInMemory
-        isForeign = false
         openedAt = BootClock.now()
-        isForeign = read()?.timeNamespace != timeNamespace
     }
 
-    /// Returns whether this host leads for at least `nanoseconds` from now.
+    /// Whether the times of the page are on a clock that differs from this process's.
+    package var hasOtherClock: Bool { read()?.clock.agrees(with: clock) == false }
+
+    /// Returns whether this host leads, with a lease that does not expire within `nanoseconds`. A
+    /// hand-over can end it earlier, unless the program has a ``Hold``.
     ///
     /// - Parameter nanoseconds: the duration of the planned action, plus its possible delay.
     public mutating func leads(guard nanoseconds: Int64 = 0) -> Bool {
         lease(guard: nanoseconds) != nil
     }
 
-    /// Returns this host's lease if it lasts for at least `nanoseconds` from now. Returns nil in
+    /// Returns this host's lease if it does not expire within `nanoseconds`. Returns nil in
     /// every case of doubt.
     ///
     /// Reads the whole page first and the clock after that. In the other order, a pause in between
@@ -78,6 +84,7 @@ public struct LeasePageReader: ~Copyable {
         precondition(nanoseconds >= 0, "a guard of \(nanoseconds) ns would lengthen the lease")
         guard let seen = steady({ Glance($0) }) else { return nil }
         let now = BootClock.now()
+        let isForeign = !seen.clock.agrees(with: clock)
         let isOurs =
             seen.answer == LeaseAnswer.leader.rawValue && !isForeign
             && (isOfThisBoot || seen.bootID == bootID)
@@ -131,7 +138,6 @@ public struct LeasePageReader: ~Copyable {
         openedAt = now
         guard let mapped = try? LeasePageReader.map(path, isInMemory: &isOfThisBoot) else { return }
         page = mapped
-        isForeign = read()?.timeNamespace != timeNamespace
     }
 
     private static func map(
@@ -154,6 +160,7 @@ private struct Glance {
     var bootID: (UInt64, UInt64)
     var epoch: UInt64
     var validUntil: UInt64
+    var clock: LeaseClock
 
     init(_ page: borrowing SharedMapping) {
         answer = page.load32(at: LeasePageLayout.answerOffset, .relaxed)
@@ -163,6 +170,11 @@ private struct Glance {
         )
         epoch = page.load64(at: LeasePageLayout.epochOffset, .relaxed)
         validUntil = page.load64(at: LeasePageLayout.validUntilOffset, .relaxed)
+        clock = LeaseClock(
+            words: page.load64(at: LeasePageLayout.timeNamespaceOffset, .relaxed),
+            page.load64(at: LeasePageLayout.clockShiftOffset, .relaxed),
+            page.load64(at: LeasePageLayout.shiftNamespaceOffset, .relaxed)
+        )
     }
 }
 

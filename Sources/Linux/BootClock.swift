@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // CLOCK_BOOTTIME counts through suspend and cannot be set, so a lease ends on time even if the host
-// sleeps. A reading is valid only within one boot and one time namespace.
+// sleeps. A reading is valid only within one boot, and among time namespaces with equal offsets.
 
 internal import CLinux
 internal import SystemPackage
@@ -29,7 +29,26 @@ public enum BootClock {
 
     /// The inode of this process's time namespace; 0 if the kernel has none.
     public static func timeNamespace() throws(SystemError) -> UInt64 {
-        let path = "/proc/self/ns/time"
+        try inode("/proc/self/ns/time")
+    }
+
+    /// The nanoseconds that this process's time namespace adds to the clock; nil if unknown.
+    public static func offset() -> Int64? {
+        guard let own = try? timeNamespace() else { return nil }
+        if own == 0 { return 0 }
+        // The file describes the namespace of future children, which may be another one.
+        guard own == (try? inode("/proc/self/ns/time_for_children")),
+            let bytes = try? File.contents("/proc/self/timens_offsets", limit: 256)
+        else { return nil }
+        // Two lines with clock, seconds and nanoseconds. This clock is in the second.
+        let words = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+        guard words.count >= 6, let seconds = Int64(words[4]), let rest = Int64(words[5]) else {
+            return nil
+        }
+        return seconds * 1_000_000_000 + rest
+    }
+
+    private static func inode(_ path: String) throws(SystemError) -> UInt64 {
         var status = clinux_status()
         let found = unsafe clinux_status_at(Int32(CLINUX_CWD), path, 1, &status)
         if found == -Errno.noSuchFileOrDirectory.rawValue { return 0 }

@@ -42,9 +42,9 @@ struct LeaseFieldsTests {
 
     @Test("the constants for the offsets match the page")
     func constants() {
-        #expect(LeasePageLayout.wordsOffset == 16 && LeasePageLayout.wordCount == 25)
+        #expect(LeasePageLayout.wordsOffset == 16 && LeasePageLayout.wordCount == 27)
         let words = fields.words
-        #expect(words.count == 25)
+        #expect(words.count == 27)
         let word = { words[($0 - LeasePageLayout.wordsOffset) / 8] }
         #expect(word(LeasePageLayout.epochOffset) == fields.epoch)
         #expect(word(LeasePageLayout.decreeOffset) == fields.decree)

@@ -129,7 +129,9 @@ struct StatusEnvironmentTests {
             UInt64(try shell("awk '{ printf \"%.0f\", $1 * 1e9 }' /proc/uptime"))
         )
 
-        func verdict(_ role: Role, boot: String, until: UInt64) throws -> String {
+        func verdict(_ role: Role, boot: String, until: UInt64, on system: String = "xfs") throws
+            -> String
+        {
             var status = Samples.status
             status.answer = LeaderReply(
                 role: role,
@@ -140,12 +142,13 @@ struct StatusEnvironmentTests {
                 validUntil: until
             )
             try Data(status.environment).write(to: URL(filePath: file))
-            return try shell("(\(script)\n); echo $?")
+            return try shell("stat() { echo \(system); }; (\(script)\n); echo $?")
         }
         let hour: UInt64 = 3_600_000_000_000
         #expect(try verdict(.leader, boot: boot, until: now + hour) == "0\n")
         #expect(try verdict(.leader, boot: boot, until: now) == "1\n", "the lease was not renewed")
         #expect(try verdict(.leader, boot: Samples.bootID, until: now + hour) == "1\n")
+        #expect(try verdict(.leader, boot: Samples.bootID, until: now + hour, on: "tmpfs") == "0\n")
         #expect(try verdict(.follower, boot: boot, until: now + hour) == "1\n")
         #expect(try verdict(.unsure, boot: boot, until: 0) == "1\n")
     }

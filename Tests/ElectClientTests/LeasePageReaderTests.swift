@@ -160,4 +160,18 @@ struct LeasePageReaderTests {
             #expect(error != nil)
         }
     }
+
+    @Test("another time namespace counts if its clock shows the same time", arguments: [0, 1, -1])
+    func shifted(by difference: Int64) throws {
+        var other = try fields(.leader)
+        let path = try page(other)
+        var reader = try LeasePageReader(path: path)
+        // A daemon in a new container takes over the page that the reader has mapped.
+        other.timeNamespace += 1
+        other.clockShift = try #require(BootClock.offset()) + difference
+        let file = try File.open(path, .readWrite)
+        try file.write(other.page(sequence: 4), at: 0)
+        let leads = reader.leads()
+        #expect(leads == (difference == 0))
+    }
 }

@@ -184,9 +184,11 @@ def status_file_in_a_shell():
 def lease_page_in_c():
     """the program in C prints the epoch in which this host leads"""
     source = world_.directory / "lease.c"
-    source.write_text(text("electd-status.5", "#define "))
+    source.write_text(text("electd-status.5", "#include "))
     program = str(world_.directory / "lease")
-    compiles("cc", "-O1", "-o", program, str(source))
+    (world_.directory / "c").mkdir()
+    (world_.directory / "c/electd").symlink_to(ROOT / "Packaging/dev")
+    compiles("cc", "-O1", "-I", str(world_.directory / "c"), "-o", program, str(source))
     expect(hosts[0].does(program).startswith("leads under epoch "), "on the leader")
     expect(hosts[1].run(program) == (3, ""), "on a follower")
 

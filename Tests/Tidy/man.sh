@@ -455,7 +455,8 @@ code Simulation/Scenarios | tr -s ' \n' ' ' | grep -oE 'Scenario\( ?"[a-z0-9-]+"
 same "man/electsim.1: stories"
 
 between man/electd-status.5 "example c" | sed '/^\./d' | plain >"$work/lease.c"
-cc -std=c99 -O1 -Wall -Wextra -Wpedantic -Werror -o "$work/lease" "$work/lease.c" \
+install -D Packaging/dev/lease.h "$work/include/electd/lease.h"
+cc -std=c99 -O1 -Wall -Wextra -Wpedantic -Werror -I "$work/include" -o "$work/lease" "$work/lease.c" \
     >"$work/said" 2>&1 || echo "it does not compile" >>"$work/said"
 silent "man/electd-status.5: the example in C"
 for example in "man/electd-status.5 sh" "man/electd.7 fence" "man/electd.7 fenced"; do

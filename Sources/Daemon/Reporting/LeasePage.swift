@@ -19,6 +19,7 @@ struct LeasePage: ~Copyable {
         var bootID: [UInt8]
         /// The inode of the time namespace whose clock the deadlines use.
         var timeNamespace: UInt64
+        var clockShift: Int64?
         var name: String
     }
 
@@ -90,6 +91,8 @@ struct LeasePage: ~Copyable {
             at: written
         )
         expected.validUntil = found.validUntil
+        guard found.clock.agrees(with: expected.clock) else { return nil }
+        (expected.timeNamespace, expected.clockShift) = (found.timeNamespace, found.clockShift)
         let deadline = Instant(nanoseconds: Int64(clamping: found.validUntil))
         return found == expected && now < deadline ? deadline : nil
     }
@@ -149,7 +152,7 @@ struct LeasePage: ~Copyable {
         at now: Instant
     ) -> LeaseFields {
         let decree = answer.decree
-        return LeaseFields(
+        var fields = LeaseFields(
             answer: word,
             bootID: identity.bootID,
             epoch: decree?.epoch ?? 0,
@@ -161,6 +164,8 @@ struct LeasePage: ~Copyable {
             clusterID: (decree?.cluster ?? .none).bytes,
             timeNamespace: identity.timeNamespace
         )
+        fields.clockShift = identity.clockShift
+        return fields
     }
 
     private func store(_ fields: LeaseFields) {

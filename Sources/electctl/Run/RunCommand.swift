@@ -104,19 +104,18 @@ struct RunCommand: ParsableCommand {
     }
 
     private func openPage() throws(Failure) -> LeasePageReader {
-        let directory = socket.path.lastIndex(of: "/").map { socket.path[...$0] } ?? ""
         let page: LeasePageReader
-        do { page = try LeasePageReader(path: "\(directory)lease") } catch {
+        do { page = try LeasePageReader(path: LeasePageReader.path(beside: socket.path)) } catch {
             throw Failure(
                 .unreachable,
                 "cannot read the lease page, which is beside the socket of electd: \(error)"
             )
         }
-        if let seen = page.read(), seen.timeNamespace != (try? BootClock.timeNamespace()) {
+        if page.hasOtherClock {
             throw Failure(
                 .failure,
-                "cannot tell when the lease ends, because electd runs in another time namespace; "
-                    + "run this command in the same one"
+                "cannot tell when the lease ends, because the clock of electd has another offset; "
+                    + "run this command in a time namespace with the same offsets"
             )
         }
         return page
