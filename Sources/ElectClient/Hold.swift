@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import Control
+import Glibc
+import Linux
 package import SystemPackage
 
 /// A message to a program that holds leadership.
@@ -9,10 +11,10 @@ public enum HoldNotice: Hashable, Sendable {
     case held(HoldReply)
     /// A hand-over is waiting: stop all work of the leader, then call ``Hold/letGo()``.
     case letGo(HoldReply)
-    /// This host no longer leads.
+    /// This host no longer leads: electd has said so, or the lease has expired.
     case lost(HoldReply)
-    /// The connection was lost, so electd cannot ask. The lease page still says how long this host
-    /// leads. The next call of ``Hold/next(timeout:)`` claims leadership again.
+    /// The connection was lost, as in a restart of electd. If this host led, `held` follows again
+    /// when electd is back within the lease, and `lost` otherwise.
     case gap
 }
 
@@ -22,11 +24,14 @@ public enum HoldNotice: Hashable, Sendable {
 /// not extend the lease: a program must ask a ``LeasePageReader`` right before it acts as the
 /// leader.
 ///
+/// If electd is dead or hangs, `lost` comes from the lease page beside the socket, at the end of
+/// the lease. A program that cannot use that page gets `lost` only from electd.
+///
 /// ```swift
 /// var hold = try Hold()
 /// while let notice = try hold.next() {
 ///     switch notice {
-///     case .held(let reply): start(reply.epoch)
+///     case .held(let reply): startUnlessRunning(reply.epoch)
 ///     case .letGo: stop(); hold.letGo()
 ///     case .lost: stop()
 ///     case .gap: break
@@ -36,6 +41,14 @@ public enum HoldNotice: Hashable, Sendable {
 public struct Hold: ~Copyable {
     private var words: Subscription
     private var isLost = false
+    /// The leadership that the program has, with the newest end that the page has shown.
+    private var held: HoldReply?
+    private var page: LeasePageReader?
+    /// Whether electd will ask on this connection before it ends the lease early.
+    private var isProtected = false
+
+    /// The time between two looks at the page while the lease may end early, in nanoseconds.
+    private static let lookPause: Int64 = 20_000_000
 
     /// Connects to electd. Fails if electd is not running; later restarts are not errors.
     ///
@@ -58,6 +71,69 @@ public struct Hold: ~Copyable {
     /// - Throws: only permanent errors, such as missing permission.
     public mutating func next(timeout: Duration? = nil) throws(ClientError) -> HoldNotice? {
         let end = deadline(after: timeout)
+        repeat {
+            let notice = try receive(until: nextLook.map { min($0, end ?? .max) } ?? end)
+            switch notice {
+            case .held(let reply):
+                if take(reply) { return notice }
+                if let lost = lose() { return lost }
+                // The reply was outdated. Without a pause, a wrong page would cause a busy loop.
+                usleep(1_000)
+            case .lost:
+                held = nil
+                return notice
+            case .letGo, .gap:
+                isProtected = false
+                return notice
+            case nil:
+                guard let last = held else { continue }
+                guard let current = renewed(last) else { return lose() }
+                held = current
+            }
+        } while BootClock.now() < end ?? .max
+        return nil
+    }
+
+    private var nextLook: Int64? {
+        guard let held else { return nil }
+        let end = Int64(clamping: held.validUntil)
+        return isProtected ? end : min(end, BootClock.now() + Self.lookPause)
+    }
+
+    /// Returns false if the page contradicts the reply, or an earlier epoch must be lost first.
+    private mutating func take(_ reply: HoldReply) -> Bool {
+        if let held, held.epoch != reply.epoch { return false }
+        page = try? LeasePageReader(path: LeasePageReader.path(beside: words.socket))
+        guard page?.hasOtherClock == false else {
+            held = nil
+            return true
+        }
+        guard let current = renewed(reply) else { return false }
+        (held, isProtected) = (current, true)
+        return true
+    }
+
+    /// Returns the reply with the present end of its lease; nil if that lease has ended.
+    private mutating func renewed(_ reply: HoldReply) -> HoldReply? {
+        var reply = reply
+        // If electd was stopped while it wrote, the previous end stays valid.
+        if let fields = page?.read() {
+            guard fields.answer == .leader, fields.epoch == reply.epoch else { return nil }
+            reply.validUntil = fields.validUntil
+        }
+        return BootClock.now() < reply.validUntil ? reply : nil
+    }
+
+    /// Drops the connection with its outdated replies. Returns `lost` if the program had leadership.
+    private mutating func lose() -> HoldNotice? {
+        let last = held
+        letGo()
+        return last.map {
+            .lost(HoldReply(.lost, epoch: $0.epoch, bootID: $0.bootID, validUntil: 0))
+        }
+    }
+
+    private mutating func receive(until end: Int64?) throws(ClientError) -> HoldNotice? {
         if isLost {
             isLost = false
             try words.callAgain(until: end)
@@ -83,7 +159,7 @@ public struct Hold: ~Copyable {
     /// Allows the hand-over. The next call of ``next(timeout:)`` claims the next leadership of this
     /// host.
     public mutating func letGo() {
-        isLost = false
+        (isLost, held) = (false, nil)
         words.close()
     }
 }

@@ -63,6 +63,37 @@ extension ProcessTests {
             #expect(try other.waitForLeader(after: old.epoch).leader != host.name)
         }
 
+        @Test(
+            "a hold is lost with its lease if electd hangs or is dead",
+            arguments: [SIGSTOP, SIGKILL]
+        )
+        func expires(signal: Int32) throws {
+            let cluster = try Cluster(["n1"], election: "Lease=1s")
+            let old = try cluster.startAll()
+            let host = cluster.hosts[0]
+            var unread = try Hold(socket: host.socket)
+            var hold = try Hold(socket: host.socket)
+            try held(&hold, epoch: old.epoch)
+            #expect(try hold.next(timeout: .milliseconds(1200)) == nil, "renewals count")
+            host.program?.send(signal)
+            if signal == SIGKILL {
+                try host.crash()
+                #expect(try hold.next(timeout: patience) == .gap)
+            }
+            guard case .lost(let reply)? = try hold.next(timeout: patience) else {
+                throw Failure("the hold outlives its lease")
+            }
+            #expect(reply.epoch == old.epoch)
+            #expect(try host.pageFields().validUntil <= UInt64(BootClock.now()))
+            #expect(try unread.next(timeout: .milliseconds(50)) == nil, "its `held` is outdated")
+            if signal == SIGKILL {
+                try host.start()
+            } else {
+                host.program?.send(SIGCONT)
+            }
+            try held(&hold, epoch: try host.waitForLeader(.thisHost).epoch)
+        }
+
         @Test("a stop also waits, and the next leader has its lease when the daemon has ended")
         func stop() throws {
             let cluster = try Cluster()
@@ -108,7 +139,7 @@ extension ProcessTests {
             arguments: [false, true]
         )
         func restart(thenStopped: Bool) throws {
-            let cluster = try Cluster(["n1"])
+            let cluster = try Cluster(["n1"], election: "Lease=2s")
             let old = try cluster.startAll()
             let host = cluster.hosts[0]
             var hold = try Hold(socket: host.socket)
