@@ -87,6 +87,7 @@ final class Node {
     }
 
     private func send(_ envelope: Envelope) {
+        if reporter.publisher.failedToWithdraw { return }
         let spoken = network.sessions.session(with: envelope.to.key)?.peer.versions.range
         let version = ProtocolVersion.spoken(
             agreed: clusterSettings.protocolVersion,

@@ -17,6 +17,10 @@ struct Publisher: ~Copyable {
     private(set) var trouble: SystemError?
     /// Whether the file exists by which `Strict=yes` forbids the jobs. It outlasts a restart.
     private(set) var isBlocked: Bool
+    /// Whether the files could be neither written nor removed.
+    private var hasOutdatedFiles = false
+    /// The latest end of a lease that was withdrawn.
+    private var withdrawnEnd = Instant.zero
 
     static let refreshMin = Span.milliseconds(100)
 
@@ -60,7 +64,12 @@ struct Publisher: ~Copyable {
         published.standing != .unsure && published.validUntil <= now
     }
 
+    /// Whether the files may still claim a lease that was withdrawn. Any message could then help
+    /// another host to lead too early (R18, release).
+    var failedToWithdraw: Bool { hasOutdatedFiles && Instant.now() < withdrawnEnd }
+
     mutating func withdraw(to answer: Answer, at now: Instant) {
+        if published.standing == .leader { withdrawnEnd = max(withdrawnEnd, published.validUntil) }
         page.withdraw(to: answer, at: now)
         published = answer
     }
@@ -92,9 +101,15 @@ struct Publisher: ~Copyable {
         filesWrittenAt = now
         do throws(SystemError) {
             try files.write(status, in: directory)
-            trouble = nil
+            (trouble, hasOutdatedFiles) = (nil, false)
             return nil
         } catch {
+            // The old answer must not stay. Removing it needs no space, and may free enough.
+            hasOutdatedFiles = false
+            for name in [StatusFile.names.json, StatusFile.names.environment] {
+                do { try directory.removeIfPresent(name) } catch { hasOutdatedFiles = true }
+            }
+            try? files.write(status, in: directory)
             defer { trouble = error }
             return trouble == nil ? error : nil
         }
