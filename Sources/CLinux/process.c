@@ -103,6 +103,16 @@ int clinux_hold_standard_streams(void) {
     return 0;
 }
 
+// Without /proc the Swift runtime aborts before main, so this has to run before it starts.
+// Applications link this file too, and are left alone.
+__attribute__((constructor(101))) static void demand_proc(void) {
+    const char *name = program_invocation_short_name;
+    if (strcmp(name, "electctl") != 0 && strcmp(name, "electd") != 0) return;
+    if (access("/proc/self", F_OK) == 0) return;
+    dprintf(2, "%s: cannot start without /proc/self: mount /proc\n", name);
+    _exit(1);
+}
+
 int clinux_fork(void) {
     pid_t pid = fork();
     return pid < 0 ? -errno : pid;
@@ -141,6 +151,14 @@ int clinux_start(const char *words, int count, int group) {
     _exit(reason == ENOENT ? 127 : 126);
 }
 
+int clinux_start_sleeper(void) {
+    pid_t parent = getpid(), pid = fork();
+    if (pid != 0) return pid < 0 ? -errno : pid;
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
+        execlp("sleep", "sleep", "2147483647", (char *)NULL);
+    _exit(127);
+}
+
 int clinux_reap(int *status) {
     int word;
     pid_t pid;
@@ -158,7 +176,7 @@ int clinux_reap(int *status) {
 
 // Parses `PID (NAME) STATE PARENT GROUP ...`; the name may contain blanks and brackets.
 static int read_process(int proc, const char *number, struct clinux_process *process) {
-    char path[32], text[512], state;
+    char path[32], text[512];
     snprintf(path, sizeof path, "%.10s/stat", number);
     int fd = openat(proc, path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) return 0;
@@ -167,11 +185,9 @@ static int read_process(int proc, const char *number, struct clinux_process *pro
     if (count <= 0) return 0;
     text[count] = 0;
     const char *rest = strrchr(text, ')');
-    if (rest == NULL ||
-        sscanf(rest + 1, " %c %d %d", &state, &process->parent, &process->group) != 3)
+    if (rest == NULL || sscanf(rest + 1, " %*c %d %d", &process->parent, &process->group) != 2)
         return 0;
     process->pid = atoi(number);
-    process->has_ended = state == 'Z' || state == 'X';
     return 1;
 }
 
@@ -188,6 +204,33 @@ int clinux_processes(struct clinux_process *processes, int capacity) {
     }
     closedir(proc);
     return count;
+}
+
+static int has_child(idtype_t kind, int id) {
+    siginfo_t unused;
+    return waitid(kind, (id_t)id, &unused, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
+int clinux_has_child_in(int group) { return has_child(P_PGID, group); }
+
+void clinux_kill_children(void) {
+    enum { pid_limit = 1 << 22 };
+    // The IDs of descendants usually follow that of this process closely.
+    for (int own = getpid(), step = 1; step < pid_limit; step++) {
+        int pid = (own + step) % pid_limit;
+        if (!has_child(P_PID, pid) || kill(pid, SIGKILL) < 0) continue;
+        // After this, its children are ours.
+        waitpid(pid, NULL, 0);
+        if (!has_child(P_ALL, 0)) return;
+    }
+}
+
+static void exit_by(int number) { _exit(128 + number); }
+
+void clinux_exit_on_signals(void) {
+    signal(SIGTERM, exit_by);
+    signal(SIGINT, exit_by);
+    signal(SIGQUIT, exit_by);
 }
 
 int clinux_process_id(void) { return getpid(); }

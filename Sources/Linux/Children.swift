@@ -35,12 +35,14 @@ public enum Children {
     /// Starts a program, found in `$PATH` as in a shell. A program that cannot be run ends with 127
     /// or 126, after a line on standard error.
     ///
-    /// - Parameter group: the process group to join; nil for a new one.
+    /// - Parameters:
+    ///   - arguments: each ends with a NUL. They need not be UTF-8.
+    ///   - group: the process group to join; nil for a new one.
     public static func start(
-        _ arguments: [String],
+        _ arguments: [[CChar]],
         group: Int32?
     ) throws(SystemError) -> Int32 {
-        let words = arguments.flatMap { Array($0.utf8CString) }
+        let words = Array(arguments.joined())
         let started = unsafe clinux_start(words, Int32(arguments.count), group ?? 0)
         return try checked(started, "fork")
     }
@@ -55,21 +57,47 @@ public enum Children {
         return News(process: process, status: status == CLINUX_STOPPED ? nil : status)
     }
 
-    /// Sends a signal to all descendants of this process.
+    /// Whether /proc shows the processes of this PID namespace. Descendants are found there.
+    public static var canBeFound: Bool {
+        let text = (try? File.contents("/proc/self/stat", limit: 4096)) ?? []
+        return text.starts(with: "\(clinux_process_id()) ".utf8)
+    }
+
+    /// Sends a signal to all descendants of this process, once to each. This includes those that
+    /// /proc shows as ended, because only their first thread may have ended.
     ///
-    /// - Parameter sparing: if not nil, the process groups of the descendants get the signal too,
-    ///   except these. This reaches a process that ends and leaves a child while the list is read.
+    /// Whole process groups get it, which reaches a process that starts while the list is read, or
+    /// that /proc hides (`hidepid=`).
+    ///
+    /// - Parameters:
+    ///   - group: a group to include even if /proc shows none of its members.
+    ///   - shared: groups that have other members too. Their descendants get the signal one by one.
+    /// - Returns: whether /proc shows a descendant.
+    @discardableResult
     public static func signalAll(
         _ signal: Int32,
-        groupsSparing sparing: [Int32]? = nil
-    ) throws(SystemError) {
-        let living = try descendants().filter { $0.has_ended == 0 }
-        if let sparing {
-            for group in Set(living.map(\.group)).subtracting(sparing) {
-                _ = clinux_signal(-group, signal)
-            }
+        group: Int32,
+        shared: [Int32]
+    ) throws(SystemError) -> Bool {
+        let found = try descendants()
+        var groups = Set(found.map(\.group))
+        // The number of an empty group may have been given to another program.
+        if clinux_has_child_in(group) == 1 { groups.insert(group) }
+        // To kill(2), 0 and -1 are not numbers of groups.
+        groups = groups.filter { $0 > 1 && !shared.contains($0) }
+        for group in groups { _ = clinux_signal(-group, signal) }
+        for process in found where !groups.contains(process.group) {
+            _ = clinux_signal(process.pid, signal)
         }
-        for process in living { _ = clinux_signal(process.pid, signal) }
+        return !found.isEmpty
+    }
+
+    /// Kills descendants that /proc hides. This tries each process ID, which can take a second.
+    public static func killHidden() { clinux_kill_children() }
+
+    /// Starts a process that only sleeps, with the group and the blocked signals of this one.
+    public static func startSleeper() throws(SystemError) -> Int32 {
+        try checked(clinux_start_sleeper(), "fork")
     }
 
     private static func descendants() throws(SystemError) -> [clinux_process] {

@@ -42,6 +42,12 @@ public func holdStandardStreams() {
     precondition(held == 0, "/dev/null cannot be opened: \(Errno(rawValue: -held))")
 }
 
+/// Lets SIGTERM, SIGINT and SIGQUIT end the first process of a container. The kernel drops signals
+/// for that process unless it handles or blocks them.
+public func endOnSignalsAsProcessOne() {
+    if clinux_process_id() == 1 { clinux_exit_on_signals() }
+}
+
 /// Raises the limit of open files to `count`, or to the hard limit if that is lower.
 public func allowFiles(_ count: Int) throws(SystemError) {
     _ = try checked(clinux_allow_files(UInt64(count)), "setrlimit")

@@ -54,6 +54,7 @@ struct Electctl: ParsableCommand {
     static func main() {
         // If a standard stream is closed, a file that a command opens must not get its number.
         holdStandardStreams()
+        endOnSignalsAsProcessOne()
         do {
             if let question = PlainQuestion(CommandLine.arguments.dropFirst()) {
                 return try question.run()

@@ -45,6 +45,7 @@ struct ElectdSwitch: ParsableCommand {
     /// For a wrong command line the exit code is 2, not the library's 64.
     static func main() {
         holdStandardStreams()
+        endOnSignalsAsProcessOne()
         let command: ElectdSwitch
         do {
             command = try ElectdSwitch.parse(commandArguments())

@@ -39,6 +39,7 @@ struct Electd: ParsableCommand {
 
     /// Runs the command. For a wrong command line the exit code is 2, not the library's 64.
     static func main() {
+        endOnSignalsAsProcessOne()
         let command: Electd
         do {
             command = try Electd.parse(commandArguments())

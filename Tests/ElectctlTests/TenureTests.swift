@@ -56,14 +56,14 @@ struct TenureTests {
         #expect(tenure.order(at: ms(1200)) == .run(until: ms(1260)))
     }
 
-    @Test("a renewal after SIGTERM does not delay SIGKILL")
+    @Test("renewals after SIGTERM give the command its time to stop, and no more")
     func renewedTooLate() {
         var tenure = tenure()
         #expect(tenure.order(at: ms(1170)) == .end(killAt: ms(1210)))
         tenure.see(page(renewedAt: 1180), at: ms(1180))
-        #expect(tenure.order(at: ms(1180)) == .end(killAt: ms(1220)))
-        tenure.see(page(renewedAt: 1200), at: ms(1200))
-        #expect(tenure.order(at: ms(1200)) == .end(killAt: ms(1220)))
+        #expect(tenure.order(at: ms(1180)) == .end(killAt: ms(1390)))
+        tenure.see(page(renewedAt: 11100), at: ms(11100))
+        #expect(tenure.order(at: ms(11100)) == .end(killAt: ms(11170)))
     }
 
     @Test("--grace is the time from SIGTERM to SIGKILL, at most half of the lease")
@@ -101,7 +101,7 @@ struct TenureTests {
 
     @Test("processes that the command leaves behind get the same grace")
     func leftBehind() {
-        var tenure = tenure()
+        var tenure = tenure(grace: 50)
         tenure.end(.leftBehind, at: ms(1010))
         #expect(tenure.order(at: ms(1010)) == .end(killAt: ms(1060)))
         tenure.end(.unguarded, at: ms(1020))

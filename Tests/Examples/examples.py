@@ -144,6 +144,20 @@ def runs_by_cron():
         expect(hosts[1].run(line) == (3, ""), f"on a follower: {line}")
 
 
+def repeated_and_lost_ticks():
+    """the daily job makes up for a failed run and ignores a repeated one, and flock keeps two runs apart"""
+    reports = pathlib.Path("/srv/reports")
+    reports.mkdir()
+    world_.program("daily", text("electctl.1", "#!/bin/sh\n# One report"))
+    for script in ("echo half; exit 1", "echo first", "echo second"):
+        world_.program("make-the-report", script)
+        hosts[0].run("electctl run --no-wait -- daily")
+    expect(min(reports.iterdir()).read_text() == "first\n", "the report is not that of the first good run")
+    line = text("electctl.1", "flock ").strip()
+    world_.program("make-the-report", f'[ "$INNER" ] || INNER=1 {line} || echo locked')
+    expect(hosts[0].does(line) == "locked\n", "a second run starts beside the first")
+
+
 def three_answers():
     """is-leader has three different answers"""
     script = text("electctl.1", "electctl is-leader ")
@@ -376,6 +390,7 @@ CASES = [
     configuration_files,
     begins_a_job,
     runs_by_cron,
+    repeated_and_lost_ticks,
     three_answers,
     each_change_of_leader,
     status_file_in_a_shell,

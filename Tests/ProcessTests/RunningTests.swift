@@ -117,8 +117,6 @@ extension ProcessTests {
                 let ended = try host.run("electctl", ["run", "--no-wait", "--"] + command)
                 #expect(ended.status == status && ended.text == text, "\(command): \(ended)")
             }
-            let refused = try host.run("electctl", ["run", "--grace", "501ms", "--", "true"])
-            #expect(refused.status == ExitCode.refused.rawValue, "\(refused)")
         }
 
         @Test("on a terminal the command runs in the foreground, with keys and job control")

@@ -41,7 +41,6 @@ SOURCES = [
     ("electctl", "exists\n"),
     ("electctl", "guard answer.role"),
     ("electctl", "isForbidden\n"),
-    ("electctl", "func checkGrace"),
 ]
 
 # Refusals that no command can cause.

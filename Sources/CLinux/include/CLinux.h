@@ -210,6 +210,9 @@ int clinux_stand_guard(const char *name, int signal);
 // `count` arguments, each ending with a NUL. A program that cannot be run ends with 127 or 126, as
 // in a shell.
 int clinux_start(const char *words, int count, int group);
+// Starts sleep(1) with the process group and the blocked signals of this process, and ends it when
+// this process ends.
+int clinux_start_sleeper(void);
 
 enum { CLINUX_STOPPED = -1 };
 // Returns the next child that ended or stopped, 0 if there is none yet, or -ECHILD if there is no
@@ -220,10 +223,15 @@ struct clinux_process {
     int32_t pid;
     int32_t parent;
     int32_t group;
-    int32_t has_ended;
 };
 // Returns how many processes /proc shows, and writes the first `capacity`.
 int clinux_processes(struct clinux_process *processes, int capacity);
+
+int clinux_has_child_in(int group);
+// Kills and reaps children without /proc, by trying each process ID.
+void clinux_kill_children(void);
+// Makes SIGTERM, SIGINT and SIGQUIT end this process, with 128 plus the signal.
+void clinux_exit_on_signals(void);
 
 int clinux_process_id(void);
 // kill(2): a negative `process` is a process group.

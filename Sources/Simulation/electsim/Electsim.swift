@@ -19,6 +19,10 @@ struct Electsim: ParsableCommand {
 
     /// A wrong command line exits with 2, as in the other programs, not with the library's 64.
     static func main() {
+        // The kernel drops signals that the first process of a container does not handle.
+        if getpid() == 1 {
+            for number in [SIGTERM, SIGINT] { signal(number) { Glibc._exit(128 + $0) } }
+        }
         do {
             var command = try parseAsRoot()
             try command.run()

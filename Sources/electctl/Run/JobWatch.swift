@@ -26,6 +26,12 @@ struct JobRecord: ~Copyable {
         nonmutating set { memory.store32(UInt32(bitPattern: newValue), at: 0, .release) }
     }
 
+    /// The process group that the command leads, if it leads one. It can outlast the command.
+    var group: Int32 {
+        get { Int32(bitPattern: memory.load32(at: 12, .acquire)) }
+        nonmutating set { memory.store32(UInt32(bitPattern: newValue), at: 12, .release) }
+    }
+
     var status: Int32? {
         get {
             let word = memory.load32(at: 4, .acquire)
@@ -42,7 +48,7 @@ struct JobRecord: ~Copyable {
 }
 
 struct JobWatch: ~Copyable {
-    private let command: [String]
+    private let command: [[CChar]]
     private let socket: String
     private let record: JobRecord
     private var tenure: Tenure
@@ -60,6 +66,11 @@ struct JobWatch: ~Copyable {
     /// With a terminal, the command stays in the process group of the caller, so that keys and job
     /// control reach the whole pipeline, such as a pager after the command.
     private let hasTerminal = Children.haveTerminal
+    private var groupSignals: GroupSignals?
+
+    /// How long the processes that a command leaves behind may finish their work before SIGTERM,
+    /// such as a filter that still writes the log.
+    private static let linger: Int64 = 1_000_000_000
 
     /// Signals that stop a process are missing: they stop electctl itself, as a shell expects.
     private static let passed =
@@ -69,7 +80,7 @@ struct JobWatch: ~Copyable {
         ] + Array(34...64)
 
     init(
-        _ command: [String],
+        _ command: [[CChar]],
         socket: String,
         _ tenure: Tenure,
         _ page: consuming LeasePageReader,
@@ -127,6 +138,7 @@ struct JobWatch: ~Copyable {
             return
         }
         record.process = try Children.start(command, group: hasTerminal ? callerGroup : nil)
+        record.group = record.process
         try endInTime(for: electctl)
         hold?.letGo()
         if hasTerminal, getppid() == electctl { kill(electctl, SIGCONT) }
@@ -138,6 +150,7 @@ struct JobWatch: ~Copyable {
         while true {
             // In a container electctl may be process 1, which has other children as well.
             while let news = try Children.next() {
+                if news.status != nil { groupSignals?.noteEnd(of: news.process) }
                 guard news.process == guardian, let status = news.status else { continue }
                 if status == 0 { return nil }
                 if status < 128 { return status }
@@ -169,20 +182,25 @@ struct JobWatch: ~Copyable {
     /// - Parameter electctl: the process ID of electctl. If electctl has ended, the guard ends the
     ///   command. Nil if electctl itself calls this.
     private mutating func endInTime(for electctl: Int32?) throws(SystemError) {
+        var lingerUntil = Int64.max
         while try reap(electctl) {
             while try signals.next() != nil {}
             look()
             let now = BootClock.now()
-            if record.status != nil { tenure.end(.leftBehind, at: now) }
+            if let status = record.status {
+                // A signal that has ended a wrapper was meant for its children too.
+                lingerUntil = min(lingerUntil, status > 128 ? now : now + Self.linger)
+                if now >= lingerUntil { tenure.end(.leftBehind, at: now) }
+            }
             if let electctl, getppid() != electctl { tenure.end(.unguarded, at: now) }
             switch tenure.order(at: now) {
-            case .run(let until): try wait(until: until)
+            case .run(let until): try wait(until: min(until, lingerUntil))
             case .end(let killAt):
                 if record.cause == nil, let cause = tenure.cause { try endAll(cause) }
                 if now < killAt {
                     try wait(until: killAt)
                 } else {
-                    try Children.signalAll(SIGKILL, groupsSparing: [getpgrp(), callerGroup])
+                    if try !signalAll(SIGKILL) { Children.killHidden() }
                     try wait(until: now + killPause)
                     killPause = min(2 * killPause, 200_000_000)
                 }
@@ -193,9 +211,12 @@ struct JobWatch: ~Copyable {
     /// Sends SIGTERM to all descendants, and then SIGCONT, so that stopped processes handle it.
     private mutating func endAll(_ cause: Tenure.Cause) throws(SystemError) {
         tenure.end(cause, at: BootClock.now())
-        record.cause = tenure.cause
-        try Children.signalAll(SIGTERM)
-        try Children.signalAll(SIGCONT)
+        record.cause = record.status == nil ? tenure.cause : .leftBehind
+        for signal in [SIGTERM, SIGCONT] { _ = try signalAll(signal) }
+    }
+
+    private func signalAll(_ signal: Int32) throws(SystemError) -> Bool {
+        try Children.signalAll(signal, group: record.group, shared: [getpgrp(), callerGroup])
     }
 
     /// Notes which descendants have ended or stopped. Returns whether any is left.
@@ -216,12 +237,15 @@ struct JobWatch: ~Copyable {
         }
     }
 
-    private func passSignals() throws(SystemError) {
+    private mutating func passSignals() throws(SystemError) {
+        if hasTerminal, groupSignals == nil { groupSignals = GroupSignals() }
         while let (signal, isFromKernel) = try signals.nextWithSender() {
             // A key of the terminal reaches the command directly.
             let isKey = isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(signal)
             let process = record.process
-            if signal != SIGCHLD, !isKey, process != 0 { kill(process, signal) }
+            guard signal != SIGCHLD, process != 0 else { continue }
+            let hasArrived = groupSignals?.take(signal) == true && getpgid(process) == callerGroup
+            if !isKey, !hasArrived { kill(process, signal) }
         }
     }
 

@@ -19,10 +19,10 @@ struct RunCommand: ParsableCommand {
 
     @OptionGroup var socket: SocketOption
     @Flag(help: "Wait until this host leads. This is the default.") var wait = false
-    @Flag(help: "If this host does not lead, exit with status 3 and no message.") var noWait = false
+    @Flag(help: "If another host leads, exit with status 3 and no message.") var noWait = false
     @Option(
         help: ArgumentHelp(
-            "The time from SIGTERM to SIGKILL. Default: a fifth of the lease.",
+            "The time from SIGTERM to SIGKILL, as far as the lease allows. Default: 10s.",
             valueName: "time"
         ),
         transform: timeSpan
@@ -42,30 +42,45 @@ struct RunCommand: ParsableCommand {
         unsafe sigprocmask(SIG_SETMASK, &none, nil)
         // It also inherits ignored ones. Without SIGCHLD, no exit status could be read.
         signal(SIGCHLD, SIG_DFL)
-        // The kernel ignores signals without a handler for the first process of a container.
-        if getpid() == 1 {
-            for number in [SIGTERM, SIGINT] { signal(number) { Glibc._exit(128 + $0) } }
+        ignoreReloads()
+        guard Children.canBeFound else {
+            throw Failure(
+                .failure,
+                "cannot watch the processes of a command: mount /proc for this PID namespace"
+            )
         }
-        try checkGrace()
         Glibc.exit(try runAsLeader())
     }
 
-    private func checkGrace() throws(Failure) {
-        // Without a reply, the command waits for electd or reports why it cannot.
-        guard let grace, var electd = try? Electd(socket: socket.path),
-            let lease = try? electd.timing().lease, milliseconds(grace) > lease / 2
-        else { return }
-        throw Failure(
-            .refused,
-            "a grace of \(milliseconds(grace)) ms is longer than half of the lease, \(lease) ms; "
-                + "choose a shorter one, or a longer lease with 'electctl set lease=TIME'"
-        )
+    /// A signal that reloads the job is sent on all hosts, and must not end a standby.
+    private func ignoreReloads() {
+        for number in [SIGUSR1, SIGUSR2] + (Children.haveTerminal ? [] : [SIGHUP]) {
+            // The command would inherit SIG_IGN, but not a handler. Keep that of nohup(1).
+            if let inherited = signal(number, { _ in }) { signal(number, inherited) }
+        }
+    }
+
+    /// The bytes of `command`. A `String` replaces those that are not UTF-8.
+    private var exactCommand: [[CChar]] {
+        let all = (0..<Int(CommandLine.argc)).map { index -> [CChar] in
+            guard let word = unsafe CommandLine.unsafeArgv[index] else { return [0] }
+            return unsafe Array(UnsafeBufferPointer(start: word, count: strlen(word) + 1))
+        }
+        return Array(all.drop { !$0.elementsEqual("--".utf8CString) }.dropFirst())
+    }
+
+    /// Only a follower is silent: in every other case the command may run on no host.
+    private func demandLeadership() throws(Failure) {
+        do { try printRole(askingAt: socket.path, quiet: true) } catch {
+            guard error.status == .unknown, error.message.isEmpty else { throw error }
+            throw Failure(.unknown, "this host does not know who leads, so the command was not run")
+        }
     }
 
     private func runAsLeader() throws(Failure) -> Int32 {
         while true {
             if noWait {
-                try printRole(askingAt: socket.path, quiet: true)
+                try demandLeadership()
             } else {
                 try waitForLeadership()
             }
@@ -84,7 +99,9 @@ struct RunCommand: ParsableCommand {
                 var page = try openPage()
                 if page.lease()?.epoch == epoch { return try run(epoch, page, hold) }
             }
-            if noWait { throw Failure(.no) }
+            if noWait {
+                throw Failure(.no, "this host is giving up leadership, so the command was not run")
+            }
             usleep(100_000)
         }
     }
@@ -132,10 +149,11 @@ struct RunCommand: ParsableCommand {
         unsafe setenv("ELECTD_EPOCH", "\(epoch)", 1)
         unsafe setenv("ELECTD_LEADER", status.selfName, 1)
         unsafe setenv("ELECTD_CLUSTER", status.cluster, 1)
-        let grace = grace.map { Int64(clamping: milliseconds($0)) * 1_000_000 }
+        // The limit prevents an overflow when a time is added.
+        let grace = grace.map { min($0.nanosecondsClamped, .max / 4) }
         let tenure = Tenure(epoch: epoch, grace: grace)
         var watch: JobWatch
-        do { watch = try JobWatch(command, socket: socket.path, tenure, page, hold) } catch {
+        do { watch = try JobWatch(exactCommand, socket: socket.path, tenure, page, hold) } catch {
             throw Failure(.failure, error.description)
         }
         return try watch.run()

@@ -26,7 +26,7 @@ struct Tenure {
     }
 
     let epoch: UInt64
-    /// From SIGTERM to SIGKILL, in nanoseconds; nil for a part of the lease.
+    /// From SIGTERM to SIGKILL, in nanoseconds; nil for the default.
     let grace: Int64?
     var letGoBy: Int64?
     /// The first reason counts even if the lease is renewed later, because the command has already
@@ -49,6 +49,8 @@ struct Tenure {
 
     /// From SIGTERM to SIGKILL if only one process still watches: it may be killed too.
     private static let loneWatch: Int64 = 100_000_000
+    /// From SIGTERM to SIGKILL while the lease is renewed.
+    private static let timeToStop: Int64 = 10_000_000_000
 
     /// At most half of the lease, because heartbeats may be lost.
     private var graceSpan: Int64 { min(grace ?? validity / 3 - killAhead, validity / 2) }
@@ -75,7 +77,7 @@ struct Tenure {
         if letGoBy != nil { end(.handOver, at: now) }
         if now >= endBy { end(.notRenewed, at: now) }
         guard cause != nil else { return .run(until: endBy) }
-        let patience = cause == .unguarded ? grace ?? Self.loneWatch : graceSpan
+        let patience = cause == .unguarded ? grace ?? Self.loneWatch : grace ?? Self.timeToStop
         return .end(killAt: min(killBy, letGoBy.map { $0 - killAhead } ?? endingSince + patience))
     }
 }

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+import Linux
+
+/// Tells a signal to the whole process group (`kill %1`) from a signal to electctl alone.
+///
+/// The kernel does not say which it was. So another member of the group sleeps with its signals
+/// blocked: a signal that is pending there went to the group.
+struct GroupSignals {
+    private var sleeper = try? Children.startSleeper()
+    /// Bit 0 is signal 1.
+    private var pending: UInt64 = 0
+
+    /// Returns whether the group got this signal, which electctl has just received.
+    mutating func take(_ signal: Int32) -> Bool {
+        if let old = sleeper, let status = Look.file("/proc/\(old)/status"),
+            let seen = Look.value("ShdPnd", in: status).flatMap({ UInt64($0, radix: 16) }),
+            seen != 0
+        {
+            pending |= seen
+            sleeper = try? Children.startSleeper()
+            kill(old, SIGKILL)
+        }
+        let bit = UInt64(1) << UInt64(signal - 1)
+        defer { pending &= ~bit }
+        return pending & bit != 0
+    }
+
+    mutating func noteEnd(of process: Int32) {
+        if process == sleeper { sleeper = nil }
+    }
+}
