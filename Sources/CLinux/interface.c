@@ -5,7 +5,6 @@
 #include "address.h"
 
 #include <errno.h>
-#include <ifaddrs.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <net/if_arp.h>
@@ -21,36 +20,60 @@ static const uint8_t *host(const union clinux_socket_address *kernel, size_t *co
     return v4 ? (const void *)&kernel->v4.sin_addr : (const void *)&kernel->v6.sin6_addr;
 }
 
-static int prefix_length(const struct sockaddr *netmask) {
+// Returns 0 if the message has no IP address of an interface that still exists.
+static int read_address(struct nlmsghdr *message, struct clinux_interface_address *entry) {
+    struct ifaddrmsg *head = NLMSG_DATA(message);
+    if (head->ifa_family != AF_INET && head->ifa_family != AF_INET6) return 0;
+    *entry = (struct clinux_interface_address){
+        .index = head->ifa_index, .prefix_length = head->ifa_prefixlen, .seconds_left = UINT32_MAX};
+    union clinux_socket_address kernel;
+    memset(&kernel, 0, sizeof kernel);
+    kernel.any.sa_family = head->ifa_family;
     size_t count;
-    const uint8_t *bytes = host((const void *)netmask, &count);
-    int bits = 0;
-    for (size_t i = 0; i < count; i++) bits += __builtin_popcount(bytes[i]);
-    return bits;
+    void *bytes = (void *)host(&kernel, &count);
+    int left = (int)IFA_PAYLOAD(message), has_local = 0;
+    for (struct rtattr *one = IFA_RTA(head); RTA_OK(one, left); one = RTA_NEXT(one, left)) {
+        // On a point-to-point link, IFA_ADDRESS is the other end.
+        if (one->rta_type == IFA_LOCAL || (one->rta_type == IFA_ADDRESS && !has_local))
+            memcpy(bytes, RTA_DATA(one), count);
+        if (one->rta_type == IFA_LOCAL) has_local = 1;
+        if (one->rta_type == IFA_CACHEINFO)
+            entry->seconds_left = ((struct ifa_cacheinfo *)RTA_DATA(one))->ifa_valid;
+    }
+    clinux_from_kernel(&kernel, &entry->address);
+    return if_indextoname(entry->index, entry->interface) != NULL;
 }
 
-int clinux_interface_addresses(struct clinux_interface_address *list, int capacity) {
-    struct ifaddrs *all;
-    if (getifaddrs(&all) < 0) return -errno;
-    int count = 0;
-    for (const struct ifaddrs *one = all; one; one = one->ifa_next) {
-        if (!one->ifa_addr || !one->ifa_netmask) continue;
-        int family = one->ifa_addr->sa_family;
-        if (family != AF_INET && family != AF_INET6) continue;
-        if (count < capacity) {
-            struct clinux_interface_address *entry = &list[count];
-            memset(entry, 0, sizeof *entry);
-            clinux_from_kernel((const void *)one->ifa_addr, &entry->address);
-            entry->index = if_nametoindex(one->ifa_name);
-            entry->prefix_length = prefix_length(one->ifa_netmask);
-            // An alias such as eth0:1 is a label of an address of eth0.
-            size_t length = strcspn(one->ifa_name, ":");
-            if (length >= sizeof entry->interface) length = sizeof entry->interface - 1;
-            memcpy(entry->interface, one->ifa_name, length);
+static int read_addresses(int fd, struct clinux_interface_address *list, int capacity) {
+    for (int count = 0;;) {
+        _Alignas(struct nlmsghdr) char buffer[16384];
+        int left = (int)recv(fd, buffer, sizeof buffer, 0);
+        if (left < 0 && errno != EINTR) return -errno;
+        struct nlmsghdr *one = (void *)buffer;
+        for (; NLMSG_OK(one, left); one = NLMSG_NEXT(one, left)) {
+            if (one->nlmsg_type == NLMSG_DONE) return count;
+            if (one->nlmsg_type == NLMSG_ERROR) return ((struct nlmsgerr *)NLMSG_DATA(one))->error;
+            struct clinux_interface_address entry;
+            if (!read_address(one, &entry)) continue;
+            if (count < capacity) list[count] = entry;
+            count++;
         }
-        count++;
     }
-    freeifaddrs(all);
+}
+
+// getifaddrs(3) does not report lifetimes.
+int clinux_interface_addresses(struct clinux_interface_address *list, int capacity) {
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+    if (fd < 0) return -errno;
+    struct {
+        struct nlmsghdr header;
+        struct ifaddrmsg address;
+    } all = {0};
+    all.header.nlmsg_len = sizeof all;
+    all.header.nlmsg_type = RTM_GETADDR;
+    all.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+    int count = send(fd, &all, sizeof all, 0) < 0 ? -errno : read_addresses(fd, list, capacity);
+    close(fd);
     return count;
 }
 

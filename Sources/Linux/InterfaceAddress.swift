@@ -15,6 +15,13 @@ public struct InterfaceAddress: Hashable, Sendable {
     /// 0…32 for IPv4, 0…128 for IPv6.
     public var prefixLength: Int
 
+    /// Whether the address expires as soon as one that follows a lease. The host's own addresses
+    /// are permanent, or last longer (DHCP).
+    public var isFloating = false
+
+    /// The longest lease, and a margin.
+    private static let longestSeconds: UInt32 = 65
+
     public init(interface: String, index: UInt32, address: SocketAddress, prefixLength: Int) {
         self.interface = interface
         self.index = index
@@ -28,7 +35,8 @@ public struct InterfaceAddress: Hashable, Sendable {
             let count = Int(
                 try checked(
                     unsafe clinux_interface_addresses(&list, Int32(list.count)),
-                    "getifaddrs"
+                    "list",
+                    "addresses"
                 )
             )
             if count <= list.count { return list.prefix(count).map(InterfaceAddress.init) }
@@ -46,6 +54,7 @@ public struct InterfaceAddress: Hashable, Sendable {
             address: SocketAddress(entry.address),
             prefixLength: Int(entry.prefix_length)
         )
+        isFloating = entry.seconds_left <= Self.longestSeconds
     }
 
     public static func index(of interface: String) throws(SystemError) -> UInt32 {
@@ -61,6 +70,25 @@ public struct InterfaceAddress: Hashable, Sendable {
         }
     }
 
+    /// Whether this is that address, in any zone.
+    public func has(_ other: SocketAddress) -> Bool {
+        address.high == other.high && address.low == other.low
+    }
+
+    /// Whether the interface forwards IPv6 packets.
+    public var isRouter: Bool {
+        let text = try? File.contents("/proc/sys/net/ipv6/conf/\(interface)/forwarding", limit: 16)
+        return text.map { $0.first != UInt8(ascii: "0") } ?? false
+    }
+
+    /// Keeps later IPv4 addresses of the same network, and their route, when this one is removed.
+    public func promoteSecondaries() throws(SystemError) {
+        guard address.isIPv4, prefixLength < 32 else { return }
+        let path = "/proc/sys/net/ipv4/conf/\(interface)/promote_secondaries"
+        let file = try File.open(path, .readWrite)
+        try file.write(Array("1".utf8), at: 0)
+    }
+
     /// Whether another address is in the same network, and so is reached through this interface.
     public func isInNetwork(of other: SocketAddress) -> Bool {
         address.isIPv4 == other.isIPv4
@@ -71,7 +99,7 @@ public struct InterfaceAddress: Hashable, Sendable {
     /// address is usable at once, without duplicate address detection.
     public func set(seconds: Int) throws(SystemError) {
         precondition(seconds > 0, "an address for \(seconds) s")
-        try change(UInt32(clamping: seconds), "add")
+        try change(min(UInt32(clamping: seconds), Self.longestSeconds), "add")
     }
 
     /// A missing address or interface is not an error.

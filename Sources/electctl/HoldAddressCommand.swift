@@ -42,9 +42,9 @@ struct HoldAddressCommand: ParsableCommand {
     func run() throws {
         do {
             let place = try address.place(on: interface, among: InterfaceAddress.all())
-            if remove { return try place.remove() }
-            let directory = socket.path.prefix(upTo: socket.path.lastIndex(of: "/") ?? "".endIndex)
-            var holder = try AddressHolder(place, page: "\(directory)/lease")
+            if remove { return try place.removeLeftover() }
+            try place.refuseIfConfigured()
+            var holder = try AddressHolder(place, page: LeasePageReader.path(beside: socket.path))
             try holder.run()
         } catch let error as SystemError {
             throw Failure(.failure, error.description)
@@ -69,14 +69,15 @@ struct FloatingAddress: Equatable {
     ///
     /// On an interface that is already in the network, the address gets a prefix of its own (/32 or
     /// /128). With the prefix of the network it could become the source address of this host, or
-    /// take the route of the network along when it is removed.
+    /// take the route of the network along when it is removed. Another floating address does not
+    /// count, because it can be removed first.
     ///
     /// - Parameter interface: its name; empty for the interface whose network contains the address.
     func place(
         on interface: String,
         among present: [InterfaceAddress]
     ) throws -> InterfaceAddress {
-        let inNetwork = present.filter { $0.address != address && $0.isInNetwork(of: address) }
+        let inNetwork = present.filter { !$0.has(address) && $0.isInNetwork(of: address) }
         var names = Array(Set(inNetwork.map(\.interface))).sorted()
         if !interface.isEmpty { names = [interface] }
         guard let name = names.first, names.count == 1 else {
@@ -91,14 +92,34 @@ struct FloatingAddress: Equatable {
             )
         }
         let index = try InterfaceAddress.index(of: name)
-        let left = present.first { $0.index == index && $0.address == address }
-        let isInNetwork = inNetwork.contains { $0.index == index }
+        let left = present.first { $0.index == index && $0.has(address) && $0.isFloating }
+        let isInNetwork = inNetwork.contains { $0.index == index && !$0.isFloating }
         return InterfaceAddress(
             interface: name,
             index: index,
             address: address,
             prefixLength: left?.prefixLength
                 ?? (isInNetwork ? (address.isIPv4 ? 32 : 128) : prefixLength)
+        )
+    }
+}
+
+extension InterfaceAddress {
+    /// The entries of this address on its interface, with any prefix length.
+    private func entries() throws(SystemError) -> [InterfaceAddress] {
+        try Self.all().filter { $0.index == index && $0.has(address) }
+    }
+
+    fileprivate func removeLeftover() throws(SystemError) {
+        for entry in try entries() where entry.isFloating { try entry.remove() }
+    }
+
+    fileprivate func refuseIfConfigured() throws {
+        if try entries().allSatisfy(\.isFloating) { return }
+        throw Failure(
+            .configuration,
+            "\(address.host) is already on \(interface), and electd did not add it: remove it "
+                + "from the network configuration or keepalived, or choose another address"
         )
     }
 }
@@ -143,8 +164,8 @@ struct AddressHolder: ~Copyable {
         self.poller = poller
     }
 
-    mutating func run() throws(SystemError) {
-        defer { try? place.remove() }
+    mutating func run() throws {
+        defer { try? isHeld ? place.remove() : place.removeLeftover() }
         var lookAt: Int64 = 0
         while true {
             let now = BootClock.now()
@@ -164,9 +185,14 @@ struct AddressHolder: ~Copyable {
         }
     }
 
-    private mutating func look(_ now: Int64) throws(SystemError) -> Int64 {
+    private mutating func look(_ now: Int64) throws -> Int64 {
         let host = place.address.host
         if let removeAt = removalTime(now) {
+            if !isHeld {
+                try place.refuseIfConfigured()
+                // If /proc/sys is read-only, another holder adds its address again at once.
+                try? place.promoteSecondaries()
+            }
             // At least half a second longer than until the next look.
             try place.set(seconds: Int((removeAt - now + 1_500_000_000) / 1_000_000_000))
             if !isHeld { standardError("\(host) is on \(place.interface): this host leads") }
@@ -201,7 +227,11 @@ struct AddressHolder: ~Copyable {
         guard now >= announcedAt + pause else { return announcedAt + pause }
         do throws(SystemError) {
             if let sender = try place.hardwareAddress() {
-                let announcement = Announcement(of: place.address, at: sender)
+                let announcement = Announcement(
+                    of: place.address,
+                    at: sender,
+                    isRouter: place.isRouter
+                )
                 try place.send(
                     announcement.payload,
                     type: announcement.type,
@@ -232,7 +262,8 @@ struct Announcement {
     let type: UInt16
     let destination: [UInt8]
 
-    init(of address: SocketAddress, at sender: [UInt8]) {
+    /// - Parameter isRouter: clients drop their routes through a host that denies being a router.
+    init(of address: SocketAddress, at sender: [UInt8], isRouter: Bool = false) {
         if address.isIPv4 {
             let host = Array(bytes(address.low).suffix(4))
             // Ethernet, IPv4, their lengths, request; sender, and target as in RFC 5227.
@@ -244,8 +275,10 @@ struct Announcement {
         }
         let host = bytes(address.high) + bytes(address.low)
         let allNodes: [UInt8] = [0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1]
-        // Type 136, override flag, target, and the option with the link-layer address.
-        var message = [136, 0, 0, 0, 0x20, 0, 0, 0] + host + [2, 1] + sender
+        // Override, and perhaps Router.
+        let flags: UInt8 = isRouter ? 0xa0 : 0x20
+        // Type 136, flags, target, and the option with the link-layer address.
+        var message = [136, 0, 0, 0, flags, 0, 0, 0] + host + [2, 1] + sender
         let length: [UInt8] = [0, UInt8(message.count)]
         let sum = checksum(host + allNodes + [0, 0] + length + [0, 0, 0, 58] + message)
         message.replaceSubrange(2..<4, with: [UInt8(sum >> 8), UInt8(sum & 0xff)])

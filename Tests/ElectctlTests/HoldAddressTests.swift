@@ -59,7 +59,8 @@ struct HoldAddressTests {
 
     @Test("an address that an earlier run left keeps its prefix")
     func leftOver() throws {
-        let present = [try entry("lo", 1, "10.0.0.100", 24), try entry("lo", 1, "10.0.0.1", 24)]
+        var present = [try entry("lo", 1, "10.0.0.100", 24), try entry("lo", 1, "10.0.0.1", 24)]
+        present[0].isFloating = true
         #expect(try place("10.0.0.100/24", among: present) == "10.0.0.100/24 on lo")
         #expect(
             try place("10.0.0.100/24", among: [present[0]]).hasPrefix("78: no network interface")

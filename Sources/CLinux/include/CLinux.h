@@ -85,6 +85,8 @@ struct clinux_interface_address {
     struct clinux_address address;
     uint32_t index;
     int32_t prefix_length;
+    // Until the kernel removes the address; UINT32_MAX is forever.
+    uint32_t seconds_left;
     char interface[16];
 };
 // Returns how many addresses this host has, and writes the first `capacity`.

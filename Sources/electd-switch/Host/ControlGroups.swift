@@ -68,9 +68,9 @@ struct ControlGroups {
 func floatingAddresses(of units: [String]) -> [(unit: String, entry: InterfaceAddress)] {
     units.flatMap { unit -> [(unit: String, entry: InterfaceAddress)] in
         guard let text = unit.floatingAddress,
-            let host = SocketAddress(numericHost: text, port: 0)?.host
+            let address = SocketAddress(numericHost: text, port: 0)
         else { return [] }
         return ((try? InterfaceAddress.all()) ?? [])
-            .filter { $0.address.host.prefix { $0 != "%" } == host }.map { (unit, $0) }
+            .filter { $0.isFloating && $0.has(address) }.map { (unit, $0) }
     }
 }
