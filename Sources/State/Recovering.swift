@@ -38,8 +38,12 @@ public func inspect(_ path: String) throws(RecoveringError) -> Record {
 /// Starts a new cluster from this host's record, with this host as the only voter. Returns the new
 /// cluster's first decree.
 ///
-/// - Parameter kept: the names of other members to keep.
-public func recover(at path: String, keeping kept: [String]) throws(RecoveringError) -> Decree {
+/// - Parameters:
+///   - kept: the names of other members to keep.
+///   - above: an epoch that the new one must exceed.
+public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
+    throws(RecoveringError) -> Decree
+{
     let directory = try locked(path)
     var (record, slots) = try remembered(directory)
     guard let decided = record.decided else {
@@ -51,7 +55,7 @@ public func recover(at path: String, keeping kept: [String]) throws(RecoveringEr
     let state: ClusterState
     do throws(RootError) {
         let random = UInt64.random(in: 1...1 << 16)
-        state = try record.root(keeping: kept, after: decided, random: random)
+        state = try record.root(keeping: kept, after: decided, above: above, random: random)
     } catch {
         throw .root(error)
     }

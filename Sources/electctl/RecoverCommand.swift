@@ -26,6 +26,13 @@ struct RecoverCommand: ParsableCommand {
         )
     )
     var keep: String?
+    @Option(
+        help: ArgumentHelp(
+            "Begin above this epoch, such as the last one of an earlier recovery.",
+            valueName: "epoch"
+        )
+    )
+    var above: UInt64?
     @Flag(help: "Put the old identity of this host aside, so that it joins the new cluster.")
     var follow = false
     @Flag(help: "Do not ask.") var yes = false
@@ -39,6 +46,7 @@ struct RecoverCommand: ParsableCommand {
                 "use --keep on one survivor, --follow on the others, or inspect"
             )
         }
+        if follow, above != nil { throw Failure(.usage, "use --above only with --keep") }
         let configuration = try host.configuration()
         if let keep {
             let names: [String]
@@ -56,7 +64,9 @@ struct RecoverCommand: ParsableCommand {
         do { record = try inspect(path) } catch { throw Failure(error) }
         if !yes { try ask(record.riskOfRecovering(keeping: names), "recover") }
         let root: Decree
-        do { root = try recover(at: path, keeping: names) } catch { throw Failure(error) }
+        do { root = try recover(at: path, keeping: names, above: above ?? 0) } catch {
+            throw Failure(error)
+        }
         let others = root.state.members.filter { $0.id != record.node }.map { "\($0.id)" }
         standardOutput(lines: [
             "\(path) now belongs to a new cluster, \(root.cluster), with epoch \(root.epoch)",

@@ -49,8 +49,6 @@ EXCEPT = [
     "a label of * has no name: write key=value",
     "an address of * has more than * bytes",
     "the label * of * has more than * bytes",
-    # Only after about 30,000 recoveries: each adds 1 to 65536 to the upper half of the epoch.
-    "there is no epoch left above the ones that were",
 ]
 
 # Stands for an insertion.

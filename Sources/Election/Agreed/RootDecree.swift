@@ -7,8 +7,8 @@
 //                              └── decree 8: the root of a new cluster, its only voter db1
 //
 // If both halves of a split recover, they are two clusters, because the digest of the root is the
-// name of the new cluster. Their epochs also differ, except for one chance in 65,536. So no token
-// of one is valid in the other.
+// name of the new cluster. Their epochs also differ, except for one chance in 65,536. Either may
+// be the higher one, unless the operator names the epoch of the first.
 
 import Paxos
 
@@ -38,10 +38,12 @@ extension Record {
     ///
     /// - Parameters:
     ///   - kept: Other members to keep. They are observers until they return with new identities.
+    ///   - above: An epoch that this host may not know, such as that of an earlier recovery.
     ///   - random: A random number from 1 to 65,536.
     public func root(
         keeping kept: [String],
         after decided: Decree,
+        above: UInt64 = 0,
         random: UInt64,
         speaking versions: ClosedRange<UInt8> = ProtocolVersion.supported
     ) throws(RootError) -> ClusterState {
@@ -55,7 +57,8 @@ extension Record {
         for name in kept where old.member(named: name) == nil {
             throw .noMember(name, members: old.members.map(\.id.name))
         }
-        let highest = max(old.epoch, accepted?.value.epoch ?? 0)
+        let highest = max(old.epoch, accepted?.value.epoch ?? 0, above)
+        guard highest < Ballot.heardLimit else { throw .noEpochLeft }
         let epoch = ((highest >> 32) + random) << 32
         guard epoch < Ballot.heardLimit else { throw .noEpochLeft }
         (survivor.role, survivor.asked) = (.voter, nil)
