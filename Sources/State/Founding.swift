@@ -88,7 +88,12 @@ public func prepareToFound(
     }
     if let tombstone { throw .wasRemoved(tombstone.sentence(at: path)) }
     if case .whole(_, let record, _) = memory, !record.isUnused {
-        return try compare(record, path, name, list)
+        let founders = try? directory.contents(InitialList.file, limit: 1 << 20)
+        if record.node.name == name, founders == list.lines { return .alreadyPrepared(record.node) }
+        let found = try compare(record, path, name, list)
+        // Release 0.1.0 kept no list. A full disk must not prevent the start that follows.
+        if founders == nil { try? list.write(in: directory) }
+        return found
     }
     if let inUse {
         guard case .whole = memory else { throw .inUse(inUse.description) }
@@ -103,6 +108,7 @@ public func prepareToFound(
     do throws(SystemError) {
         // A daemon that was started before `init` has left these files.
         for name in ["record", "identity"] { try directory.removeIfPresent(name) }
+        try list.write(in: directory)
         let (_, record, _) = try directory.makeIdentity(name: name, origin: .bootstrap(list))
         return .prepared(record.node)
     } catch {
@@ -143,6 +149,15 @@ private func compare(
 }
 
 extension InitialList {
+    /// The record drops the list with the first decree, but a container runs `init` at each start.
+    fileprivate static let file = "founders"
+
+    fileprivate var lines: [UInt8] { entries.flatMap { Array("\($0.text)\n".utf8) } }
+
+    fileprivate func write(in directory: borrowing Directory) throws(SystemError) {
+        try directory.replace(Self.file, with: lines, mode: 0o600, durable: true)
+    }
+
     /// Whether the list names the members of a cluster, with addresses that they have.
     fileprivate func isOfMembers(_ state: ClusterState) -> Bool {
         names == state.members.map(\.id.name).sorted()

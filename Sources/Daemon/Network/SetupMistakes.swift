@@ -5,6 +5,7 @@
 
 internal import ElectTypes
 internal import Election
+internal import Linux
 internal import Paxos
 internal import Session
 
@@ -113,9 +114,24 @@ extension Node {
             entry.name != me.name
         {
             note(.otherName(own: me.name, listed: entry.name), at: source, at: now)
-        } else if let warning = mistakes.noteOwnAddress(source) {
+        } else if !listens(at: source), let warning = mistakes.noteOwnAddress(source) {
             warn(warning)
         }
+    }
+
+    /// A host that has lost its disk finds its former identity at its own address.
+    private func listens(at address: SocketAddress) -> Bool {
+        if network.listening.contains("\(address)") { return true }
+        let everywhere = ["0.0.0.0:\(address.port)", "[::]:\(address.port)"]
+        guard network.listening.contains(where: everywhere.contains) else { return false }
+        let host = SocketAddress(
+            high: address.high,
+            low: address.low,
+            port: 0,
+            scope: address.scope
+        )
+        // Only an address of this host can be bound.
+        return (try? UDPSocket(bind: host, receiveBufferBytes: 0).local) != nil
     }
 
     private func note(_ kind: Obstacle.Kind, at source: SocketAddress, at now: Instant) {
