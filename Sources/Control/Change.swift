@@ -33,6 +33,9 @@ public struct MemberSettings: Hashable, Sendable {
     public var addresses: [String]?
     /// All its labels. They replace the old ones.
     public var labels: Labels?
+    /// Limits the change of `labels` to these keys, 1 to 32, so that it does not undo a concurrent
+    /// change of other labels.
+    public var labelKeys: [String]?
 
     public init() {}
 }
@@ -151,6 +154,7 @@ extension MemberSettings {
             writer.field("addresses", addresses)
         }
         if let labels { writer.field("labels", labels) }
+        if let labelKeys { writer.field("label_keys", labelKeys) }
     }
 }
 
@@ -301,12 +305,15 @@ private struct ResumeParameters: Parameters, Asking {
 }
 
 private struct MemberParameters: Parameters, Asking {
-    static let names = ["name", "role", "priority", "addresses", "labels", "force", "timeout_ms"]
+    static let names = [
+        "name", "role", "priority", "addresses", "labels", "label_keys", "force", "timeout_ms",
+    ]
     var name: String?
     var role: MemberRole?
     var priority: Int64?
     var addresses: [String]?
     var labels: Labels?
+    var label_keys: [String]?
     var force: Bool?
     var timeout_ms: Int64?
 
@@ -321,6 +328,12 @@ private struct MemberParameters: Parameters, Asking {
         if let addresses, addresses.isEmpty { throw .invalidParameter("addresses") }
         settings.addresses = addresses
         settings.labels = labels
+        if let keys = label_keys {
+            guard labels != nil, (1...32).contains(keys.count),
+                keys.allSatisfy({ (1...63).contains($0.utf8.count) })
+            else { throw .invalidParameter("label_keys") }
+        }
+        settings.labelKeys = label_keys
         return settings
     }
 }

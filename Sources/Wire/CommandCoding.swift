@@ -42,13 +42,17 @@ extension Ask {
         case .transfer, .remove, .drain, .undrain, .resume: break
         }
         if force { row.put(Tag.force, true) }
+        // Outside the change, where an older release skips them.
+        if case .set(_, let change) = command {
+            for key in change.labelKeys { row.put(Tag.labelKey, key) }
+        }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
         let id = try row.request()
         let kind = try row.choice(Tag.command, CommandKind.self)
         let target = try row.text(ifAny: Tag.target, atMost: NodeID.nameLimit)
-        let command: Command
+        var command: Command
         if kind == .transfer {
             command = .transfer(to: target)
         } else {
@@ -56,6 +60,12 @@ extension Ask {
         }
         let force = try row.field(ifAny: Tag.force)?.reading { field throws(FieldError) in
             try field.flag()
+        }
+        if case .set(let name, var change) = command {
+            change.labelKeys = try row.list(Tag.labelKey, atMost: MemberChange.labelKeyLimit) {
+                field throws(FieldError) in try field.text(atMost: Member.labelLength)
+            }
+            command = .set(name: name, change)
         }
         self.init(id: id, command: command, force: force ?? false)
     }

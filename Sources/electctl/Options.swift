@@ -115,6 +115,12 @@ struct ChangeOptions: ParsableArguments {
         do {
             reply = try electd.make(change, force: force, timeout: patience.limit)
         } catch {
+            // electd 0.1.0 can only replace all labels.
+            if error == .answered(.invalidParameter("label_keys")),
+                case .setMember(let name, var settings) = change, settings.labelKeys.take() != nil
+            {
+                return try make(.setMember(name: name, settings), force: force, done: done)
+            }
             throw Failure(error)
         }
         if json {

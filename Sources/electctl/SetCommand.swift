@@ -74,6 +74,9 @@ struct SetCommand: ParsableCommand {
             if key == "label" { labels.append(value) } else { try settings.set(key, value) }
         }
         if !labels.isEmpty { settings.labels = try changed(try present(of: first), by: labels) }
+        if !labels.isEmpty, !labels.contains("") {
+            settings.labelKeys = try labels.map { try assignment($0).key }
+        }
         return .setMember(name: first, settings)
     }
 

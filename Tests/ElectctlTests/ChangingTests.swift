@@ -78,6 +78,7 @@ struct ChangingTests {
             .init(key: "rack", value: "4"), .init(key: "url", value: "a=b"),
             .init(key: "z", value: "1"),
         ])
+        settings.labelKeys = ["url", "z"]
         #expect(asked?.change == .setMember(name: "db2", settings))
         #expect(said.hasPrefix("set db2 priority=50 role=witness "), "\(said)")
         var none = MemberSettings()

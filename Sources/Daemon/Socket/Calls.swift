@@ -251,7 +251,8 @@ extension MemberSettings {
             role: role?.ofMember,
             priority: priority,
             addresses: addresses,
-            labels: labels?.pairs.map { Election.Label(key: $0.key, value: $0.value) }
+            labels: labels?.pairs.map { Election.Label(key: $0.key, value: $0.value) },
+            labelKeys: labelKeys ?? []
         )
     }
 }

@@ -62,17 +62,31 @@ public struct MemberChange: Hashable, Sendable {
     /// The learned address is removed as well.
     public var addresses: [String]?
     public var labels: [Label]?
+    /// If not empty, only the labels with these keys are replaced or removed. `labels` still has
+    /// the whole list as the client saw it, for a leader of release 0.1.0.
+    public var labelKeys: [String]
+
+    /// Enough to remove all labels and add as many.
+    public static let labelKeyLimit = 2 * Member.labelLimit
 
     public init(
         role: Role? = nil,
         priority: UInt16? = nil,
         addresses: [String]? = nil,
-        labels: [Label]? = nil
+        labels: [Label]? = nil,
+        labelKeys: [String] = []
     ) {
         self.role = role
         self.priority = priority
         self.addresses = addresses
         self.labels = labels
+        self.labelKeys = labelKeys
+    }
+
+    func labels(after old: [Label]) -> [Label] {
+        guard let labels, !labelKeys.isEmpty else { return labels ?? old }
+        let kept = old.filter { !labelKeys.contains($0.key) }
+        return (kept + labels.filter { labelKeys.contains($0.key) }).sorted { $0.key < $1.key }
     }
 }
 

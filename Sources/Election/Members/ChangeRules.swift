@@ -242,7 +242,7 @@ struct ChangeRules {
         if let addresses = change.addresses {
             (member.addresses, member.learnedAddress) = (addresses, nil)
         }
-        if let labels = change.labels { member.labels = labels }
+        member.labels = change.labels(after: member.labels)
         if let objection = member.objection { throw Refused(objection) }
         state.members[at] = member
         if !was.role.votes, member.role.votes {
