@@ -221,6 +221,8 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
     public var configuration: String
     /// The file with the cluster key: a credential, or the file that `Key=` names.
     public var key: String
+    /// Whether `key` is a credential, which may have any mode; nil from release 0.1.0.
+    public var keyIsCredential: Bool?
     public var stateDirectory: String
     public var runtimeDirectory: String
     public var listen: [String]
@@ -245,6 +247,7 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
 
     private enum CodingKeys: String, CodingKey {
         case configuration, key, listen, own
+        case keyIsCredential = "key_is_credential"
         case stateDirectory = "state_dir"
         case runtimeDirectory = "runtime_dir"
     }
@@ -257,6 +260,7 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("runtime_dir", runtimeDirectory)
             writer.field("listen", listen)
             writer.field("own", own)
+            if let keyIsCredential { writer.field("key_is_credential", keyIsCredential) }
         }
     }
 }

@@ -13,6 +13,7 @@
 internal import Control
 internal import ElectTypes
 internal import Election
+internal import Glibc
 internal import Linux
 internal import Paxos
 internal import Session
@@ -145,7 +146,9 @@ struct KeyChange {
             let hasKey = isBehind ? other.keys?.isAhead : other.keys?.hasNewest
             return !(hasKey ?? false) && (other.isUp || !keys.leftOut.contains(other.id.key))
         }
-        return (lacking.map(\.name) + (isBehind ? [name] : [])).sorted()
+        // A member with a new key that is not ours has begun a change at the same time.
+        let hasRival = lacking.contains { $0.keys?.hasNewer ?? false }
+        return (lacking.map(\.name) + (isBehind || hasRival ? [name] : [])).sorted()
     }
 
     /// The members that the change does not wait for until they are up again. A member that only
@@ -226,8 +229,18 @@ extension Node {
                 )
             },
             force: force,
-            isRecent: keyChangedAt.map { .now() < $0 + Self.keyChangePause } ?? false
+            isRecent: .now() < keyIsRecentUntil
         )
+    }
+
+    /// Continues the pause after a change in an earlier run, whose end wrote the file of keys.
+    func recallKeyChange() {
+        var file = stat()
+        let path = "\(state.directory.path)/\(StoredKeys.file)"
+        guard !replacedKeys.isEmpty, unsafe stat(path, &file) == 0 else { return }
+        let seconds = min(max(0, time(nil) - file.st_mtim.tv_sec), 86_400)
+        let age = Span.milliseconds(Int64(seconds) * 1000)
+        if age < Self.keyChangePause { keyIsRecentUntil = .now() + (Self.keyChangePause - age) }
     }
 
     func withoutNewKey(of members: [Election.Member]) -> [String] {
@@ -270,7 +283,7 @@ extension Node {
         var keys = clusterKeys
         keys.replaceOldKeys()
         replaceKeys(keys)
-        keyChangedAt = .now()
+        keyIsRecentUntil = .now() + Self.keyChangePause
         say(.notice, "the members have the new cluster key: the old one is no longer accepted")
     }
 

@@ -32,8 +32,8 @@ final class Node {
     var replacedKeys: [[UInt8]] = []
     /// The members that were down at `electctl key rotate --force`.
     var leftOut: [PublicKey] = []
-    /// When all members had the newest cluster key, if that was in this run.
-    var keyChangedAt: Instant?
+    /// Until then, another change of the cluster key needs `--force`.
+    var keyIsRecentUntil = Instant.zero
     var units = (mayRun: false, seenAt: Instant.zero)
     private var requestIDs: SplitMix64
 

@@ -179,6 +179,7 @@ struct Startup {
             seed: random.next()
         )
         (node.replacedKeys, node.leftOut) = (keys.replaced, keys.leftOut)
+        node.recallKeyChange()
         if keys.ring.first != settings.key {
             node.warn(
                 "\(setup.key) has an older cluster key than this host had before: copy the file from "
@@ -259,13 +260,15 @@ struct Startup {
     private var setup: Setup {
         let credential = environment.credentialsDirectory.map { "\($0)/cluster.key" }
         let isPassed = Prerequisite.hasKey(credential)
-        return Setup(
+        var setup = Setup(
             configuration: options.configuration ?? Configuration.defaultPath,
             key: isPassed ? credential ?? "" : configuration.clusterKeyPath,
             stateDirectory: configuration.stateDirectory,
             runtimeDirectory: configuration.runtimeDirectory,
             listen: []
         )
+        setup.keyIsCredential = isPassed
+        return setup
     }
 
     private func recovered(_ record: Record, _ inherited: Instant?, run: UInt64) -> Recovered {

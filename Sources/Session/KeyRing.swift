@@ -81,4 +81,6 @@ public struct KeyStanding: Hashable, Sendable {
     public internal(set) var isAhead: Bool
     /// Whether the peer can keep an old key beside a new one.
     public internal(set) var keepsSeveral: Bool
+    /// Whether the last handshake used an old key, and the peer has a newer one than that.
+    public internal(set) var hasNewer = false
 }

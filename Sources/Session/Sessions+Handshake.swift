@@ -517,7 +517,8 @@ extension Sessions {
         peers[place].keys = KeyStanding(
             hasNewest: isNewestKey || mayHaveNewer && peers[place].keys?.hasNewest ?? false,
             isAhead: isNewestKey && met.keys.contains(.hasNewer),
-            keepsSeveral: hasNoFlags || met.keys.contains(.keepsSeveral)
+            keepsSeveral: hasNoFlags || met.keys.contains(.keepsSeveral),
+            hasNewer: !isNewestKey && met.keys.contains(.hasNewer)
         )
         peers[place].keyTrialAt = min(peers[place].keyTrialAt, now + limits.keyTrialNs)
         // Other handshakes with this peer are no longer needed, except one with the newest cluster

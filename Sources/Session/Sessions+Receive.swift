@@ -169,6 +169,7 @@ extension Sessions {
                 peers[known].sessions[number].endsAt = now + limits.withdrawnKeyNs
             }
             peers[known].keys?.isAhead = false
+            peers[known].keys?.hasNewer = false
             let hasNewest = peers[known].sessions.contains { $0.clusterKey == ring.first }
             peers[known].keys?.hasNewest = hasNewest && !isTakenBack
             peers[known].keyTrialAt = now

@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import Glibc
 import Linux
 import SystemPackage
 
@@ -24,7 +25,7 @@ struct KeyCommand: ParsableCommand {
         )
 
         @Argument(help: "The file, or - for standard output.", completion: .file())
-        var file = "/etc/electd/cluster.key"
+        var file = KeyFile.defaultPath
         @Flag(help: "Print the result as JSON.") var json = false
 
         func run() throws {
@@ -78,45 +79,96 @@ extension KeyCommand {
                 """
         )
 
-        @Argument(help: "The key file.", completion: .file()) var file = "/etc/electd/cluster.key"
+        @Argument(help: "The key file. Default: the one that electd uses.", completion: .file())
+        var file: String?
         @Flag(help: "Do not wait for members that are down.") var force = false
         @Flag(help: "Print the reply as JSON.") var json = false
         @OptionGroup var socket: SocketOption
 
         func run() throws {
             var electd = try socket.connect()
-            let path = FilePath(file)
+            let file = keyFile(of: &electd)
             // The new key stays here until electd has it, even if this run is interrupted.
-            let next = FilePath(file + ".next")
+            let next = KeyFile(file.target + ".next")
             do {
-                let parent = path.removingLastComponent()
-                let directory = try Directory.open(parent.isEmpty ? "." : parent.string)
-                let names = (path.lastComponent?.string ?? "", next.lastComponent?.string ?? "")
-                if try !directory.contains(names.1) {
+                if unsafe access(next.path, F_OK) != 0 {
                     let reply = try hand(file, to: &electd)
                     if reply.isChange { return tell(reply) }
+                    try demandReplaceable(file)
                     // A host that joins before all members have the new key needs both.
-                    let current = try key(in: file)
-                    try ClusterKey.make().write(to: next, before: current)
+                    try ClusterKey.make().write(to: FilePath(next.path), before: key(in: file))
                 }
                 let reply: RotateKeyReply
                 do throws(Failure) {
-                    reply = try hand(next.string, to: &electd)
+                    reply = try hand(next, to: &electd)
                 } catch {
-                    try directory.remove(names.1)
+                    // Without a reply, electd may have taken the key.
+                    if error.status != .unreachable { unsafe unlink(next.path) }
                     throw error
                 }
-                try directory.open(names.1).takeOwner(of: directory.open(names.0))
-                try directory.rename(names.1, to: names.0)
-                try directory.sync()
-                tell(reply, isFirst: true)
+                do throws(SystemError) {
+                    try replace(file, byContentsOf: next.path)
+                } catch {
+                    throw Failure(
+                        "\(error): electd has the new key of \(next.path); move it to \(file.path)"
+                    )
+                }
+                unsafe unlink(next.path)
+                if !reply.without.isEmpty { try demandOneChange(&electd) }
+                tell(reply, written: file.path)
             } catch let error as SystemError {
                 throw Failure("\(error)", errno: error.errno.rawValue)
             }
         }
 
+        private func keyFile(of electd: inout Electd) -> KeyFile {
+            if let file { return KeyFile(file) }
+            let setup = try? electd.measure().setup
+            return KeyFile(setup, try? Configuration(readingFrom: setup?.configuration))
+        }
+
+        /// Replaces the file by a copy of itself. Only a rename shows whether it is a mount point.
+        private func demandReplaceable(_ file: KeyFile) throws(Failure) {
+            var reason = "it is a credential"
+            do throws(SystemError) {
+                if !file.isSecret { return try replace(file, byContentsOf: file.path) }
+            } catch {
+                reason = "\(error.errno)"
+            }
+            throw Failure(
+                .refused,
+                "cannot replace \(file.path) (\(reason)), so nothing was changed: put a key from "
+                    + "'electctl key generate -' into it, then run 'electctl key rotate' again"
+            )
+        }
+
+        private func replace(_ file: KeyFile, byContentsOf source: String) throws(SystemError) {
+            let path = FilePath(file.target)
+            let directory = try Directory.open(path.removingLastComponent().string)
+            let name = path.lastComponent?.string ?? ""
+            let copy = try directory.createAside(name, mode: 0o600)
+            let aside = copy.path
+            defer { unsafe unlink(aside) }
+            try copy.write(File.contents(source, limit: 4096), at: 0)
+            try copy.takeOwner(of: directory.open(name))
+            try copy.sync()
+            try directory.moveIn(name)
+            try directory.sync()
+        }
+
+        /// A tool may run the command on all hosts at once. The next handshakes show that.
+        private func demandOneChange(_ electd: inout Electd) throws(Failure) {
+            usleep(500_000)
+            guard let status = try? electd.status(), status.withoutNewKey.contains(status.selfName)
+            else { return }
+            throw Failure(
+                "another member has created a new key at the same time: copy the key file of one "
+                    + "of these hosts to all members, and run 'electctl key rotate' there"
+            )
+        }
+
         private func hand(
-            _ file: String,
+            _ file: KeyFile,
             to electd: inout Electd
         ) throws(Failure) -> RotateKeyReply {
             let key = try key(in: file)
@@ -127,20 +179,20 @@ extension KeyCommand {
             }
         }
 
-        private func key(in file: String) throws(Failure) -> ClusterKey {
+        private func key(in file: KeyFile) throws(Failure) -> ClusterKey {
             do throws(ConfigurationError) {
-                return try ClusterKey(path: file, credentialsDirectory: nil)
+                return try file.read()
             } catch {
                 throw Failure(.failure, error.description)
             }
         }
 
-        private func tell(_ reply: RotateKeyReply, isFirst: Bool = false) {
+        private func tell(_ reply: RotateKeyReply, written file: String? = nil) {
             if json { return standardOutput(reply.json) }
             let names = reply.without.joined(separator: ", ")
             if reply.without.isEmpty {
                 standardOutput("all members have this cluster key; no other one is accepted")
-            } else if isFirst {
+            } else if let file {
                 standardOutput(
                     "\(file) holds a new key: copy it to \(names), and run 'electctl key rotate' there"
                 )

@@ -61,14 +61,14 @@ struct DoctorTests {
     func keyFile() throws {
         let directory = try TemporaryDirectory()
         let path = "\(directory.path)/cluster.key"
-        #expect(words(KeyFigures(lookingAt: path).examined()) == ["key-unusable"])
+        #expect(words(KeyFigures(lookingAt: KeyFile(path)).examined()) == ["key-unusable"])
         _ = try directory.replace("cluster.key", with: Array(repeating: 0x41, count: 43) + [0x3D])
         unsafe chmod(path, 0o644)
-        let open = KeyFigures(lookingAt: path).examined()
+        let open = KeyFigures(lookingAt: KeyFile(path)).examined()
         #expect(words(open) == ["key-unusable"])
         #expect(open.findings[0].sentence.contains("chmod 600"))
         unsafe chmod(path, 0o600)
-        #expect(KeyFigures(lookingAt: path).examined().findings.isEmpty)
+        #expect(KeyFigures(lookingAt: KeyFile(path)).examined().findings.isEmpty)
     }
 
     @Test("a key file that has another key than the running electd is found")
@@ -81,9 +81,9 @@ struct DoctorTests {
             return path
         }
         let credential = try write(1, in: credentials)
-        let same = KeyFigures(lookingAt: try write(1, in: file), credential: credential)
+        let same = KeyFigures(lookingAt: KeyFile(try write(1, in: file), copy: credential))
         #expect(same.examined().findings.isEmpty)
-        let changed = KeyFigures(lookingAt: try write(2, in: file), credential: credential)
+        let changed = KeyFigures(lookingAt: KeyFile(try write(2, in: file), copy: credential))
         #expect(words(changed.examined()) == ["key-changed"])
     }
 

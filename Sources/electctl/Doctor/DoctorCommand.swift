@@ -84,7 +84,11 @@ extension Diagnosis {
         let configuration = try? file.get()
         let (status, timing) = (figures.status, figures.timing)
         examinations = [examine(file, status: status)]
-        if let key = Self.key(figures.setup, configuration) { examinations.append(key.examined()) }
+        if figures.setup != nil || configuration != nil {
+            examinations.append(
+                KeyFigures(lookingAt: KeyFile(figures.setup, configuration)).examined()
+            )
+        }
         // Such a host is not one of the members, so the ways between them say nothing.
         let isApart = ["not_member", "other_cluster"].contains(status.cause)
         let hasQuorum = figures.quorum.reachable >= figures.quorum.needed
@@ -117,19 +121,6 @@ extension Diagnosis {
         if let units {
             examinations.append(units.examined())
         }
-    }
-
-    /// The key file from which systemd has passed the credential, or the file that electd has read.
-    private static func key(_ setup: Setup?, _ configuration: Configuration?) -> KeyFigures? {
-        guard let setup, setup.key.contains("/credentials/") else {
-            return (setup?.key ?? configuration?.clusterKeyPath).map { KeyFigures(lookingAt: $0) }
-        }
-        let listed =
-            Look.program("systemctl", "show", "-P", "LoadCredential", "electd.service") ?? ""
-        let source = listed.split(whereSeparator: \.isWhitespace)
-            .first { $0.hasPrefix("cluster.key:") }?.dropFirst("cluster.key:".count)
-        let path = source.map(String.init) ?? configuration?.clusterKeyPath
-        return path.map { KeyFigures(lookingAt: $0, credential: setup.key) }
     }
 
     private static func addresses(
@@ -170,7 +161,7 @@ extension Diagnosis {
             examinations.append(state.examined())
             return
         }
-        examinations.append(KeyFigures(lookingAt: configuration.clusterKeyPath).examined())
+        examinations.append(KeyFigures(lookingAt: KeyFile(nil, configuration)).examined())
         var state = StateFigures(path: configuration.stateDirectory, daemon: reason)
         let sync = state.look()
         examinations.append(state.examined())

@@ -132,17 +132,17 @@ struct KeyFigures {
         return Examination("key", saw: path, findings)
     }
 
-    /// - Parameter credential: the file that systemd has passed to electd instead.
-    init(lookingAt path: String, credential: String? = nil) {
+    init(lookingAt file: KeyFile) {
+        let path = file.path
         self.path = path
         rightful = [0, geteuid()]
         if let user = Look.user(named: "electd") { rightful.append(user) }
         var status = stat()
-        owner = unsafe stat(path, &status) == 0 ? status.st_uid : nil
+        owner = unsafe stat(path, &status) == 0 && !file.isSecret ? status.st_uid : nil
         isHidden = false
         do {
-            let key = try ClusterKey(path: path, credentialsDirectory: nil)
-            guard let credential, credential.hasSuffix("/cluster.key") else { return }
+            let key = try file.read()
+            guard let credential = file.copy else { return }
             let directory = String(credential.dropLast("/cluster.key".count))
             let used = try? ClusterKey(path: "/", credentialsDirectory: directory)
             isChanged = used != nil && used != key
