@@ -57,6 +57,18 @@ struct DoctorTests {
         #expect(!hidden.findings[0].isFault)
     }
 
+    @Test("the clock of arm64 can stand still only in a virtual machine", arguments: [false, true])
+    func armClock(isGuest: Bool) {
+        let figures = ClockFigures(
+            hosts: [],
+            drift: 1,
+            rate: 0,
+            source: "arch_sys_counter",
+            isGuest: isGuest
+        )
+        #expect(words(figures.examined()) == (isGuest ? ["clock-stoppable"] : []))
+    }
+
     @Test("a missing or readable key file is found")
     func keyFile() throws {
         let directory = try TemporaryDirectory()

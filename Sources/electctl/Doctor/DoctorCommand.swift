@@ -94,7 +94,7 @@ extension Diagnosis {
         let hasQuorum = figures.quorum.reachable >= figures.quorum.needed
         examinations += [
             examine(leaderOf: status, hasQuorum: hasQuorum || isApart),
-            Self.addresses(status, configuration),
+            Self.addresses(status, figures.setup, configuration),
         ]
         if !isApart { examinations.append(Self.ways(figures, configuration)) }
         examinations += [
@@ -125,6 +125,7 @@ extension Diagnosis {
 
     private static func addresses(
         _ status: Status,
+        _ setup: Setup?,
         _ configuration: Configuration?
     ) -> Examination {
         var figures = AddressFigures(
@@ -134,6 +135,8 @@ extension Diagnosis {
             listen: configuration?.listen.map(\.description) ?? []
         )
         figures.lookUpNames()
+        figures.outdated = setup?.outdated ?? []
+        if status.answer.role != .leader { figures.lookForFloating() }
         return figures.examined()
     }
 
@@ -141,13 +144,14 @@ extension Diagnosis {
         _ figures: DaemonFigures,
         _ configuration: Configuration?
     ) -> Examination {
-        WayFigures(
+        let outdated = figures.setup?.outdated ?? []
+        return WayFigures(
             selfName: figures.status.selfName,
             hosts: figures.hosts,
             quorum: figures.quorum,
             lease: figures.timing.lease,
             members: figures.status.members,
-            own: figures.setup?.own ?? [],
+            own: figures.setup?.own.filter { !outdated.contains($0.address) } ?? [],
             port: figures.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first
                 ?? configuration?.listen.first?.port ?? Endpoint.defaultPort,
             rules: Look.program("nft", "list", "ruleset")
@@ -164,6 +168,13 @@ extension Diagnosis {
         examinations.append(KeyFigures(lookingAt: KeyFile(nil, configuration)).examined())
         var state = StateFigures(path: configuration.stateDirectory, daemon: reason)
         let sync = state.look()
+        // Without Name=, electd keeps the name of its record.
+        if let name = state.name, name != configuration.nodeName,
+            configuration.places[.nodeName] != nil
+        {
+            let renamed = ConfigurationFinding.renamed(file: configuration.nodeName, running: name)
+            examinations[0].findings.append(renamed)
+        }
         examinations.append(state.examined())
         var addresses = AddressFigures(
             members: [],
@@ -174,6 +185,7 @@ extension Diagnosis {
         // A running electd that this user may not query uses these addresses itself.
         if state.holder == nil, !state.isHidden, reason.exitCode == .unreachable {
             addresses.tryListening(on: configuration.listen)
+            addresses.lookForFloating()
         }
         examinations.append(addresses.examined())
         let settings = (configuration.lease, configuration.heartbeat)

@@ -54,6 +54,8 @@ struct ClockFigures {
     /// How much faster the clock of this host runs than its hardware counts, in parts per billion.
     var rate: Int64
     var source: String?
+    /// On arm64, a virtual machine has the same clock source as hardware.
+    var isGuest = false
 
     /// Clock sources that a hypervisor provides, or the kernel's own ticks.
     private static let stoppable = ["kvm-clock", "xen", "hyperv_clocksource", "jiffies"]
@@ -73,7 +75,10 @@ struct ClockFigures {
         if UInt64(abs(rate)) > drift * 1000 {
             findings.append(.turned(ppm: rate / 1000, allowed: drift))
         }
-        if let source, Self.stoppable.contains(where: source.hasPrefix) {
+        if let source,
+            Self.stoppable.contains(where: source.hasPrefix)
+                || isGuest && source == "arch_sys_counter"
+        {
             findings.append(.stoppable(source: source))
         }
         let others = hosts.count { $0.clockPPM != nil }
@@ -95,7 +100,8 @@ struct ClockFigures {
             hosts: hosts,
             drift: UInt64(ClockBound.slewed.ppm),
             rate: ClockRate.measured(),
-            source: Look.file(path)
+            source: Look.file(path),
+            isGuest: Look.program("systemd-detect-virt", "--vm") != nil
         )
     }
 }

@@ -12,6 +12,8 @@ enum AddressFinding: Finding, Equatable {
     case none(member: String)
     case different(file: [String], agreed: [String])
     case unbindable(address: String, reason: String)
+    case outdated(member: String, address: String)
+    case floating(host: String, interface: String)
 
     var word: String {
         switch self {
@@ -20,6 +22,8 @@ enum AddressFinding: Finding, Equatable {
         case .none: "address-none"
         case .different: "address-different"
         case .unbindable: "address-unbindable"
+        case .outdated: "address-outdated"
+        case .floating: "address-floating"
         }
     }
 
@@ -39,6 +43,10 @@ enum AddressFinding: Finding, Equatable {
                 + "\(agreed.joined(separator: " "))"
         case .unbindable(let address, let reason):
             "electd cannot listen on \(address): \(reason)"
+        case .outdated(_, let address):
+            "the cluster has the address \(address) for this host, but electd does not listen there"
+        case .floating(let host, let interface):
+            "the floating address \(host) is on \(interface), but this host does not lead"
         }
     }
 
@@ -46,10 +54,12 @@ enum AddressFinding: Finding, Equatable {
         switch self {
         case .unknown(_, let address):
             "add \(address) to DNS or /etc/hosts here, or set a numeric address with 'electctl set'"
-        case .loopback(let member, _), .none(let member):
+        case .loopback(let member, _), .none(let member), .outdated(let member, _):
             "run 'electctl set \(member) address=HOST:PORT' with an address that all members can reach"
         case .different(let file, _):
             "if the file is right, run 'electctl set' with address=\(file.joined(separator: ","))"
+        case .floating:
+            "take it out of keepalived or the network configuration, then remove it with 'ip address delete'"
         case .unbindable:
             "run 'ss -ulpn' to see which program uses it, and 'ip address' for the addresses of this host"
         }
@@ -63,11 +73,16 @@ struct AddressFigures {
     var unknown: [String] = []
     var unbindable: [(address: String, reason: String)] = []
     var listen: [String]
+    var outdated: [String] = []
+    /// The floating addresses that this host has, if it does not lead.
+    var floating: [InterfaceAddress] = []
 
     func examined() -> Examination {
         var findings: [AddressFinding] = unbindable.map {
             .unbindable(address: $0.address, reason: $0.reason)
         }
+        findings += outdated.map { .outdated(member: selfName, address: $0) }
+        findings += floating.map { .floating(host: $0.address.host, interface: $0.interface) }
         // For a test, all members may run on one machine.
         let isOneMachine = members.allSatisfy { $0.addresses.allSatisfy(isLoopback) }
         for member in members {
@@ -109,6 +124,22 @@ struct AddressFigures {
         }
     }
 
+    /// Looks for the addresses of the enabled units `electd-address@ADDRESS-PREFIX.service`.
+    mutating func lookForFloating() {
+        let wants = "systemd/system/electd-leader.target.wants"
+        let names = ["/etc", "/run"].compactMap { Look.program("ls", "\($0)/\(wants)") }
+        let enabled = names.joined().split(separator: "\n").compactMap { name -> SocketAddress? in
+            let start = "electd-address@"
+            guard name.hasPrefix(start) else { return nil }
+            let host = name.dropFirst(start.count).prefix { $0 != "-" }
+            return SocketAddress(numericHost: String(host), port: 0)
+        }
+        // Servers behind a load balancer keep its address on `lo`, where it is not announced.
+        floating = ((try? InterfaceAddress.all()) ?? []).filter {
+            $0.interface != "lo" && enabled.contains(where: $0.has)
+        }
+    }
+
     mutating func tryListening(on endpoints: [Endpoint]) {
         for endpoint in endpoints {
             guard let address = SocketAddress(numericHost: endpoint.host, port: endpoint.port)
@@ -124,6 +155,19 @@ struct AddressFigures {
                 let hasNoIPv6 = error.errno == .addressFamilyNotSupported
                 if hasNoIPv6, endpoints.count > 1 { continue }
                 unbindable.append((endpoint.description, "\(error.errno)"))
+            }
+        }
+    }
+}
+
+extension Setup {
+    /// The addresses of this host that are silent because electd listens elsewhere now.
+    var outdated: [String] {
+        let sockets = listen.compactMap { try? Endpoint($0) }
+        return own.filter { !$0.heard }.map(\.address).filter { text in
+            guard let address = try? Endpoint(text) else { return false }
+            return !sockets.contains {
+                $0.port == address.port && [address.host, "0.0.0.0", "::"].contains($0.host)
             }
         }
     }

@@ -78,6 +78,7 @@ struct StateFigures {
     var mode: UInt32?
     var isHidden = false
     var record: String?
+    var name: String?
 
     func examined() -> Examination {
         let sentence = daemon.description
@@ -141,6 +142,7 @@ extension StateFigures {
         } else if (try? directory.contains("identity")) ?? false {
             do throws(RecoveringError) {
                 let found = try inspect(path)
+                name = "\(found.node)"
                 let decree = found.decided.map { "decree \($0.slot)" } ?? "no decree yet"
                 record = "stopped; the state of \(found.node), \(decree)"
             } catch {
