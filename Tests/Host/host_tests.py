@@ -7,7 +7,9 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
+import addresses
 import cases
+import containers
 import disks
 import evidence
 import doctor
@@ -23,6 +25,6 @@ import users
 if __name__ == "__main__":
     modules = [
         networks, membership, keys, disks, limits, users, strangers, doctor, measures, evidence,
-        releases,
+        releases, containers, addresses,
     ]
     sys.exit(cases.run([case for module in modules for case in module.CASES]))

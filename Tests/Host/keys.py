@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cluster key is replaced, or rotated, while the cluster runs."""
 
+import contextlib
 import os
 import shutil
 import signal
 
+from commands import result, started
 from hosts import Cluster, Failed, eventually
 from lease_page import boottime
 
@@ -236,7 +238,25 @@ def host_joins_while_the_key_changes():
         eventually("a leader", lambda: first.status()["leader"] and second.status()["leader"])
 
 
+def cluster_key_rotated_everywhere_at_once():
+    """if all members begin a change at once, at most one command succeeds, and copying one file ends the change"""
+    with Cluster(PROGRAMS, election="Lease=3s") as cluster, contextlib.ExitStack() as stack:
+        keys = Keys(cluster)
+        for host in cluster.hosts:
+            # As if each command had been interrupted after its checks.
+            host.electctl("key", "generate", f"{keys.file(host)}.next", ask=False)
+        commands = [stack.enter_context(started(host, "key", "rotate", keys.file(host))) for host in cluster.hosts]
+        results = [result(one) for one in commands]
+        if sum(b"at the same time" in text and status == 1 for status, text in results) < 2:
+            raise Failed(f"the commands say {results}")
+        for host in cluster.hosts[1:]:
+            keys.copy(cluster.hosts[0], host)
+            keys.rotate(host)
+        keys.finished(*cluster.hosts)
+
+
 CASES = [
+    cluster_key_rotated_everywhere_at_once,
     cluster_key_replaced_by_reloads,
     cluster_key_replaced_by_restarts,
     cluster_key_rotates,

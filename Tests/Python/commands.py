@@ -1,0 +1,296 @@
+# SPDX-License-Identifier: Apache-2.0
+"""electctl with real daemons, as cron, shells and the entry points of containers use it."""
+
+import contextlib
+import json
+import os
+import pathlib
+import pty
+import re
+import shutil
+import signal
+import subprocess
+import sys
+
+import cases
+from hosts import PATIENCE, ROOT, Cluster, Failed, eventually, free_ports
+from lease_page import boottime
+
+PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
+
+
+def expect(condition, seen):
+    if not condition:
+        raise Failed(f"unexpected: {seen}")
+
+
+def does(host, *words, status=0, **options):
+    """Runs electctl, checks its exit status, and returns its output."""
+    code, text = host.electctl(*words, **options)
+    expect(code == status, (words, code, text))
+    return text
+
+
+def findings(host, **options):
+    """The words of the doctor's findings."""
+    text = host.electctl("doctor", "--json", "--config", str(host.configuration), **options)[1]
+    return {one["word"] for part in json.loads(text)["examinations"] for one in part["findings"]}
+
+
+def configure(host, old, new):
+    host.configuration.write_text(host.configuration.read_text().replace(old, new))
+
+
+def restart(host):
+    host.kill()
+    host.start()
+    does(host, "wait-leader")
+
+
+@contextlib.contextmanager
+def alone(inside=()):
+    """The leader of a cluster of one host."""
+    with Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"], [inside], "Lease=2s") as cluster:
+        yield cluster.start()
+
+
+@contextlib.contextmanager
+def started(host, *words, inside=(), **options):
+    """electctl in the background, without a terminal, and with all its output in one pipe."""
+    options = {"stdin": subprocess.PIPE, "start_new_session": True, **options}
+    with subprocess.Popen(
+        [*inside, f"{PROGRAMS}/electctl", *words],
+        env={**os.environ, "ELECTD_SOCKET": str(host.socket)},
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        bufsize=0,
+        **options,
+    ) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def result(process):
+    output = process.communicate(timeout=PATIENCE)[0]
+    return process.returncode, output
+
+
+def hears(process, text):
+    line = process.stdout.readline()
+    expect(text in line, line)
+
+
+def ends_with_the_lease(host, script, inside=()):
+    """Runs Python code that ignores SIGTERM below a shell, and stops electd once the code has printed `ready`."""
+    script = f"import ctypes, os, signal, threading, time\nsignal.signal(15, signal.SIG_IGN)\n{script}"
+    with started(host, "run", "--", "sh", "-c", '/usr/bin/python3 -uc "$0"; true', script, inside=inside) as run:
+        hears(run, b"ready")
+        host.send(signal.SIGSTOP)
+        # electctl writes this when no process of the job is left.
+        hears(run, b"the command was ended")
+        late = boottime() - host.page().valid_until
+        expect(late < 0, f"the job ends {late / 1e9} s after the lease")
+
+
+def job_without_its_first_thread():
+    """a job that /proc shows as a zombie, while another thread works, ends with the lease"""
+    with alone() as host:
+        thread = "threading.Thread(target=time.sleep, args=[20]).start()"
+        ends_with_the_lease(host, f"{thread}; print('ready'); ctypes.CDLL(None).pthread_exit(0)")
+
+
+def arguments_are_bytes():
+    """the command gets its arguments byte for byte"""
+    with alone() as host, started(host, "run", "--", "printf", "%s|", b"caf\xe9", "", "--", "-h") as run:
+        seen = result(run)
+        expect(seen == (0, b"caf\xe9||--|-h|"), seen)
+
+
+def wrapped_job_has_time_to_stop():
+    """a worker below a shell may clean up for longer than the lease, and a filter may finish the log"""
+    worker = "trap 'sleep 2.2; echo clean; exit' TERM; sleep 20 & echo ready; wait"
+    with alone() as host, contextlib.ExitStack() as stack:
+        job = ["--", "sh", "-c", 'sh -c "$0"; true', worker]
+        graces = [([], b"clean\n"), (["--grace", "20s"], b"clean\n"), (["--grace", "100ms"], b"")]
+        runs = [stack.enter_context(started(host, "run", *grace, *job)) for grace, _ in graces]
+        for run in runs:
+            hears(run, b"ready")
+            run.terminate()
+        seen = [result(run) for run in runs]
+        expect(seen == [(143, output) for _, output in graces], seen)
+        with started(host, "run", "--", "bash", "-c", "exec > >(sleep .3; cat); echo hello") as run:
+            expect(result(run) == (0, b"hello\n"), "the log is lost")
+
+
+def signals_arrive_once_on_a_terminal():
+    """the command gets a signal once, whether it was sent to electctl or to the whole process group"""
+    # Real-time signals are queued, so a second copy cannot merge with the first.
+    script = """import signal
+signal.pthread_sigmask(signal.SIG_BLOCK, [40, 41]); print('ready')
+while True: print(signal.sigtimedwait([40, 41], 20).si_signo)"""
+    ours, theirs = pty.openpty()
+    terminal = {"inside": ["setsid", "--ctty"], "stdin": theirs, "start_new_session": False}
+    with alone() as host, started(host, "run", "--", "python3", "-uc", script, **terminal) as run:
+        hears(run, b"ready")
+        for send in (os.kill, os.killpg, os.kill, os.killpg):
+            send(run.pid, 40)
+            hears(run, b"40")
+            os.kill(run.pid, 41)
+            hears(run, b"41")
+    os.close(ours)
+    os.close(theirs)
+
+
+def skipped_ticks_are_reported():
+    """only a follower skips a tick silently, and a waiting standby survives the signals of a reload"""
+
+    def tick(host, status, text):
+        with started(host, "run", "--no-wait", "--", "echo", "ran") as run:
+            seen = result(run)
+        expect(seen[0] == status and re.fullmatch(text, seen[1].decode().strip()), seen)
+
+    with Cluster(PROGRAMS, election="Lease=2s") as cluster, contextlib.ExitStack() as stack:
+        leader = cluster.start()
+        second, third = cluster.others(leader)
+        standby = stack.enter_context(started(second, "run", "--", "true"))
+        tick(leader, 0, "ran")
+        tick(second, 3, "")
+        script = "trap 'echo stopping' TERM; echo ready; read line; read line"
+        slow = stack.enter_context(started(leader, "run", "--", "sh", "-c", script))
+        hears(slow, b"ready")
+        stack.enter_context(started(leader, "transfer", "--to", second.name))
+        hears(slow, b"stopping")
+        tick(leader, 3, "electctl: this host is giving up leadership, so the command was not run")
+        hears(standby, b"waiting for this host to lead")
+        for number in (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2):
+            standby.send_signal(number)
+        result(slow)
+        expect(result(standby)[0] == 0, "the standby has not run its command")
+        leader.kill()
+        second.kill()
+        tick(second, 69, "electctl: electd is not running.*")
+        eventually("no leader", lambda: third.page().valid_until < boottime())
+        tick(third, 4, "electctl: this host does not know who leads, so the command was not run")
+
+
+def concurrent_labels():
+    """commands that have all read the same old labels each keep the labels of the others"""
+    with Cluster(PROGRAMS, election="Lease=3s") as cluster, contextlib.ExitStack() as stack:
+        leader = cluster.start()
+        does(leader, "set", "n1", "label=old=1", "label=kept=1")
+        asking = []
+        for host, label in zip(cluster.hosts, ("a=1", "b=2", "old=")):
+            # With --force, electctl asks for confirmation between reading and writing.
+            ours, theirs = pty.openpty()
+            stack.callback(os.close, ours)
+            process = stack.enter_context(started(host, "set", "n1", f"label={label}", "--force", stdin=theirs))
+            os.close(theirs)
+            hears(process, b"Type 'yes'")
+            asking.append((process, ours))
+        for process, terminal in asking:
+            os.write(terminal, b"yes\n")
+            seen = result(process)
+            expect(seen[0] == 0, seen)
+        labels = next(one["labels"] for one in leader.status()["members"] if one["name"] == "n1")
+        expect(labels == {"a": "1", "b": "2", "kept": "1"}, labels)
+
+
+def entry_point_of_a_container():
+    """init with the founding list succeeds after the members changed, and a lost volume is not called a copy"""
+    with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=50ms") as cluster:
+        leader = cluster.start()
+        other = cluster.others(leader)[0]
+        other.kill()
+        shutil.rmtree(other.state)
+        configure(other, "[Node]", f"Join={other.endpoint} {leader.endpoint}\n[Node]")
+        other.start()
+        eventually("its new identity", lambda: "new identity" in leader.journal)
+        expect("a copy of" not in other.journal, other.journal)
+        does(leader, "remove", other.name, "--force", "--yes")
+        leader.kill()
+        seen = leader.init(cluster.members)
+        expect(seen[0] == 0, seen)
+        expect(leader.init([*cluster.members, "n9=127.0.0.1:9"])[0] == 5, "another list is accepted")
+
+
+def second_recovery():
+    """recover --above begins above an epoch that this host has never seen"""
+    with alone() as host:
+        host.kill()
+        words = ["recover", "--config", str(host.configuration), "--keep", host.name, "--yes", "--above"]
+        for epoch in (2**61 - 1, 2**64 - 1):
+            expect("no epoch left" in does(host, *words, str(epoch), ask=False, status=5), epoch)
+        # No random step reaches this far.
+        does(host, *words, str(2**50), ask=False)
+        restart(host)
+        expect(host.page().epoch > 2**50, host.page().epoch)
+
+
+def doctor_after_changes():
+    """the doctor names the old address after a change of port, and a changed name while electd is stopped"""
+    with alone() as host:
+        configure(host, host.endpoint, f"127.0.0.1:{free_ports(1)[0]}")
+        restart(host)
+        found = findings(host)
+        expect(found & {"address-outdated", "way-deaf", "firewall"} == {"address-outdated"}, found)
+        host.kill()
+        expect("configuration-renamed" not in findings(host), "the same name is reported")
+        configure(host, "Name=n1", "Name=n2")
+        expect("configuration-renamed" in findings(host), "the new name is missed")
+
+
+def key_behind_a_link():
+    """key rotate finds the file of Key=, keeps a link, and refuses a repetition even after a restart"""
+    with alone() as host:
+        key, target = host.directory.parent / "cluster.key", host.directory / "target"
+        key.rename(target)
+        key.symlink_to(target)
+        old, stored = target.read_text(), host.state / "cluster.keys"
+        expect(not any(word.startswith("key-") for word in findings(host)), "the link is a fault")
+        does(host, "key", "rotate")
+        expect(key.is_symlink() and not target.read_text().startswith(old), "the target has the old key")
+        # The new key, a separator, and the checksum of the old key.
+        eventually("the end of the change on disk", lambda: stored.stat().st_size == 96)
+        restart(host)
+        expect("a moment ago" in does(host, "key", "rotate", str(key), status=5), "another refusal")
+        os.utime(stored, (0, 0))
+        restart(host)
+        does(host, "key", "rotate", str(key))
+
+
+def key_in_a_secret():
+    """a credential with mode 0440 is no fault, and key rotate takes a new key from it but writes none"""
+    with alone() as host:
+        key = pathlib.Path(shutil.move(host.directory.parent / "cluster.key", host.directory))
+        key.chmod(0o440)
+        host.inside = ["env", f"CREDENTIALS_DIRECTORY={host.directory}"]
+        restart(host)
+        found = findings(host, inside=[])
+        expect("nothing was changed" in does(host, "key", "rotate", status=5, inside=[]), "another refusal")
+        key.unlink()
+        does(host, "key", "generate", str(key), ask=False)
+        key.chmod(0o440)
+        expect(json.loads(does(host, "key", "rotate", str(key), "--json"))["is_change"], "the key is not taken")
+        host.kill()
+        found |= findings(host)
+        expect(not any(word.startswith("key-") for word in found), found)
+
+
+CASES = [
+    job_without_its_first_thread,
+    arguments_are_bytes,
+    wrapped_job_has_time_to_stop,
+    signals_arrive_once_on_a_terminal,
+    skipped_ticks_are_reported,
+    concurrent_labels,
+    entry_point_of_a_container,
+    second_recovery,
+    doctor_after_changes,
+    key_behind_a_link,
+    key_in_a_secret,
+]
+
+if __name__ == "__main__":
+    sys.exit(cases.run(CASES))
