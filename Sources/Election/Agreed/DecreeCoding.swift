@@ -216,6 +216,10 @@ extension Settings {
             let isAlwaysWritten = [.lease, .heartbeat, .drift].contains(setting)
             guard isAlwaysWritten || self[setting] != usual[setting] else { continue }
             writer.put(setting.rawValue, word: UInt64(self[setting]), width: setting.width)
+            // The same for `down-after`: release 0.1.0 refuses one that is shorter than the lease.
+            if setting == .downAfter, downAfterMilliseconds < leaseMilliseconds {
+                writer.put(setting.rawValue, leaseMilliseconds)
+            }
         }
     }
 
@@ -237,6 +241,7 @@ extension Settings {
                 if hasLease { setLeaseMilliseconds = setLeaseMilliseconds ?? leaseMilliseconds }
                 hasLease = true
             }
+            if setting == .downAfter, downAfterMilliseconds > 0 { continue }
             self[setting] = value
         }
     }

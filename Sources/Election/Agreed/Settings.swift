@@ -24,6 +24,7 @@ public struct Settings: Hashable, Sendable {
     /// The greatest number of voters that automatic promotion makes: 1 to 31.
     public var maxVoters: UInt8 = 7
     /// How long a member must be silent to be down; 0 means 2 s or 4 leases, whichever is longer.
+    /// If the lease is longer than this, the lease applies.
     public var downAfterMilliseconds: UInt32 = 0
     public var admission = Admission.open
     /// How long a better candidate must answer before it takes over; 0 means never.
@@ -47,7 +48,7 @@ public struct Settings: Hashable, Sendable {
     public static let leaseLimits: ClosedRange<UInt32> = 20...60_000
     public var downAfter: Span {
         downAfterMilliseconds > 0
-            ? .milliseconds(downAfterMilliseconds) : max(.milliseconds(2000), lease * 4)
+            ? max(.milliseconds(downAfterMilliseconds), lease) : max(.milliseconds(2000), lease * 4)
     }
     public var preemptAfter: Span? {
         preemptAfterMilliseconds > 0 ? .milliseconds(preemptAfterMilliseconds) : nil
@@ -70,12 +71,6 @@ public struct Settings: Hashable, Sendable {
         guard (1...31).contains(maxVoters) else {
             return "\(maxVoters) voters at most are not between 1 and 31"
         }
-        if downAfterMilliseconds > 0 {
-            guard downAfterMilliseconds >= leaseMilliseconds else {
-                return "a member that is down after \(downAfterMilliseconds) ms may only have been "
-                    + "late: that is less than the lease, \(leaseMilliseconds) ms"
-            }
-        }
         for wait in [downAfterMilliseconds, preemptAfterMilliseconds]
         where UInt64(wait) > Self.longestMilliseconds {
             return "a wait of \(wait) ms is more than a day"
@@ -86,10 +81,6 @@ public struct Settings: Hashable, Sendable {
     mutating func lengthenLease(to lease: Span) {
         setLeaseMilliseconds = setLeaseMilliseconds ?? leaseMilliseconds
         leaseMilliseconds = UInt32(lease.millisecondsUp)
-        // A member must not be down before a lease ends.
-        if downAfterMilliseconds > 0 {
-            downAfterMilliseconds = max(downAfterMilliseconds, leaseMilliseconds)
-        }
     }
 
     var withSetLease: Settings? {

@@ -283,6 +283,13 @@ struct ChangeRules {
         if let objection = new.objection ?? new.withSetLease?.objection {
             throw Refused(objection)
         }
+        let lease = (new.withSetLease ?? new).leaseMilliseconds
+        if let wait = change[.downAfter], wait > 0, wait < lease {
+            throw Refused(
+                "a member that is down after \(wait) ms may only have been "
+                    + "late: that is less than the lease, \(lease) ms"
+            )
+        }
         // A change that gives a lease more time is allowed, even if that is still too little.
         let old = state.settings
         if new.lease - new.heartbeat * 2 < old.lease - old.heartbeat * 2 { try demandTime(new) }
