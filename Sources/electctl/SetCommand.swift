@@ -37,12 +37,30 @@ struct SetCommand: ParsableCommand {
     @OptionGroup var options: ChangeOptions
 
     func run() throws {
-        let change = try change()
+        var change = try change()
         if case .setMember(let name, _) = change {
             try risk.confirm(riskOfVoters("Changing \(name)"))
         }
-        let what = assignments.joined(separator: " ")
+        var what = assignments.joined(separator: " ")
+        if case .set(var settings) = change, let heartbeat = try heartbeat(for: settings) {
+            settings.values[.heartbeat] = heartbeat
+            change = .set(settings)
+            what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(heartbeat))"
+        }
         try options.make(change, force: risk.force, done: "set \(what)")
+    }
+
+    /// A fifth of a new lease, if the present heartbeat is too long for it and no other is given.
+    private func heartbeat(for settings: ClusterSettings) throws(Failure) -> UInt32? {
+        guard let lease = settings.values[.lease], settings.values[.heartbeat] == nil else {
+            return nil
+        }
+        var electd = try options.socket.connect()
+        do throws(ClientError) {
+            return try electd.timing().heartbeat > lease / 3 ? lease / 5 : nil
+        } catch {
+            throw Failure(error)
+        }
     }
 
     private func change() throws -> Change {

@@ -23,6 +23,16 @@ struct ChangingTests {
         let present = StatusReply(status: status).reply()
         let daemon = try FakeDaemon(in: directory.path) { _, call in
             if case .getStatus = call.request { return [.send(present)] }
+            if case .getTiming = call.request {
+                let timing = TimingReply(
+                    lease: 2000,
+                    heartbeat: 400,
+                    drift: 0,
+                    measured: [],
+                    bounds: []
+                )
+                return [.send(timing.reply())]
+            }
             return [.send(reply)]
         }
         let said = try electctl(arguments, environment: "ELECTD_SOCKET='\(daemon.socket)'")
@@ -63,6 +73,14 @@ struct ChangingTests {
             try run("\(arguments) --json").said == #"{"decree":422,"epoch":418}"# + "\nexit 0\n"
         )
         #expect(try run("\(arguments) --timeout 0").asked == ChangeRequest(change))
+    }
+
+    @Test("set lease= alone also sends a heartbeat if the present one does not fit")
+    func leaseAlone() throws {
+        let (asked, said) = try run("set lease=600ms")
+        #expect(try asked == run("set lease=600ms heartbeat=120ms").asked)
+        #expect(said == "set lease=600ms and, to fit it, heartbeat=120ms, by decree 422\nexit 0\n")
+        #expect(try run("set lease=1200ms").said == "set lease=1200ms, by decree 422\nexit 0\n")
     }
 
     @Test("set NAME KEY=VALUE changes a member")
