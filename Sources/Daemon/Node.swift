@@ -161,7 +161,10 @@ final class Node {
                     "\(found.peer.name) at \(endpoint) has a new identity: its key is not that of the "
                         + "member that was expected there (\(expected.shown))"
                 )
-            case .reachedOurselves(let endpoint): noteOwnAddress(endpoint, at: now)
+            case .reachedOurselves(let endpoint):
+                noteOwnAddress(endpoint, at: now)
+                network.isDisplaced = true
+                connect(at: now)
             case .undecryptable, .ended: break
             }
         }
@@ -214,9 +217,12 @@ final class Node {
     }
 
     func connect(at now: Instant) {
+        let isLed = reporter.publisher.published.standing != .unsure
+        if isLed { network.isDisplaced = false }
         let wanted = Contact.all(
-            decree: replica.view(at: now).decree,
-            isLed: reporter.publisher.published.standing != .unsure,
+            decree: replica.answer(at: now).decree,
+            isLed: isLed,
+            isDisplaced: network.isDisplaced,
             origin: state.record.origin,
             join: settings.join,
             me: me
@@ -225,11 +231,23 @@ final class Node {
         handle(network.takePending(), at: now)
     }
 
+    /// Only the leader searches for observers, so that the load on the name server does not grow
+    /// with the square of the members.
+    private func searchForSilentMembers(at now: Instant) {
+        let (view, standing) = (replica.view(at: now), replica.answer(at: now).standing)
+        let silent = view.members.filter { member in
+            let isNeeded = standing == .leader || view.decree?.quorum.contains(member.id) ?? false
+            return isNeeded && (standing == .unsure || !member.isReachable)
+        }
+        network.search(for: silent.map(\.id), at: now)
+    }
+
     // MARK: Time
 
     func passTime() {
         let now = Instant.now()
         if let due = replica.deadline, due <= now { step(.deadline, at: now) }
+        if let due = network.searchAt, due <= now { searchForSilentMembers(at: now) }
         network.wake(at: now)
         handle(network.takePending(), at: now)
         finishKeyChange()
@@ -249,6 +267,7 @@ final class Node {
         var next = earlier(files, published.standing != .unsure ? published.validUntil : nil)
         next = earlier(next, replica.deadline)
         next = earlier(next, network.deadline)
+        next = earlier(next, network.searchAt)
         next = earlier(next, writer.deadline)
         next = earlier(next, diskDeadline)
         next = earlier(next, control?.readiness.deadline)

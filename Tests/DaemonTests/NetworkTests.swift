@@ -196,6 +196,19 @@ struct AddressBookTests {
         #expect(book.addresses(of: "db1:7377") == [address(1)])
     }
 
+    @Test("a search looks up the names of silent hosts only, and none whose lookup still runs")
+    func search() {
+        var book = AddressBook()
+        _ = book.want(["db1:7377", "db2:7377", "db3:7377", "10.0.0.4:7377"], at: now)
+        for question in book.questions(at: now).prefix(2) {
+            _ = book.answer(question.id, .success([address(1)]), at: now)
+        }
+        #expect(book.searchAt == Samples.at(1000))
+        book.search(for: ["db2:7377", "db3:7377", "10.0.0.4:7377"], at: Samples.at(1000))
+        #expect(book.questions(at: Samples.at(1000)).map(\.host) == ["db2"])
+        #expect(book.searchAt == Samples.at(2000))
+    }
+
     @Test("only the first of several failures is logged")
     func firstFailure() throws {
         var book = AddressBook()

@@ -27,12 +27,15 @@ struct AddressBook {
 
     private var entries: [Entry] = []
     private var nextID: UInt64 = 1
+    /// When to call `search`; nil if there has never been a name.
+    private(set) var searchAt: Instant?
 
     /// The most addresses of a name that are used. More are probably a mistake.
     static let addressesMax = 4
     static let refresh = Span.milliseconds(60_000)
     /// The time after a first failure. It doubles up to `refresh`.
     static let retry = Span.milliseconds(1_000)
+    static let searchInterval = Span.milliseconds(1_000)
 
     init() {}
 
@@ -49,6 +52,7 @@ struct AddressBook {
                     if address.scope != 0 { entry.dueAt = now + Self.refresh }
                 } else {
                     entry.dueAt = now
+                    searchAt = searchAt ?? now + Self.searchInterval
                 }
                 entries.append(entry)
                 nextID += 1
@@ -75,6 +79,15 @@ struct AddressBook {
             questions.append(Question(id: entry.id, host: entry.name.host, port: entry.name.port))
         }
         return questions
+    }
+
+    /// Makes these names due now, because their hosts are silent and may have moved.
+    mutating func search(for texts: [String], at now: Instant) {
+        searchAt = now + Self.searchInterval
+        for index in entries.indices
+        where entries[index].dueAt != nil && texts.contains(entries[index].text) {
+            entries[index].dueAt = now
+        }
     }
 
     /// Looks up addresses with a zone again, after an interface was created again.

@@ -37,6 +37,8 @@ struct Network: ~Copyable {
     private var pending: [SessionEvent] = []
     private(set) var notices = DropNotices()
     var own = OwnAddresses()
+    /// Whether this host has reached itself at the address of a contact since it last knew a leader.
+    var isDisplaced = false
     private(set) var datagramsSent: UInt64 = 0
     private(set) var datagramsReceived: UInt64 = 0
 
@@ -248,6 +250,15 @@ struct Network: ~Copyable {
         lookUpNow(book.questions(at: now))
     }
 
+    var searchAt: Instant? { book.searchAt }
+
+    /// Looks up the names of these members, and of all contacts whose key is unknown.
+    mutating func search(for silent: [NodeID], at now: Instant) {
+        let missing = contacts.filter { $0.node.map(silent.contains) ?? true }
+        book.search(for: missing.flatMap(\.addresses), at: now)
+        lookUp(at: now)
+    }
+
     mutating func takeAnswers(at now: Instant) -> [String] {
         var failures: [String] = []
         for answer in resolver.answers() {
@@ -329,49 +340,5 @@ final class Port {
     func replace(with socket: consuming UDPSocket) {
         local = socket.local
         self.socket = socket
-    }
-}
-
-// The hosts that this host connects to:
-//
-//      no decree, prepared by init    all founders, by address: their keys are unknown
-//      no decree, told to join        the addresses in Join=
-//      a decree                       its members, by key
-//      a decree, but no leader, or    also the addresses in Join=: hosts that all got new addresses
-//      this host is not in it         at once find each other there
-
-struct Contact: Equatable {
-    /// The node to connect to; nil while its key is unknown.
-    var node: NodeID?
-    var addresses: [String]
-    /// The address among them that other members have observed. The member has not announced it.
-    var learned: String?
-
-    /// - Parameter isLed: whether this host knows a leader or leads.
-    static func all(
-        decree: Decree?,
-        isLed: Bool,
-        origin: Origin,
-        join: [String],
-        me: NodeID
-    ) -> [Contact] {
-        if let decree {
-            let others = decree.state.members.filter { $0.id != me }
-            let known = others.map {
-                Contact(node: $0.id, addresses: $0.allAddresses, learned: $0.learnedAddress)
-            }
-            if isLed, decree.state.member(me) != nil { return known }
-            // The decree may be old. Skip addresses of Join= that it already has.
-            let places = decree.state.members.flatMap(\.allAddresses)
-            let elsewhere = join.filter { !places.contains($0) }
-            return known + elsewhere.map { Contact(node: nil, addresses: [$0]) }
-        }
-        switch origin {
-        case .bootstrap(let list):
-            let others = list.entries.filter { $0.name != me.name }
-            return others.map { Contact(node: nil, addresses: $0.addresses) }
-        case .join:
-            return join.map { Contact(node: nil, addresses: [$0]) }
-        }
     }
 }

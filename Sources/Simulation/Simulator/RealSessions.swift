@@ -14,7 +14,7 @@ struct SessionLayer {
     /// Added to the number of each message. It differs between processes, because a peer may still
     /// hold fragments of the previous process.
     let firstNumber: UInt64
-    var neighbours: [Neighbour] = []
+    var contacts: [Contact] = []
     var wakeAt: Moment?
     /// The datagrams that have delivered a message.
     var heard: Set<UInt64> = []
@@ -205,48 +205,48 @@ extension NodeID {
     }
 }
 
-extension SessionLayer {
-    struct Neighbour: Hashable {
-        let node: NodeID?
-        let endpoints: [SocketAddress]
-    }
+extension Contact {
+    fileprivate var endpoints: [SocketAddress] { addresses.compactMap { Place($0)?.endpoint } }
 }
 
 extension World {
     mutating func reach(_ host: Int) {
-        guard let process = hosts[host].process, let line = process.sessionLayer else { return }
-        let decree = process.answer(at: local(host)).decree
-        let wanted = neighbours(of: host, by: decree)
-        guard wanted != line.neighbours else { return }
-        process.sessionLayer?.neighbours = wanted
-        for former in line.neighbours where !wanted.contains(former) {
+        guard let process = hosts[host].process, let before = process.sessionLayer?.contacts,
+            let origin = process.record?.origin
+        else { return }
+        let answer = process.answer(at: local(host))
+        let wanted = Contact.all(
+            decree: answer.decree,
+            isLed: answer.standing != .unsure,
+            origin: origin,
+            join: join(of: host),
+            me: hosts[host].node
+        )
+        guard wanted != before else { return }
+        process.sessionLayer?.contacts = wanted
+        for former in before where !wanted.contains(former) {
             if let node = former.node {
                 process.sessionLayer?.sessions.setEndpoints([], of: node.key)
             } else {
                 process.sessionLayer?.sessions.abandon(former.endpoints)
             }
         }
-        for neighbour in wanted { begin(host, with: neighbour) }
+        for contact in wanted { begin(host, with: contact) }
         setSessionTimer(host)
     }
 
-    private func neighbours(of host: Int, by decree: Decree?) -> [SessionLayer.Neighbour] {
-        guard let decree else {
-            let all = 0..<(hosts[host].stateOwner < plan.founders ? plan.founders : plan.hosts)
-            return all.filter { $0 != hosts[host].stateOwner }
-                .map { SessionLayer.Neighbour(node: nil, endpoints: [Place($0).endpoint]) }
-        }
-        return decree.state.members.filter { $0.id != hosts[host].node }.map { member in
-            let places = member.allAddresses.compactMap { Place($0) }
-            return SessionLayer.Neighbour(node: member.id, endpoints: places.map(\.endpoint))
-        }
+    /// The value of `Join=`. A founder lists the other founders, any other host lists all hosts.
+    private func join(of host: Int) -> [String] {
+        let owner = hosts[host].stateOwner
+        let listed = 0..<(owner < plan.founders ? plan.founders : plan.hosts)
+        return listed.filter { $0 != owner }.map { Place($0).text }
     }
 
-    private mutating func begin(_ host: Int, with neighbour: SessionLayer.Neighbour) {
+    private mutating func begin(_ host: Int, with contact: Contact) {
         guard let process = hosts[host].process else { return }
         let at = local(host).nanoseconds
-        var endpoints = neighbour.endpoints
-        let key = neighbour.node?.key
+        var endpoints = contact.endpoints
+        let key = contact.node?.key
         if let key {
             process.sessionLayer?.sessions.setEndpoints(endpoints, of: key)
             guard process.sessionLayer?.sessions.session(with: key) == nil else { return }

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import Paxos
+
+/// A host that this host connects to, in the daemon and in the simulator:
+///
+///      no decree, prepared by init    all founders, by address: their keys are unknown
+///      no decree, told to join        the addresses in Join=
+///      a decree                       its members, by key
+///      a decree, but no leader, or    also the addresses in Join=: hosts that all got new addresses
+///      this host is not in it         at once find each other there
+///      the same, and displaced        also its own addresses: two hosts may have swapped theirs
+package struct Contact: Hashable, Sendable {
+    /// The node to connect to; nil while its key is unknown.
+    package let node: NodeID?
+    package let addresses: [String]
+    /// The address among them that other members have observed. The member has not announced it.
+    package let learned: String?
+
+    package init(node: NodeID?, addresses: [String], learned: String? = nil) {
+        (self.node, self.addresses, self.learned) = (node, addresses, learned)
+    }
+
+    /// - Parameters:
+    ///   - isLed: whether this host knows a leader or leads.
+    ///   - isDisplaced: whether this host has reached itself at the address of a contact.
+    package static func all(
+        decree: Decree?,
+        isLed: Bool,
+        isDisplaced: Bool = false,
+        origin: Origin,
+        join: [String],
+        me: NodeID
+    ) -> [Contact] {
+        if let decree {
+            let others = decree.state.members.filter { $0.id != me }
+            let known = others.map {
+                Contact(node: $0.id, addresses: $0.allAddresses, learned: $0.learnedAddress)
+            }
+            let own = decree.state.member(me)
+            if isLed, own != nil { return known }
+            // The decree may be old. Skip addresses of Join= that it already has.
+            let places = decree.state.members.flatMap(\.allAddresses)
+            var elsewhere = join.filter { !places.contains($0) }
+            if isDisplaced, let own { elsewhere += own.allAddresses }
+            return known + elsewhere.map { Contact(node: nil, addresses: [$0]) }
+        }
+        switch origin {
+        case .bootstrap(let list):
+            let others = list.entries.filter { $0.name != me.name }
+            return others.map { Contact(node: nil, addresses: $0.addresses) }
+        case .join:
+            return join.map { Contact(node: nil, addresses: [$0]) }
+        }
+    }
+}

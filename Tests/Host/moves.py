@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Hosts that get other addresses at the same time find each other."""
+
+import os
+import time
+
+from hosts import Cluster, Host, eventually
+from machine import Network, need
+
+PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+
+
+def knows_leader(host: Host) -> bool:
+    return bool((page := host.page()) and page.holds(page.seen_at))
+
+
+def start_on_any_address(cluster: Cluster) -> None:
+    for host in cluster.hosts:
+        host.endpoint = "0.0.0.0:7377"
+        host.write_configuration()
+    cluster.start()
+
+
+def move(network: Network, cluster: Cluster, addresses: list[str]) -> None:
+    """Gives the first hosts these addresses, after they have lost their leader."""
+    for index in range(len(addresses)):
+        network.take_address(index)
+    eventually("no leader", lambda: not any(map(knows_leader, cluster.hosts)))
+    for index, address in enumerate(addresses):
+        network.addresses[index] = address
+        network.give_address(index)
+
+
+def swap(is_restarted: bool) -> None:
+    with Network(3, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside) as cluster:
+        start_on_any_address(cluster)
+        *pair, third = cluster.hosts
+        third.kill()
+        for host in pair if is_restarted else []:
+            host.kill()
+        move(network, cluster, network.addresses[1::-1])
+        for host in pair if is_restarted else []:
+            host.start()
+        cluster.agreed(pair)
+
+
+def addresses_swapped() -> None:
+    """two running hosts that swap their addresses while the third is off elect a leader"""
+    swap(is_restarted=False)
+
+
+def addresses_swapped_while_off() -> None:
+    """two hosts that start with each other's address while the third is off elect a leader"""
+    swap(is_restarted=True)
+
+
+def names_follow_late() -> None:
+    """if all hosts get new addresses and their names follow later, there is a leader within seconds"""
+    need("unshare", "mount")
+    names = [f"n{number}.test" for number in (1, 2, 3)]
+    with Network(3, 4) as network, Cluster(PROGRAMS, [f"{name}:7377" for name in names], network.inside) as cluster:
+        table = cluster.directory / "hosts"
+
+        def write_names() -> None:
+            table.write_text("".join(f"{network.addresses[at]} {name}\n" for at, name in enumerate(names)))
+
+        write_names()
+        for host in cluster.hosts:
+            host.inside += ["unshare", "--mount", "sh", "-c", f'mount --bind {table} /etc/hosts && exec "$@"', "sh"]
+        start_on_any_address(cluster)
+        move(network, cluster, [address + "0" for address in network.addresses])
+        time.sleep(2)
+        write_names()
+        eventually("a leader", lambda: all(map(knows_leader, cluster.hosts)), within=10)
+
+
+CASES = [addresses_swapped, addresses_swapped_while_off, names_follow_late]
