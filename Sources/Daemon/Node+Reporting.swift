@@ -75,8 +75,8 @@ extension Node {
     func publish() {
         let now = Instant.now()
         let before = reporter.publisher.published
-        let (answer, renewedUntil) = (replica.answer(at: now), replica.renewedUntil)
-        guard reporter.publisher.announce(answer, renewedUntil: renewedUntil, at: now) else {
+        let (answer, renewedAt) = (replica.answer(at: now), replica.renewedAt)
+        guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {
             if reporter.publisher.published != before { reporter.hasNewAnswer = true }
             return
         }

@@ -334,7 +334,7 @@ struct HeldReplica: ~Copyable {
     }
 
     var deadline: Instant? { replica.deadline }
-    var renewedUntil: Instant { replica.renewedUntil }
+    var renewedAt: Instant { replica.renewedAt }
     var heartbeats: Bool { replica.heartbeats }
     var handsOver: Bool { replica.handsOver }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }

@@ -14,6 +14,8 @@ struct Peer: Hashable, Sendable {
     /// Since when a canvass has been without an answer.
     var unansweredSince: Instant?
     var roundTrip = RoundTrip()
+    /// Requests are not repeated sooner, however short the round trip is.
+    var shortestTimeout = Span.zero
     var shownSlot: Slot = 0
     /// The newest slot that it holds on disk, and when it last reported one.
     var durableSlot: Slot = 0
@@ -130,7 +132,8 @@ struct Peer: Hashable, Sendable {
 
     /// The limit also holds for slow disks, because a sync of this host may once have hung.
     private func timeout(of kind: Wanted.Kind, _ sync: Span) -> Span {
-        min(roundTrip.timeout + (kind.waitsForDisk ? sync : .zero), RoundTrip.longest)
+        let wait = max(roundTrip.timeout, shortestTimeout)
+        return min(wait + (kind.waitsForDisk ? sync : .zero), RoundTrip.longest)
     }
 
     mutating func stored(_ id: RecordID, sync: Span, at now: Instant) {
@@ -208,11 +211,13 @@ extension Instant? {
 
 /// The time to wait for an answer before a request is sent again: RFC 6298, with other bounds.
 ///
-/// Samples come from heartbeats, which are never sent again, so an answer belongs to exactly one
-/// request (Karn's algorithm). The only others are from canvasses.
+/// Samples come from heartbeats. Each has its own time of sending, so an answer belongs to exactly
+/// one request (Karn's algorithm). The only others are from canvasses.
 package struct RoundTrip: Hashable, Sendable {
     private(set) var smoothed: Span?
     private(set) var variation = Span.zero
+    /// Falls to a shorter sample at once, and rises slowly.
+    private var fastest = Span.zero
     private(set) var backoff = 0
 
     static let shortest = Span.milliseconds(5)
@@ -227,10 +232,11 @@ package struct RoundTrip: Hashable, Sendable {
         guard measured >= .zero else { return }
         let time = min(measured, Self.longestSample)
         guard let smoothed else {
-            smoothed = time
+            (smoothed, fastest) = (time, time)
             variation = time / 2
             return
         }
+        fastest = min(time, fastest + (time - fastest) / 32)
         let error = Span(nanoseconds: abs((smoothed - time).nanoseconds))
         variation = (variation * 3 + error) / 4
         self.smoothed = (smoothed * 7 + time) / 8
@@ -243,6 +249,17 @@ package struct RoundTrip: Hashable, Sendable {
         let base = smoothed == nil ? Self.beforeAnySample : worst
         let bounded = max(base, Self.shortest)
         return min(bounded * (1 << min(backoff, 10)), Self.longest)
+    }
+
+    /// The time to wait for an Ack. It is longer than the round trip even if that never varies
+    /// (G in RFC 6298, 2.3).
+    ///
+    /// - Parameter isLate: Whether an Ack is overdue already. Then a few slow samples, as on a busy
+    ///   host, must not use up the time for retries.
+    func heartbeatTimeout(isLate: Bool) -> Span {
+        guard let smoothed else { return Self.beforeAnySample }
+        let patient = max(worst, smoothed + Self.shortest)
+        return isLate ? min(patient, fastest * 2 + Self.shortest) : patient
     }
 
     mutating func doubled() { backoff = min(backoff + 1, 10) }

@@ -16,6 +16,7 @@ extension Replica {
         recordState.forgetIncidentals()
         candidate.forgetIncidentals(promised: voter.promised, at: now)
         leader.demand.end()
+        (leader.renewal, leader.joins) = (Renewal(), JoinBurst())
         if leader.nextHeartbeat <= now { leader.nextHeartbeat = .zero }
         (maintenance, joining) = (Maintenance(), Joining())
         for at in queue.waiting.indices { queue.waiting[at].patience = .zero }

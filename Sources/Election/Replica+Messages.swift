@@ -147,9 +147,12 @@ extension Replica {
         to node: NodeID,
         _ body: Message.Body,
         after: RecordID? = nil,
-        isInDoubt: Bool = false
+        isInDoubt: Bool = false,
+        isRetry: Bool = false
     ) {
-        post(envelope(to: node, body, isInDoubt: isInDoubt), after: after)
+        var envelope = envelope(to: node, body, isInDoubt: isInDoubt)
+        if isRetry { envelope.attempt = 1 }
+        post(envelope, after: after)
     }
 
     private mutating func envelope(
@@ -301,9 +304,15 @@ extension Replica {
         learner.decided?.state.place(of: node) != nil
     }
 
+    /// All observers get a decree, or miss the leader, at the same moment, so their messages queue
+    /// up. Early repetitions would flood the voters.
     mutating func meetMembers() {
-        for member in learner.decided?.state.members ?? [] where member.id != me {
-            withPeer(member.id) { _ in }
+        guard let decided = learner.decided else { return }
+        let observers = decided.state.members.count - decided.quorum.voters.count
+        let isVoter = isVoter
+        for member in decided.state.members where member.id != me {
+            let wait = isVoter && member.role.votes ? .zero : RoundTrip.shortest * observers
+            withPeer(member.id) { $0.shortestTimeout = wait }
         }
     }
 

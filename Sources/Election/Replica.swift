@@ -179,12 +179,6 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         return leader.leaseEnd(by: decided, at: now)
     }
 
-    /// The end of the lease by the grants of this run alone. It grows with each renewal.
-    public var renewedUntil: Instant {
-        guard let decided = learner.decided, decided.leader == me else { return .zero }
-        return leader.renewedUntil(by: leader.renewing(decided))
-    }
-
     /// Reports a change of the answer as events. A renewal is not a change.
     private mutating func announce(_ new: Answer, at now: Instant) {
         let old = publishing.announced

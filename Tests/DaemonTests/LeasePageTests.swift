@@ -199,7 +199,7 @@ final class LeasePageTests {
         let long = Answer(standing: .leader, decree: decree, validUntil: now + .milliseconds(4000))
         func announce(after span: Int) -> Bool {
             let at = now + .milliseconds(span)
-            return publisher.announce(long, renewedUntil: at + .milliseconds(400), at: at)
+            return publisher.announce(long, renewedAt: at, at: at)
         }
         let isNew = announce(after: 0)
         _ = announce(after: 400)
@@ -210,8 +210,7 @@ final class LeasePageTests {
         #expect(!isAnother)
         #expect(try onPage().fields.writtenAt == UInt64(later.nanoseconds))
         // The leader is cut off: the lease was not renewed since.
-        let renewedUntil = later + .milliseconds(400)
-        _ = publisher.announce(long, renewedUntil: renewedUntil, at: now + .milliseconds(2000))
+        _ = publisher.announce(long, renewedAt: later, at: now + .milliseconds(2000))
         #expect(try onPage().fields.writtenAt == UInt64(later.nanoseconds))
         #expect(try onPage().fields.validUntil == UInt64(long.validUntil.nanoseconds))
     }

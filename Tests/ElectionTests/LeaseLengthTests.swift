@@ -54,6 +54,43 @@ struct LeaseLengthTests {
         #expect(try settings(stage).lease == .milliseconds(500))
     }
 
+    @Test("an explicit down-after grows with the lease, and returns with it")
+    func downAfter() throws {
+        let stage = Stage()
+        stage.run("founded n1 n2 n3", "ask n1 set down-after=500ms", "advance 1s")
+        stage.run("trip 150ms", "advance 18s")
+        let longer = try settings(stage)
+        #expect(longer.lease > .milliseconds(500) && longer.downAfter == longer.lease)
+
+        var writer = FieldWriter()
+        longer.encode(into: &writer)
+        var (row, understood) = (FieldReader(writer.bytes), true)
+        #expect(try Settings(row, understood: &understood) == longer)
+        var written: [UInt32] = []
+        while let field = try row.next() {
+            if field.tag == Setting.downAfter.rawValue { written.append(try field.number()) }
+        }
+        #expect(written == [500, longer.leaseMilliseconds], "release 0.1.0 uses the last one")
+
+        stage.run("trip 1ms", "advance 5s", "ask n1 set lease=500ms", "advance 1s")
+        #expect(try settings(stage).downAfter == .milliseconds(500))
+    }
+
+    @Test("a lease that many joins have made longer returns in seconds, but only once")
+    func burst() throws {
+        let stage = Stage()
+        stage.run("founded n1 n2 n3", "ask n1 set auto-promote=no", "advance 3s", "trip 150ms")
+        for number in 4...11 { stage.run("spare n\(number)", "start n\(number)") }
+        stage.run("advance 16s")
+        #expect(stage["n1"].record.decided?.state.members.count == 11)
+        #expect(!stage.decrees.values.contains { $0.state.cause == .down }, "a new member is up")
+        #expect(try settings(stage).lease > .milliseconds(500))
+        stage.run("trip 1ms", "advance 6s")
+        #expect(try settings(stage).lease == .milliseconds(500))
+        stage.run("trip 150ms", "advance 12s", "trip 1ms", "advance 6s")
+        #expect(try settings(stage).lease > .milliseconds(500))
+    }
+
     @Test("a lease that an operator sets replaces a longer one that is in force")
     func setAnew() {
         var settings = Settings()

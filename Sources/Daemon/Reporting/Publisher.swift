@@ -12,7 +12,7 @@ struct Publisher: ~Copyable {
     private var files = StatusFile()
     private(set) var published: Answer
     private var writtenAt = Instant.zero
-    private var renewedUntil = Instant.zero
+    private var renewedAt = Instant.zero
     private var filesWrittenAt = Instant.zero
     private(set) var trouble: SystemError?
     /// Whether the file exists by which `Strict=yes` forbids the jobs. It outlasts a restart.
@@ -76,18 +76,16 @@ struct Publisher: ~Copyable {
 
     /// Returns whether the answer is new, and not only its end.
     ///
-    /// Before a restart, the last run may have asked for a longer lease than any renewal gives.
-    /// Then renewals do not move the end, but the page is still written again: readers stop before
-    /// the end, by a fraction of the time between writing and end.
-    ///
-    /// - Parameter renewedUntil: the end of the lease by the grants of this run.
-    mutating func announce(_ answer: Answer, renewedUntil: Instant, at now: Instant) -> Bool {
+    /// After a restart, or after the lease was shortened, an earlier grant may last longer than any
+    /// renewal. Then renewals do not move the end, but the page is still written again: readers stop
+    /// before the end, by a fraction of the time between writing and end.
+    mutating func announce(_ answer: Answer, renewedAt: Instant, at now: Instant) -> Bool {
         let isOld =
-            renewedUntil > self.renewedUntil
+            renewedAt > self.renewedAt
             && (answer.validUntil - writtenAt) / 8 <= now - writtenAt
         guard answer != published || answer.standing == .leader && isOld else { return false }
         page.write(answer, at: now)
-        (writtenAt, self.renewedUntil) = (now, renewedUntil)
+        (writtenAt, self.renewedAt) = (now, renewedAt)
         defer { published = answer }
         return AnswerKey(answer) != AnswerKey(published)
     }

@@ -4,9 +4,9 @@
 /// it, safety is not.
 struct HeartbeatHistory: Hashable, Sendable {
     private(set) var answeredAt: Instant?
-    /// When it last refused a heartbeat because it is bound (R7). That also shows
-    /// that it is running.
-    private var refusedAt: Instant?
+    /// When it last refused a heartbeat because it is bound (R7), or answered a retry. That also
+    /// shows that it is running.
+    private var heardAt: Instant?
     /// Since when it has answered without a gap.
     private(set) var steadySince = Instant.zero
     private var unreadyAt = Instant.zero
@@ -15,7 +15,7 @@ struct HeartbeatHistory: Hashable, Sendable {
 
     /// How often it was marked as down lately.
     private(set) var falls = 0
-    private var upSince = Instant.zero
+    private(set) var upSince = Instant.zero
 
     mutating func answered(_ beat: UInt64, gap: Span, at now: Instant) {
         if answeredAt.map({ now - $0 > gap }) ?? true { steadySince = now }
@@ -30,9 +30,9 @@ struct HeartbeatHistory: Hashable, Sendable {
     /// Since when it has answered as a ready host without a gap.
     var readySince: Instant { max(steadySince, unreadyAt) }
 
-    mutating func refused(at now: Instant) { refusedAt = now }
+    mutating func heard(at now: Instant) { heardAt = now }
 
-    var seenAt: Instant? { answeredAt.map { max($0, refusedAt ?? $0) } ?? refusedAt }
+    var seenAt: Instant? { answeredAt.map { max($0, heardAt ?? $0) } ?? heardAt }
 
     mutating func fell(_ downAfter: Span, at now: Instant) {
         let isForgiven = now - upSince > downAfter * Self.longestHold
@@ -51,6 +51,6 @@ struct HeartbeatHistory: Hashable, Sendable {
     private static var longestHold: Int { 32 }
 
     mutating func begin() {
-        (answeredAt, refusedAt, streak, lastBeat) = (nil, nil, 0, 0)
+        (answeredAt, heardAt, streak, lastBeat) = (nil, nil, 0, 0)
     }
 }

@@ -15,7 +15,9 @@ struct Leader: Hashable, Sendable {
     /// Nil unless the proposal is chosen.
     private(set) var transition: Transition?
     var nextHeartbeat = Instant.zero
+    var renewal = Renewal()
     var demand = LeaseDemand()
+    var joins = JoinBurst()
     /// Whether programs of this host hold its leadership.
     var isHeld = false
     /// The published end of the lease. While programs hold the leadership it never moves back,

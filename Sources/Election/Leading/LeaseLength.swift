@@ -35,6 +35,33 @@ struct LeaseDemand: Hashable, Sendable {
     mutating func end() { self = LeaseDemand() }
 }
 
+/// Many hosts that join at once are a load that passes. If it has made the lease longer, the set
+/// lease gets one early try. Each host counts, because the leader may change under that load.
+struct JoinBurst: Hashable, Sendable {
+    private var count = 0
+    private var lastAt = Instant.zero
+    private var busyAt = Instant.zero
+    private var isTried = false
+
+    private static var least: Int { 8 }
+    private static var memory: Span { .milliseconds(60_000) }
+    private static var calm: Span { .milliseconds(2000) }
+
+    mutating func note(_ state: ClusterState, after old: ClusterState, at now: Instant) {
+        if state.settings.lease < old.settings.lease { isTried = true }
+        let joined = state.members.count - old.members.count
+        guard joined > 0 else { return }
+        count = now - lastAt > Self.memory ? joined : count + joined
+        (lastAt, busyAt, isTried) = (now, now, false)
+    }
+
+    mutating func noteSlowNetwork(at now: Instant) { busyAt = now }
+
+    func hasJustPassed(at now: Instant) -> Bool {
+        count >= Self.least && !isTried && now - lastAt <= Self.memory && now - busyAt >= Self.calm
+    }
+}
+
 // A leader returns to the lease that was set (R15), so that one bad hour does not slow down
 // every later failover.
 
@@ -93,10 +120,17 @@ extension Replica {
     ) -> Bool {
         if state.settings == decided.state.settings {
             let set = state.settings.withSetLease ?? state.settings
-            let needed = leaseNeeded(by: set).total
+            let parts = leaseNeeded(by: set)
+            let needed = parts.total
+            // Syncs do not count here: until the next decree, the last ones are those of the burst.
+            if set.heartbeat * 2 + parts.trip * 2 > set.lease {
+                leader.joins.noteSlowNetwork(at: now)
+            }
             if needed > set.lease { maintenance.tooSlowAt = now }
             if needed <= state.settings.lease { maintenance.fastEnoughAt = now }
-            if now - max(maintenance.since, maintenance.fastEnoughAt) >= Self.leaseDoubt {
+            if set != state.settings, leader.joins.hasJustPassed(at: now) {
+                (state.settings, maintenance.fastEnoughAt) = (set, now)
+            } else if now - max(maintenance.since, maintenance.fastEnoughAt) >= Self.leaseDoubt {
                 state.settings.lengthenLease(to: min(needed * 5 / 4, LeaseDemand.longest))
             } else if set != state.settings,
                 now - max(maintenance.since, maintenance.tooSlowAt) >= Self.leaseTrial

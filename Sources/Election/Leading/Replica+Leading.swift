@@ -14,7 +14,8 @@ extension Replica {
     var ballotDue: Instant {
         let giveUp = leader.giveUpDue(learner.decided?.quorum)
         guard heartbeats else { return giveUp }
-        return min(leader.nextHeartbeat, giveUp, isProposing ? .never : maintenance.due, storeDue)
+        let heartbeat = min(leader.nextHeartbeat, leader.renewal.retryAt)
+        return min(heartbeat, giveUp, isProposing ? .never : maintenance.due, storeDue)
     }
 
     /// When this host releases its leadership because its disk has not stored the decree by
@@ -63,6 +64,7 @@ extension Replica {
         if !isProposing, let next = nextDecree(at: now) { propose(next, at: now) }
         passOnGrace(at: now)
         if heartbeats, leader.nextHeartbeat <= now { beat(at: now) }
+        if heartbeats, leader.renewal.retryAt <= now { retryRenewal(at: now) }
     }
 
     // Decrees.
@@ -145,8 +147,12 @@ extension Replica {
         decide(decree, at: now)
         // Members that were just removed also get the decree.
         let removed = before?.state.members.filter { decree.state.member($0.id) == nil } ?? []
+        // A new leader must store the decree before it leads. Observers wait for that, because
+        // their syncs may go to the same storage.
+        let stored = before?.leader != me && decree.leader == me ? recordState.after(.decided) : nil
         for member in decree.state.members + removed where member.id != me {
-            ask(member.id, .decided, .decided(decree), at: now)
+            let after = member.role.votes ? nil : stored
+            ask(member.id, .decided, .decided(decree), after: after, at: now)
         }
         if let before { countMaintenance(decree, after: before, at: now) }
         settleOrder(decree, at: now)
@@ -184,16 +190,17 @@ extension Replica {
         }
         for node in future { beat(to: node, at: now) }
         maintenance.beat(at: now, wait: lately)
+        leader.renewal.begin(timeout: renewalTimeout(at: now), at: now)
         leader.nextHeartbeat = now + own.clocks.shortened(settings.heartbeat)
     }
 
-    mutating func beat(to node: NodeID, at now: Instant) {
+    mutating func beat(to node: NodeID, isRetry: Bool = false, at now: Instant) {
         guard heartbeats, let decided = learner.decided, let newest = leader.ballots.last else {
             return
         }
         var heartbeat = heartbeat(under: newest.ballot, by: decided, at: now)
         heartbeat.isForFutureVoter = futureVoters.contains(node)
-        send(to: node, .heartbeat(heartbeat))
+        send(to: node, .heartbeat(heartbeat), isRetry: isRetry)
     }
 
     private func heartbeat(under ballot: Ballot, by decided: Decree, at now: Instant) -> Heartbeat {
@@ -248,6 +255,7 @@ extension Replica {
         let end = sentAt + own.clocks.counted(lease)
         _ = leader.with(ballot) { $0.count(node, until: end) }
         guard leader.ballots.last?.ballot == ballot, learner.decided?.leader == me else { return }
+        leader.renewal.granted(by: node, sentAt: sentAt, of: renewingVoters)
         candidate.setbacks = 0
         // The grant has ended when it arrives: the lease is too short for the network.
         if end <= now, leaseEnd(at: now) == nil { failedToHold(at: now) }

@@ -62,7 +62,10 @@ extension Replica {
     }
 
     mutating func noteAnswer(_ ack: Ack, of node: NodeID, at now: Instant) {
-        guard node != me, let beat = maintenance.number(sentAt: ack.sentAt) else { return }
+        guard let beat = maintenance.number(sentAt: ack.sentAt) else {
+            if now - ack.sentAt <= lately { withPeer(node) { $0.heartbeatHistory.heard(at: now) } }
+            return
+        }
         let gap = lately
         // An address that was reported for an older decree may be in the newest one.
         let isOfNewest = ack.slot == learner.slot
@@ -135,7 +138,10 @@ extension Replica {
     mutating func countMaintenance(_ decree: Decree, after before: Decree, at now: Instant) {
         let downAfter = before.state.settings.downAfter
         for member in decree.state.members {
-            guard let was = before.state.member(member.id) else { continue }
+            guard let was = before.state.member(member.id) else {
+                withPeer(member.id) { $0.heartbeatHistory.rose(at: now) }
+                continue
+            }
             if member.learnedAddress != nil, member.learnedAddress != was.learnedAddress {
                 maintenance.movedAt = now
             }
@@ -151,7 +157,9 @@ extension Replica {
     }
 
     private func isMissed(_ node: NodeID, at now: Instant) -> Bool {
-        let seen = peer(node)?.heartbeatHistory.seenAt ?? .zero
+        // A member that has just joined has had no time to reply.
+        let seen =
+            peer(node).map { $0.heartbeatHistory.seenAt ?? $0.heartbeatHistory.upSince } ?? .zero
         return now - max(seen, maintenance.since) >= settings.downAfter
     }
 

@@ -221,7 +221,7 @@ extension Replica {
                     ballot.noteRefusal(of: node)
                     return ballot.refusedBy
                 } ?? []
-            if node != me { withPeer(node) { $0.heartbeatHistory.refused(at: now) } }
+            if node != me { withPeer(node) { $0.heartbeatHistory.heard(at: now) } }
             let isHopeless = !phaseOneQuorum.isMet { !refusedBy.contains($0) }
             if isHopeless, !leader.isPrepared(for: voter.slot, by: phaseOneQuorum) {
                 let wait = min(refusal.freeIn, candidate.askAgainAfter(settings))

@@ -89,9 +89,10 @@ extension Replica {
         if learner.decided?.leader == me, decree.leader != me {
             publishing.ceaseReason = .succeeded
         }
-        let before = learner.decided?.state.settings
+        let before = learner.decided?.state
         guard learner.learn(decree) else { return }
-        noteLease(decree.state.settings, after: before)
+        noteLease(decree.state.settings, after: before?.settings)
+        if let before { leader.joins.note(decree.state, after: before, at: now) }
         voter.open(decree.slot + 1, &recordState)
         recordState.changed(.decided)
         if founding.end() { recordState.changed(.origin) }

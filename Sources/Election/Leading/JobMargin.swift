@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+/// What a lease and a heartbeat mean for the leader's job, if the network falls silent just before
+/// a renewal:
+///
+///      renewed     next heartbeat                  SIGTERM           SIGKILL   end of the lease
+///         |──────────────|─────────── silence ────────|─── timeToStop ───|─────────|
+package struct JobMargin: Sendable {
+    /// The time between two heartbeats.
+    package let interval: Span
+    /// The longest silence that the job survives, with time for one more retry.
+    package let silence: Span
+    package let timeToStop: Span
+
+    /// The leases that are advised to operators.
+    package static let roundLeases = [1, 2, 3, 5, 10, 20, 30, 60].map {
+        Span.milliseconds($0 * 1000)
+    }
+
+    package init(
+        lease: Span,
+        heartbeat: Span,
+        roundTrip: Span = .zero,
+        _ warning: JobEnd.Warning = .standard
+    ) {
+        let end = JobEnd(
+            writtenAt: roundTrip.nanoseconds,
+            validUntil: ClockBound.slewed.counted(lease).nanoseconds,
+            warning
+        )
+        interval = ClockBound.slewed.shortened(heartbeat)
+        let retry = RoundTrip.shortest + roundTrip * 2
+        silence = max(.zero, Span(nanoseconds: end.stopAt) - interval - retry)
+        timeToStop = Span(nanoseconds: end.killAt - end.stopAt)
+    }
+}
