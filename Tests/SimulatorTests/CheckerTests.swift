@@ -42,6 +42,18 @@ import Testing
         #expect(world.violation?.property == "readersNeverBothHold")
     }
 
+    @Test("a job that starts while that of the last leader is still ending is reported")
+    mutating func twoJobs() {
+        world.hosts[0].service.decree = decree(slot: 2, epoch: 1, leader: 0)
+        world.hosts[1].service.decree = decree(slot: 3, epoch: 2, leader: 1)
+        world.hosts[0].service.goneAt = world.local(0)
+        world.jobsNeverOverlap(1)
+        #expect(world.violation == nil)
+        world.hosts[0].service.goneAt = world.local(0) + .milliseconds(1)
+        world.jobsNeverOverlap(1)
+        #expect(world.violation?.property == "jobsNeverOverlap")
+    }
+
     @Test("a host that shows an earlier epoch is reported, even after it has lost its disk")
     mutating func epochBack() {
         world.hosts[0].page = page(.follower, epoch: 5, leader: 1)

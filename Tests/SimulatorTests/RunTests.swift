@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Election
 import Testing
 
@@ -114,12 +115,48 @@ import Testing
         #expect(outcome.lease > .milliseconds(1500))
     }
 
-    @Test("the advised lease holds where the configured one does not")
+    @Test("the advised lease survives the silence, and at least a pause of a virtual machine")
     func advice() throws {
-        let advice = try #require(shape(trip: 150, sync: 1, lossPPM: 150_000).advisedLease())
-        #expect(advice > .milliseconds(500))
-        // Shorter leases are tried first. Some of them end before a packet arrives.
-        #expect(shape(trip: 1000, sync: 1).advisedLease() != nil)
+        var rack = shape(trip: 1, sync: 1)
+        #expect(rack.advised()?.lease == .milliseconds(2000))
+        rack.silence = .milliseconds(3000)
+        #expect(rack.advised()?.lease == .milliseconds(10_000))
+        rack.silence = .milliseconds(40_000)
+        #expect(rack.advised()?.lease == nil)
+        let far = try #require(shape(trip: 1000, sync: 1, lossPPM: 150_000).advised())
+        #expect(far.lease > .milliseconds(3000))
+    }
+
+    @Test("with a follower down and a fifth of all packets lost, the job is not ended")
+    func loss() {
+        var lossy = shape(trip: 1, sync: 1, lossPPM: 200_000)
+        lossy.down = 1
+        let job = lossy.watchJob(for: .milliseconds(60_000))
+        #expect(job == Shape.JobOutcome(lease: .milliseconds(500)))
+    }
+
+    @Test("the job survives the stated silence, and each one that is a heartbeat longer is counted")
+    func silence() throws {
+        var shape = shape(trip: 1, sync: 1)
+        (shape.lease, shape.heartbeat) = (.milliseconds(10_000), .milliseconds(1000))
+        shape.silence = shape.margin.silence
+        #expect(shape.watchJob(for: .milliseconds(300_000))?.ended == 0)
+        shape.silence = shape.silence + shape.heartbeat
+        let job = try #require(shape.watchJob(for: .milliseconds(100_000)))
+        #expect(job.ended == 3 && job.silences == 3 && job.leaderChanges == 0)
+    }
+
+    @Test("a shorter lease does not end the job")
+    func shorter() throws {
+        var shape = shape(trip: 1, sync: 1)
+        shape.lease = .milliseconds(5000)
+        var world = World(Plan(seed: 1, shape: shape))
+        _ = world.pass(12_000_000_000)
+        let leader = try #require(world.leader)
+        world.step(leader, .asked(.command(.settings([.lease: 500]), id: RequestID(1))))
+        _ = world.pass(6_000_000_000)
+        #expect(world.history.newest?.state.settings.lease == .milliseconds(500))
+        #expect(world.runsJob(leader) && world.jobsEnded == 0)
     }
 }
 

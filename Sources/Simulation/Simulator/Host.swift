@@ -30,6 +30,7 @@ struct Host {
     /// Whether a sync has failed, so that the disk may hold anything.
     var hasFailed = false
     var page = Page()
+    var service = Service()
     var process: Process?
     /// Removed from the cluster. It does not start again.
     var isRetired = false
@@ -78,6 +79,10 @@ final class Process {
     var isStopping = false
     /// The readiness that the replica knows.
     var isReady = true
+    /// Whether the replica was told that the job holds its leadership.
+    var isHeld = false
+    /// Whether the replica is asked to stop as soon as the job has ended.
+    var isStopDeferred = false
     /// Whether it exits as soon as the replica allows it, and leaves its page as it is.
     var isRestarting = false
     /// The newest write that the process knows to be on disk.
@@ -118,11 +123,21 @@ final class Process {
         replica.transcript = Effects()
     }
 
+    var renewedAt: Instant { Self.renewedAt(of: &replica) }
+
+    var handsOver: Bool { isStopping || Self.handsOver(&replica) }
+
     var deadline: Instant? { Self.deadline(of: &replica) }
 
     func answer(at now: Instant) -> Answer { Self.answer(of: &replica, at: now) }
 
     // Static, because a property of a class is copied before a call, and a replica is large.
+
+    private static func renewedAt(of replica: inout Replica<MixDigest>) -> Instant {
+        replica.renewedAt
+    }
+
+    private static func handsOver(_ replica: inout Replica<MixDigest>) -> Bool { replica.handsOver }
 
     private static func deadline(of replica: inout Replica<MixDigest>) -> Instant? {
         replica.deadline

@@ -104,7 +104,7 @@ package struct Plan: Sendable {
         faults = shape.lossPPM > 0 ? [.loss] : []
         settings = Settings(
             leaseMilliseconds: UInt32(shape.lease.millisecondsUp),
-            heartbeatMilliseconds: UInt32(max(1, shape.lease.millisecondsUp / 5))
+            heartbeatMilliseconds: UInt32(shape.heartbeat.millisecondsUp)
         )
         func around(_ span: Span) -> ClosedRange<Int64> {
             let middle = max(span.nanoseconds, 1000)
@@ -121,6 +121,9 @@ package struct Plan: Sendable {
     }
 
     func has(_ fault: Fault) -> Bool { bits[fault.rawValue] }
+
+    /// Whether leaders run a job. In the other half of the worlds a hand-over waits for nothing.
+    var hasJobs: Bool { !seed.isMultiple(of: 2) }
 
     var lease: Int64 { settings.lease.nanoseconds }
 

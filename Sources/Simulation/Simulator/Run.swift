@@ -8,6 +8,8 @@ package struct Run: Sendable {
     package let events: Int
     package let steps: Int
     package let decrees: Int
+    /// How often a job was ended although its host stayed the leader.
+    package let jobsEnded: Int
     /// From the last fault until all hosts agreed, in nanoseconds; nil if they need not agree.
     package let election: Int64?
     package let faults: [InjectedFault]
@@ -26,6 +28,7 @@ package struct Run: Sendable {
         hash = world.trace.hash
         events = world.events
         steps = world.steps
+        jobsEnded = world.jobsEnded
         decrees = world.histories.reduce(0) { $0 + $1.chosen.count }
         election = world.agreedAt.flatMap { at in world.calmSince.map { at - $0 } }
         bound = world.bound

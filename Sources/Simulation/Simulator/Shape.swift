@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 package import Election
 import Paxos
 
@@ -14,10 +15,16 @@ package struct Shape: Sendable {
     package var sync: Span
     package var lossPPM: Int
     package var lease: Span
+    package var heartbeat: Span
+    /// While the job is watched: how long the leader's link is silent, and how many followers are
+    /// down.
+    package var silence = Span.zero
+    package var down = 0
 
     package init(members: Int, roundTrip: Span, sync: Span, lossPPM: Int, lease: Span) {
         (self.members, self.roundTrip, self.sync) = (members, roundTrip, sync)
         (self.lossPPM, self.lease) = (lossPPM, lease)
+        heartbeat = .milliseconds(lease.millisecondsUp / 5)
     }
 
     package struct Outcome: Sendable {
@@ -36,6 +43,8 @@ package struct Shape: Sendable {
 
     /// Ten minutes. A longer failover counts as endless.
     static let patience: Moment = 600_000_000_000
+    /// An ordinary virtual machine can stand still this long, under load or when it is moved.
+    private static let ordinaryPause = Span.milliseconds(500)
     private static let second: Moment = 1_000_000_000
 
     package func play(failures: Int) -> Outcome {
@@ -68,21 +77,60 @@ package struct Shape: Sendable {
         return outcome
     }
 
-    /// The shortest lease that a leader holds for ten minutes; nil if there is none.
-    package func advisedLease() -> Span? {
-        for milliseconds in [100, 200, 300, 500, 750, 1000, 1500, 2000, 3000, 5000, 10_000, 20_000]
-        {
-            var shape = self
-            shape.lease = .milliseconds(milliseconds)
-            var world = World(Plan(seed: 1, shape: shape))
-            guard world.waitForLeader(Self.patience) != nil else { continue }
-            _ = world.pass(60 * Self.second)
-            let settings = world.history.newest?.state.settings
-            guard settings?.lease == shape.lease else { continue }
-            // Stops at the first second in which no host leads for a moment.
-            if (0..<600).allSatisfy({ _ in world.pass(Self.second) == 0 }) { return shape.lease }
+    package struct JobOutcome: Equatable, Sendable {
+        /// How often the job was ended although its host stayed the leader.
+        package var ended = 0
+        package var leaderChanges = 0
+        package var silences = 0
+        /// The lease in force at the end.
+        package var lease: Span
+    }
+
+    /// Watches the job while no host fails. Returns nil if there never is a leader.
+    ///
+    /// The link is good for about 30 seconds between two silences.
+    package func watchJob(for time: Span) -> JobOutcome? {
+        var world = World(Plan(seed: 1, shape: self))
+        guard world.waitForLeader(Self.patience) != nil else { return nil }
+        _ = world.pass(60 * Self.second)
+        for host in world.hosts.indices.filter({ !world.leads($0) }).suffix(down) {
+            world.crash(host, power: true)
+        }
+        let (end, epoch) = (world.now + time.nanoseconds, world.history.newest?.epoch ?? 0)
+        var outcome = JobOutcome(lease: lease)
+        world.jobsEnded = 0
+        while world.now < end {
+            if silence > .zero, let leader = world.leader {
+                let links = world.hosts.indices.flatMap { [leader * 256 + $0, $0 * 256 + leader] }
+                world.cut(links, for: silence.nanoseconds)
+                outcome.silences += 1
+            }
+            let good = 29 * Self.second + world.faultDice.pick(0...2 * Self.second)
+            _ = world.pass(silence.nanoseconds + good)
+        }
+        guard let newest = world.history.newest else { return nil }
+        (outcome.ended, outcome.lease) = (world.jobsEnded, newest.state.settings.lease)
+        outcome.leaderChanges = Int(newest.epoch - epoch)
+        return outcome
+    }
+
+    /// This cluster with the shortest round lease under which the job survives the silence, at
+    /// least an ordinary pause, and runs for ten minutes; nil if there is none.
+    package func advised() -> Shape? {
+        var shape = self
+        shape.silence = max(silence, Self.ordinaryPause)
+        for lease in JobMargin.roundLeases {
+            (shape.lease, shape.heartbeat) = (lease, lease / 10)
+            guard shape.margin.silence >= shape.silence,
+                let job = shape.watchJob(for: Span(nanoseconds: Self.patience))
+            else { continue }
+            if job.ended == 0, job.leaderChanges == 0, job.lease == lease { return shape }
         }
         return nil
+    }
+
+    package var margin: JobMargin {
+        JobMargin(lease: lease, heartbeat: heartbeat, roundTrip: roundTrip)
     }
 }
 

@@ -86,7 +86,8 @@ extension World {
         else { return }
         hosts[host].process?.isStopping = true
         trace.note(now, host, 12, 0, "is asked to stop")
-        step(host, .asked(.stop))
+        process.isStopDeferred = process.isHeld
+        if !process.isHeld { step(host, .asked(.stop)) }
     }
 
     /// A restart as for an upgrade: the leader asks for a longer lease first.

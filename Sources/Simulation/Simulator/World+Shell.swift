@@ -70,6 +70,7 @@ extension World {
             validUntil: answer.validUntil,
             boot: hosts[host].boot
         )
+        jobReads(page, on: host)
         guard page != hosts[host].page else { return }
         let before = hosts[host].page.decree
         hosts[host].page = page
@@ -213,6 +214,7 @@ extension World {
             recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }
         step(host, .started(recovered))
+        tendJob(host)
         if plan.isSealed { return reach(host) }
         for other in hosts.indices where other != host { beginHandshake(host, other) }
     }
@@ -239,6 +241,7 @@ extension World {
         hosts[host].drive.losePower(tears: plan.has(.tornWrite), &diskDice)
         remembered(host)
         hosts[host].page = Page(boot: hosts[host].boot)
+        hosts[host].service = Service()
         startClock(of: host)
     }
 
@@ -264,6 +267,7 @@ extension World {
         let (rest, inbox) = (process.rest, process.inbox)
         (process.isPaused, process.rest, process.inbox) = (false, nil, [])
         if let rest { perform(host, rest) }
+        queue.plan(.job(host: host), at: now)
         var isTimerFirst = stepDice.one(in: 2)
         for waiting in inbox {
             guard hosts[host].process?.run == run, violation == nil else { return }

@@ -63,6 +63,8 @@ struct World {
     var registers = [FencedRegister()]
     /// The node of another cluster that must be rejected in the next step.
     var mustRefuse: NodeID?
+    /// How often a job was ended although its host stayed the leader.
+    var jobsEnded = 0
     var steps = 0
     var events = 0
 
@@ -77,6 +79,7 @@ struct World {
         case follow(host: Int)
         case retry(session: Int, tries: Int)
         case look
+        case job(host: Int)
         case request(ClientRequest)
         case fault(Fault)
         case mend(Int)
@@ -192,6 +195,7 @@ struct World {
         case .follow(let host): follow(host)
         case .retry(let session, let tries): retry(session, tries)
         case .look: look()
+        case .job(let host): tendJob(host)
         case .request(let request): arrive(request)
         case .fault(let fault): if calmSince == nil { strike(fault) }
         case .mend(let at): mend(mendings[at])

@@ -170,6 +170,7 @@ struct Tally {
     var steps = 0
     var decrees = 0
     var elections = 0
+    var jobsEnded = 0
     /// The slowest election, in thousandths of its bound.
     var slowest = 0
     var hash: UInt64 = 0
@@ -180,6 +181,7 @@ struct Tally {
         events += run.events
         steps += run.steps
         decrees += run.decrees
+        jobsEnded += run.jobsEnded
         hash = hash &+ run.hash
         if let election = run.election {
             elections += 1
@@ -193,6 +195,7 @@ struct Tally {
         events += other.events
         steps += other.steps
         decrees += other.decrees
+        jobsEnded += other.jobsEnded
         elections += other.elections
         slowest = max(slowest, other.slowest)
         hash = hash &+ other.hash
@@ -200,23 +203,25 @@ struct Tally {
 
     var text: String {
         "\(seeds) seeds, \(events) events, \(steps) steps, \(decrees) decrees; \(elections) elections "
-            + "in the liveness phase, the slowest took \(slowest / 10) % of its bound"
+            + "in the liveness phase, the slowest took \(slowest / 10) % of its bound; "
+            + "\(jobsEnded) jobs were ended under the same leader"
     }
 
     /// The result for the parent process.
     var line: String {
-        "TALLY \(seeds) \(failed) \(events) \(steps) \(decrees) \(elections) \(slowest) \(hash)"
+        "TALLY \(seeds) \(failed) \(events) \(steps) \(decrees) \(elections) \(slowest) "
+            + "\(jobsEnded) \(hash)"
     }
 
     init() {}
 
     init?(line: some StringProtocol) {
         let words = line.split(separator: " ")
-        guard words.first == "TALLY", words.count == 9 else { return nil }
+        guard words.first == "TALLY", words.count == 10 else { return nil }
         let numbers = words.dropFirst().compactMap { Int($0) }
-        guard let hash = UInt64(words[8]), numbers.count >= 7 else { return nil }
+        guard let hash = UInt64(words[9]), numbers.count >= 8 else { return nil }
         (seeds, failed, events, steps) = (numbers[0], numbers[1], numbers[2], numbers[3])
-        (decrees, elections, slowest) = (numbers[4], numbers[5], numbers[6])
+        (decrees, elections, slowest, jobsEnded) = (numbers[4], numbers[5], numbers[6], numbers[7])
         self.hash = hash
     }
 }

@@ -9,7 +9,7 @@ struct ShapeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "shape",
         abstract:
-            "Simulate your own cluster: failover, time without a leader, and the lease to set.",
+            "Simulate your own cluster: failover, how often the job is ended, and the lease to set.",
         discussion: """
             The leader's host loses power again and again. Network and disks are as the options say. \
             'electctl timing' and 'electctl doctor' measure them on a running cluster.
@@ -31,8 +31,22 @@ struct ShapeCommand: ParsableCommand {
     @Option(help: "The lease that is set.", transform: span)
     var lease = Span.milliseconds(500)
 
+    @Option(help: "The heartbeat that is set. Default: a fifth of the lease.", transform: span)
+    var heartbeat: Span?
+
+    @Option(help: "How long the leader's link is silent, about twice a minute.", transform: span)
+    var silence = Span.zero
+
+    @Option(help: "How many followers are down while the job is watched.")
+    var down = 0
+
+    @Option(help: "How long the job is watched.", transform: span)
+    var watch = Span.milliseconds(600_000)
+
     @Option(help: "How many times the leader's host fails.")
     var failures = 50
+
+    private var longestHeartbeat: Span { .milliseconds(lease.millisecondsUp / 3) }
 
     func validate() throws {
         guard (1...15).contains(members) else {
@@ -44,6 +58,20 @@ struct ShapeCommand: ParsableCommand {
         guard max(roundTrip, sync) <= .milliseconds(10_000) else {
             throw ValidationError("--round-trip and --sync must be at most 10s")
         }
+        if let heartbeat, heartbeat < .milliseconds(1) || heartbeat > longestHeartbeat {
+            throw ValidationError("--heartbeat must be from 1ms to a third of the lease")
+        }
+        guard silence <= .milliseconds(60_000) else {
+            throw ValidationError("--silence must be at most 60s")
+        }
+        guard (0...(members - 1) / 2).contains(down) else {
+            throw ValidationError(
+                "--down must be from 0 to \((members - 1) / 2), to leave a majority"
+            )
+        }
+        guard (Span.milliseconds(60_000)...Span.milliseconds(86_400_000)).contains(watch) else {
+            throw ValidationError("--watch must be from 1min to 24h")
+        }
         guard (1...10_000).contains(failures) else {
             throw ValidationError("--failures must be from 1 to 10000")
         }
@@ -51,13 +79,14 @@ struct ShapeCommand: ParsableCommand {
 
     func run() throws {
         Crash.arm()
-        let shape = Shape(
+        var shape = Shape(
             members: members,
             roundTrip: roundTrip,
             sync: sync,
             lossPPM: loss,
             lease: lease
         )
+        (shape.heartbeat, shape.silence, shape.down) = (heartbeat ?? shape.heartbeat, silence, down)
         let outcome = shape.play(failures: members > 2 ? failures : 0)
         if members > 2 {
             say(
@@ -71,15 +100,27 @@ struct ShapeCommand: ParsableCommand {
         say(
             "without a leader \((share * 100).rounded() / 100) % of the time in which all hosts run"
         )
-        if outcome.lease > lease {
+        let job = shape.watchJob(for: watch)
+        if let job {
+            let silences = job.silences > 0 ? " with \(job.silences) silences" : ""
             say(
-                "lease in force   \(text(outcome.lease)): no leader could hold \(text(lease)) safely"
+                "job ended        \(job.ended) times under the same leader, "
+                    + "\(job.leaderChanges) by a new one, in \(text(watch))\(silences)"
             )
         }
+        shape.lease = max(lease, outcome.lease, job?.lease ?? lease)
         say(
-            "lease to set     "
-                + (shape.advisedLease().map { text($0) } ?? "none suits this cluster")
+            "job survives     \(text(shape.margin.silence)) of silence, then has "
+                + "\(text(shape.margin.timeToStop)) to stop"
         )
+        if shape.lease > lease {
+            say("lease in force   \(text(shape.lease)): no leader could hold \(text(lease)) safely")
+        }
+        guard let advice = shape.advised() else {
+            return say("lease to set     none suits this cluster")
+        }
+        say("lease to set     \(text(advice.lease))")
+        say("heartbeat to set \(text(advice.heartbeat))")
     }
 
     private func text(_ span: Span?) -> String {
