@@ -62,6 +62,36 @@ public struct Bound: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
+/// What the lease means for the leader's job, in nanoseconds.
+public struct JobTiming: Hashable, Sendable, Decodable, JSONWritable {
+    /// The longest silence of the network that the job survives.
+    public var silence: UInt64
+    /// From SIGTERM to SIGKILL, after a longer silence.
+    public var timeToStop: UInt64
+    /// The longest delay of a renewal in the last day; nil if this host has not led in that time.
+    public var delay: UInt64?
+
+    public init(silence: UInt64, timeToStop: UInt64, delay: UInt64?) {
+        self.silence = silence
+        self.timeToStop = timeToStop
+        self.delay = delay
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case silence = "silence_ns"
+        case timeToStop = "stop_ns"
+        case delay = "delay_ns"
+    }
+
+    public func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("silence_ns", silence)
+            writer.field("stop_ns", timeToStop)
+            writer.field("delay_ns", delay)
+        }
+    }
+}
+
 public struct TimingReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The length of the lease, in milliseconds.
     public var lease: UInt64
@@ -71,6 +101,8 @@ public struct TimingReply: Hashable, Sendable, Decodable, JSONWritable {
     public var drift: UInt64
     public var measured: [Measured]
     public var bounds: [Bound]
+    /// Nil from an older release.
+    public var job: JobTiming?
 
     public init(
         lease: UInt64,
@@ -87,7 +119,7 @@ public struct TimingReply: Hashable, Sendable, Decodable, JSONWritable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case measured, bounds
+        case measured, bounds, job
         case lease = "lease_ms"
         case heartbeat = "heartbeat_ms"
         case drift = "drift_ppm"
@@ -100,6 +132,7 @@ public struct TimingReply: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("drift_ppm", drift)
             writer.field("measured", measured)
             writer.field("bounds", bounds)
+            if let job { writer.field("job") { job.write(to: &$0) } }
         }
     }
 }

@@ -99,6 +99,23 @@ extension Node {
             reporter.lateness.histogram
         )
         page.add(
+            "electd_renewal_delay_seconds",
+            "How long this leader waited for a majority after a heartbeat was due.",
+            reporter.renewals.histogram
+        )
+        page.add(
+            "electd_renewal_delay_max_seconds",
+            .gauge,
+            "The longest such delay of the last day, without outages.",
+            .init(reporter.renewals.worst(at: now) ?? .zero)
+        )
+        page.add(
+            "electd_renewal_delay_limit_seconds",
+            .gauge,
+            "The longest such delay that the leader's job survives.",
+            .init(timingReport(at: now).margin(stopGuard: settings.stopGuard).silence)
+        )
+        page.add(
             "electd_clock_seconds",
             .gauge,
             "CLOCK_BOOTTIME. Its rate on each host must be the same.",

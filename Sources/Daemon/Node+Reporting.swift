@@ -14,6 +14,7 @@ struct Reporter: ~Copyable {
     var counters = Counters()
     var readiness = ReportedReadiness()
     var lateness = Measurements()
+    var renewals = RenewalDelays()
     /// The longest lease that this host ever granted (R7, hold-off after a start).
     var longestGrant = Span.zero
     var sequence: UInt64 = 0
@@ -76,6 +77,7 @@ extension Node {
         let now = Instant.now()
         let before = reporter.publisher.published
         let (answer, renewedAt) = (replica.answer(at: now), replica.renewedAt)
+        reporter.renewals.note(answer, renewedAt: renewedAt, at: now)
         guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {
             if reporter.publisher.published != before { reporter.hasNewAnswer = true }
             return
@@ -241,12 +243,24 @@ extension Node: ControlHost {
     }
 
     func timing(at now: Instant) -> TimingReply {
+        let report = timingReport(at: now)
+        let margin = report.margin(stopGuard: settings.stopGuard)
+        var reply = report.reply
+        reply.job = JobTiming(
+            silence: UInt64(clamping: margin.silence.nanoseconds),
+            timeToStop: UInt64(clamping: margin.timeToStop.nanoseconds),
+            delay: reporter.renewals.worst(at: now).map { UInt64(clamping: $0.nanoseconds) }
+        )
+        return reply
+    }
+
+    func timingReport(at now: Instant) -> TimingReport {
         TimingReport(
             replica.view(at: now),
             syncs: writer.syncs,
             lateness: reporter.lateness,
             longestGrant: reporter.longestGrant
-        ).reply
+        )
     }
 
     func holdChanged(_ isHeld: Bool) {

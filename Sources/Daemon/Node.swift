@@ -304,6 +304,8 @@ struct NodeSettings {
     var holdLimit: Span
     var restartGrace = Span.zero
     var switchDirectory = ""
+    /// Only for reports: electd-switch applies it.
+    var stopGuard: Span?
     var versions: ClosedRange<UInt8> = WireVersion.supported
     /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
     /// that need ten are broken.

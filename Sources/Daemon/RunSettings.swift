@@ -148,6 +148,7 @@ final class Reload {
                     + "'electctl set --help'"
             )
         }
+        node.settings.stopGuard = current.stopGuard?.span
         node.reload(
             join: current.join.map(\.description),
             holdLimit: current.holdLimit.span,

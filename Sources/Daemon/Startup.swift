@@ -154,6 +154,7 @@ struct Startup {
                 holdLimit: configuration.holdLimit.span,
                 restartGrace: configuration.restartGrace.span,
                 switchDirectory: SwitchFile.directory(runtime: configuration.runtimeDirectory),
+                stopGuard: configuration.stopGuard?.span,
                 setup: setup
             ),
             network: try network(state.key, keys.ring, &random),

@@ -205,10 +205,23 @@ extension TimingReply {
         var sums = [["AT WORST", "TIME", "MADE UP OF"]]
         for bound in bounds { sums.append([bound.name, milliseconds(bound.time), bound.formula]) }
         let (above, below) = (table(seen, isNumber: [1, 2, 3]), table(sums, isNumber: [1]))
-        return [
-            "Settings  lease \(lease) ms, heartbeat \(heartbeat) ms, drift \(drift) ppm", "",
-            paint.head(above[0]),
-        ] + above.dropFirst() + ["", paint.head(below[0])] + below.dropFirst()
+        let lines: [String] =
+            [
+                "Settings  lease \(lease) ms, heartbeat \(heartbeat) ms, drift \(drift) ppm", "",
+                paint.head(above[0]),
+            ] + above.dropFirst() + ["", paint.head(below[0])] + below.dropFirst()
+        guard let job else { return lines }
+        let rows = [
+            ["THE JOB", "TIME", "MEANING"],
+            ["silence", milliseconds(job.silence), "the longest that it survives"],
+            ["stop", milliseconds(job.timeToStop), "from SIGTERM to SIGKILL after a longer one"],
+            [
+                "delay", job.delay.map(milliseconds) ?? "-",
+                "the longest of a renewal in the last day",
+            ],
+        ]
+        let last = table(rows, isNumber: [1])
+        return lines + ["", paint.head(last[0])] + last.dropFirst()
     }
 }
 

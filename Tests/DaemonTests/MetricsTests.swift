@@ -158,6 +158,22 @@ struct TimingTests {
         #expect(report.reply.lease == 500 && report.reply.heartbeat == 100)
         #expect(report.reply.measured.map(\.name) == ["round_trip", "sync", "lateness"])
         #expect(report.reply.measured.map(\.count) == [2, 2, 1])
+        #expect(report.margin(stopGuard: nil).silence.millisecondsUp == 183)
+        #expect(report.margin(stopGuard: .milliseconds(200)).silence.millisecondsUp == 119)
+    }
+
+    @Test("the longest delay of a renewal is kept for a day; an outage or a new epoch is none")
+    func renewals() {
+        var delays = RenewalDelays()
+        func renew(at time: Int64, epoch: UInt64 = 4) {
+            let decree = Samples.decree(epoch: epoch)
+            let answer = Answer(standing: .leader, decree: decree, validUntil: .never)
+            delays.note(answer, renewedAt: Samples.at(time), at: Samples.at(time + 1))
+        }
+        for time: Int64 in [1000, 1082, 1282, 1364, 9000] { renew(at: time) }
+        renew(at: 10_000, epoch: 6)
+        #expect(delays.worst(at: Samples.at(86_400_000))?.millisecondsUp == 120)
+        #expect(delays.worst(at: Samples.at(90_000_000)) == nil)
     }
 
     @Test("a sync that hung counts for itself, and in the stagger up to the length of a lease")

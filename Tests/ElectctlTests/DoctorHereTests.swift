@@ -93,6 +93,19 @@ struct DoctorHereTests {
         )
     }
 
+    @Test("a late renewal is found, with a lease that has room for twice the delay")
+    func renewal() {
+        func steps(milliseconds: UInt64) -> [String] {
+            let delay = milliseconds * 1_000_000
+            var timing = TimingReply(lease: 500, heartbeat: 100, drift: 0, measured: [], bounds: [])
+            timing.job = JobTiming(silence: 185_000_000, timeToStop: 0, delay: delay)
+            return timing.examineRenewals(stopGuard: nil)?.findings.map(\.step) ?? []
+        }
+        #expect(steps(milliseconds: 92).isEmpty)
+        #expect(steps(milliseconds: 93).first?.hasPrefix("run 'electctl set lease=1s'") == true)
+        #expect(steps(milliseconds: 400).first?.hasPrefix("run 'electctl set lease=2s'") == true)
+    }
+
     @Test("different releases are found")
     func versions() {
         var hosts = [host("db1"), host("db2"), host("db3", answered: false)]

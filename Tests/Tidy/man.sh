@@ -370,7 +370,7 @@ reply_keys() { # TABLE TYPE...: the keys of a reply, without those that status.j
 }
 reply_keys members MemberDetail AnnouncedHost MembersReply
 reply_keys history HistoryEntry HistoryReply
-reply_keys timing Measured Bound TimingReply
+reply_keys timing Measured Bound JobTiming TimingReply
 
 # --- The status files and the lease page.
 

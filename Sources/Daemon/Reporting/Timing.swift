@@ -9,6 +9,7 @@
 // These are measured times: a disk that has never been slow yet may still be slower.
 
 internal import Control
+internal import ElectTypes
 internal import Election
 internal import Paxos
 
@@ -72,6 +73,15 @@ struct TimingReport {
                     trip * 3 + sync * 4 + late
                 ),
             ]
+        )
+    }
+
+    func margin(stopGuard: Span?) -> JobMargin {
+        JobMargin(
+            lease: settings.lease,
+            heartbeat: settings.heartbeat,
+            roundTrip: roundTrips.max() ?? .zero,
+            stopGuard.map { .stopGuard($0.nanoseconds) } ?? .standard
         )
     }
 

@@ -109,6 +109,9 @@ extension Diagnosis {
         if let ready = examine(readinessOf: status, configuration?.ready ?? ReadySettings()) {
             examinations.append(ready)
         }
+        if let renewals = timing.examineRenewals(stopGuard: configuration?.stopGuard) {
+            examinations.append(renewals)
+        }
         if let setup = figures.setup { examinations.append(examine(filesOf: setup)) }
         let state = figures.setup?.stateDirectory ?? configuration?.stateDirectory
         if let process = Self.process(state) {

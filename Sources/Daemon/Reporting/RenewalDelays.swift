@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ElectTypes
+internal import Election
+
+/// How long this host waited for a majority after a heartbeat was due. If that is longer than
+/// `JobMargin.silence`, the job is ended although this host stays the leader.
+struct RenewalDelays {
+    private var last: (epoch: UInt64, renewedAt: Instant, due: Instant)?
+    private(set) var histogram = Histogram()
+    /// The longest delay of each hour since the boot, for a day.
+    private var hourly: [(hour: Int64, delay: Span)] = []
+
+    /// A delay that is longer than this and than the lease is an outage. It says nothing about the
+    /// lease to set.
+    private static let outage = Span.milliseconds(5000)
+    private static let hour: Int64 = 3_600_000_000_000
+
+    mutating func note(_ answer: Answer, renewedAt: Instant, at now: Instant) {
+        guard answer.standing == .leader, renewedAt > last?.renewedAt ?? .zero,
+            let decree = answer.decree
+        else { return }
+        let settings = decree.state.settings
+        let interval = JobMargin(lease: settings.lease, heartbeat: settings.heartbeat).interval
+        // A decree that changes the heartbeat applies before it is on disk and in the answer.
+        let before = last.flatMap {
+            $0.epoch == decree.epoch ? max($0.due, $0.renewedAt + interval) : nil
+        }
+        last = (decree.epoch, renewedAt, renewedAt + interval)
+        guard let due = before, due <= now else { return }
+        let (delay, hour) = (now - due, now.nanoseconds / Self.hour)
+        histogram.note(delay)
+        guard delay <= max(Self.outage, settings.lease) else { return }
+        if hourly.last?.hour != hour { hourly = hourly.suffix(24) + [(hour, .zero)] }
+        hourly[hourly.count - 1].delay = max(hourly[hourly.count - 1].delay, delay)
+    }
+
+    /// The longest delay of the last day.
+    func worst(at now: Instant) -> Span? {
+        hourly.filter { now.nanoseconds / Self.hour - $0.hour <= 24 }.map(\.delay).max()
+    }
+}

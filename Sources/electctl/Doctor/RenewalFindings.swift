@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectTypes
+import Election
+
+/// A renewal of the lease has used more than half of the silence that the job survives.
+struct LateRenewal: Finding, Equatable {
+    let delay: UInt64
+    let limit: UInt64
+    /// The shortest round lease with room for twice the delay.
+    let lease: Duration?
+
+    init?(_ timing: TimingReply, stopGuard: Duration?) {
+        guard let delay = timing.job?.delay, let limit = timing.job?.silence, delay > limit / 2
+        else {
+            return nil
+        }
+        let lease = JobMargin.roundLeases.first { lease in
+            let margin = JobMargin(
+                lease: lease,
+                heartbeat: .milliseconds(timing.heartbeat),
+                stopGuard.map { .stopGuard($0.nanosecondsClamped) } ?? .standard
+            )
+            return lease.millisecondsUp > timing.lease && margin.silence.nanoseconds / 2 >= delay
+        }
+        (self.delay, self.limit) = (delay, limit)
+        self.lease = lease.map { .milliseconds($0.millisecondsUp) }
+    }
+
+    var word: String {
+        "late-renewal"
+    }
+
+    /// The cause may be over, such as the reboot of a switch.
+    var isFault: Bool { false }
+
+    var sentence: String {
+        "within the last day a renewal of the lease was \(milliseconds(delay)) late; the job is "
+            + "ended after \(milliseconds(limit))"
+    }
+
+    var step: String {
+        lease.map { "run 'electctl set lease=\($0.timeSpan)'; a failover then takes about as long" }
+            ?? "find out why this host or its network stands still: no lease is long enough"
+    }
+}
+
+extension TimingReply {
+    /// Returns nil if this host has not led lately, or electd is of an older release.
+    func examineRenewals(stopGuard: Duration?) -> Examination? {
+        guard let job, let delay = job.delay else { return nil }
+        return Examination(
+            "lease",
+            saw: "renewed \(milliseconds(delay)) late at worst; the job survives "
+                + milliseconds(job.silence),
+            LateRenewal(self, stopGuard: stopGuard).map { [$0] } ?? []
+        )
+    }
+}
