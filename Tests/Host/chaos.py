@@ -41,6 +41,8 @@ JOB = """
 import os, signal, sys, time
 log = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND | os.O_CREAT)
 who = " %s %s\\n" % (os.environ["ELECTD_EPOCH"], os.environ["ELECTD_LEADER"])
+with open(sys.argv[1] + ".starts", "a") as starts:
+    starts.write(who)
 if os.fork() == 0:
     os.setsid()
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
@@ -431,6 +433,9 @@ def report(world, acts, gap):
     sources = collections.Counter(act.source for act in acts)
     print(f"faults: {faults}")
     print(f"leaderships: {len({act.epoch for act in acts})}")
+    path = world.log.with_suffix(".starts")
+    starts = path.read_text().splitlines() if path.exists() else []
+    print(f"jobs ended although their host stayed the leader: {len(starts) - len(set(starts))} of {len(starts)}")
     print(f"worst time without a leader: {gap / 1e9:.1f} s")
     print(f"seen: {', '.join(f'{count} times by {name}' for name, count in sources.items())}")
     print(f"register: {world.register.written} written, {world.register.refused} refused")

@@ -14,9 +14,11 @@ import disks
 import evidence
 import doctor
 import keys
+import leases
 import limits
 import measures
 import membership
+import moves
 import networks
 import releases
 import strangers
@@ -26,5 +28,6 @@ if __name__ == "__main__":
     modules = [
         networks, membership, keys, disks, limits, users, strangers, doctor, measures, evidence,
         releases, containers, addresses,
+        leases, moves,
     ]
     sys.exit(cases.run([case for module in modules for case in module.CASES]))
