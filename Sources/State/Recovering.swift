@@ -98,7 +98,7 @@ extension Memory {
             "another release of electd wrote it; install that one, nothing was changed"
         case .whole(_, let record, _) where record.isWholeCluster:
             "this host is the only voter of its cluster, as after 'recover --keep': the others "
-                + "follow it. If it is to follow another one, move this directory away, and start "
+                + "follow it. To follow another host, move this directory away, and start "
                 + "electd; nothing was changed"
         case .none, .whole, .lost: nil
         }

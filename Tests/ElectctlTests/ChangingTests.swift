@@ -243,7 +243,7 @@ struct ChangingTests {
     @Test("a refused change exits with 5 and prints the reason")
     func refused() throws {
         let sentence =
-            "of the 2 voters this makes, 1 answer and 2 are needed; start the others first"
+            "this change would leave 1 of 2 voters reachable, and a majority is 2; start the others first"
         let daemon = try FakeDaemon(in: directory.path) { _, _ in
             [.send(ControlError.refused(sentence).reply())]
         }

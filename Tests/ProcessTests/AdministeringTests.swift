@@ -108,7 +108,7 @@ extension ProcessTests {
             #expect(
                 refused.text == """
                     electctl: 2 voters would be left and both are needed: one failure stops the \
-                    cluster; add a voter first, or say --force
+                    cluster; add a voter first, or use --force
 
                     """
             )

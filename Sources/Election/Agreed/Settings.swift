@@ -63,13 +63,13 @@ public struct Settings: Hashable, Sendable {
         }
         guard heartbeatMilliseconds >= 1, heartbeatMilliseconds <= leaseMilliseconds / 3 else {
             return "a heartbeat every \(heartbeatMilliseconds) ms is not between 1 ms and a third "
-                + "of the lease, \(leaseMilliseconds / 3) ms: two may be lost and the lease holds"
+                + "of the lease, \(leaseMilliseconds / 3) ms: the lease must outlast two lost heartbeats"
         }
         guard driftPPM <= 100_000 else {
             return "a drift bound of \(driftPPM) ppm is more than a tenth"
         }
         guard (1...31).contains(maxVoters) else {
-            return "\(maxVoters) voters at most are not between 1 and 31"
+            return "max-voters must be from 1 to 31, not \(maxVoters)"
         }
         for wait in [downAfterMilliseconds, preemptAfterMilliseconds]
         where UInt64(wait) > Self.longestMilliseconds {

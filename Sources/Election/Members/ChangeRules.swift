@@ -163,13 +163,13 @@ struct ChangeRules {
         if let objection = HostName.objection(to: name) { throw Refused(objection) }
         if state.member(named: name) != nil {
             throw Refused(
-                "\(name) is a member already; to change its part in the cluster, set its role"
+                "\(name) is a member already; to change its role, use 'electctl set'"
             )
         }
         state.announced.removeAll { $0.name == name }
         guard state.announced.count < ClusterState.announcedLimit else {
             throw Refused(
-                "\(state.announced.count) hosts are announced and have not come; remove one first"
+                "\(state.announced.count) hosts are announced and have not joined; remove one first"
             )
         }
         state.announced.append(Announcement(name: name, role: role))
@@ -286,8 +286,8 @@ struct ChangeRules {
         let lease = (new.withSetLease ?? new).leaseMilliseconds
         if let wait = change[.downAfter], wait > 0, wait < lease {
             throw Refused(
-                "a member that is down after \(wait) ms may only have been "
-                    + "late: that is less than the lease, \(lease) ms"
+                "down-after is \(wait) ms, "
+                    + "and must be at least the lease, \(lease) ms"
             )
         }
         // A change that gives a lease more time is allowed, even if that is still too little.
@@ -341,7 +341,7 @@ struct ChangeRules {
             guard spoken.contains(version) else {
                 throw Refused(
                     "\(voter) supports protocol versions \(spoken.lowerBound) to "
-                        + "\(spoken.upperBound); bring it to a release that speaks \(version)"
+                        + "\(spoken.upperBound); it needs a release that speaks \(version)"
                 )
             }
         }
@@ -358,8 +358,8 @@ struct ChangeRules {
         let mayCome = heard(new)
         guard answer >= needed else {
             throw Refused(
-                "of the \(count) voters this makes, \(answer) answer and \(needed) are needed; "
-                    + "start the others first",
+                "this change would leave \(answer) of \(count) voters reachable, and a majority is "
+                    + "\(needed); start the others first",
                 mayPass: mayCome >= needed
             )
         }
@@ -369,9 +369,9 @@ struct ChangeRules {
         let left =
             count == 2
             ? "2 voters would be left and both are needed: one failure stops the cluster"
-            : "of the \(count) voters this makes, \(answer) answer and \(needed) are needed: one "
-                + "failure stops the cluster"
-        throw Refused("\(left); add a voter first, or say --force", mayPass: mayCome > needed)
+            : "this change would leave \(answer) of \(count) voters reachable, and a majority is "
+                + "\(needed): one failure stops the cluster"
+        throw Refused("\(left); add a voter first, or use --force", mayPass: mayCome > needed)
     }
 
     func hasQuorum(_ state: ClusterState) -> Bool {
@@ -394,7 +394,7 @@ struct ChangeRules {
         let others = voters.filter { !$0.mayLead }.map { "\($0.id)" }.joined(separator: ", ")
         throw Refused(
             "only \(only.id) could lead then, and if it fails, no host can undrain \(others) or raise "
-                + "their priority; let one of them lead first, or say --force"
+                + "their priority; let one of them lead first, or use --force"
         )
     }
 
@@ -403,11 +403,11 @@ struct ChangeRules {
         guard needed > new.lease else { return }
         let forClocks = renewal.total - renewal.trip - renewal.syncs
         throw Refused(
-            "a lease of \(new.leaseMilliseconds) ms is too short for what was measured: 2 heartbeats, "
-                + "\(new.heartbeatMilliseconds * 2) ms, the longest round trip to a voter, "
-                + "\(renewal.trip.millisecondsUp) ms, 2 syncs, \(renewal.syncs.millisecondsUp) ms, and "
-                + "\(forClocks.millisecondsUp) ms for clocks that are slewed, are "
-                + "\(needed.millisecondsUp) ms; take that at least, see 'electctl timing'"
+            "a lease of \(new.leaseMilliseconds) ms is too short for what was measured: use at least "
+                + "\(needed.millisecondsUp) ms (\(new.heartbeatMilliseconds * 2) ms for 2 heartbeats, "
+                + "\(renewal.trip.millisecondsUp) ms for the longest round trip, "
+                + "\(renewal.syncs.millisecondsUp) ms for 2 syncs, \(forClocks.millisecondsUp) ms for "
+                + "slewed clocks); see 'electctl timing'"
         )
     }
 

@@ -63,7 +63,7 @@ extension World {
         if record.promised < word {
             violate(
                 "promisesSurvive",
-                "\(record.node) gave its word under \(word) and remembers \(record.promised)"
+                "\(record.node) promised \(word) and remembers \(record.promised)"
             )
         }
     }
