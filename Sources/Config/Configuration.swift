@@ -69,6 +69,11 @@ public struct Configuration: Hashable, Sendable {
 
     static let defaultListen = ["0.0.0.0:7377", "[::]:7377"].compactMap { try? Endpoint($0) }
 
+    /// Without a name of its own a machine is `localhost`.
+    public var hasOwnName: Bool {
+        places[.nodeName] != nil || !["localhost", "localhost.localdomain"].contains(nodeName)
+    }
+
     /// The changed keys that a reload cannot apply.
     public func changesNeedingRestart(from old: Configuration) -> [ConfigurationKey] {
         changes(from: old).filter(\.needsRestart)
@@ -183,7 +188,7 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
 
     var isList: Bool { self == .join || self == .listen || self == .address || self == .fence }
 
-    static let sections = ["Cluster", "Node", "Election", "Ready", "Paths", "Switch"]
+    public static let sections = ["Cluster", "Node", "Election", "Ready", "Paths", "Switch"]
 
     static func names(in section: String) -> [String] {
         allCases.filter { $0.section == section }.map(\.name)

@@ -14,9 +14,11 @@ struct ConfigurationReader {
     static func read(
         _ files: [SettingsText],
         main: String,
-        hostName: String
+        hostName: String,
+        clusterName: String? = nil
     ) throws(ConfigurationError) -> Configuration {
         var reader = ConfigurationReader()
+        reader.configuration.clusterName = clusterName ?? ""
         for file in files { reader.read(file) }
         reader.finish(main: main, hostName: hostName)
         if !reader.problems.isEmpty { throw ConfigurationError(problems: reader.problems) }
@@ -187,7 +189,7 @@ struct ConfigurationReader {
 
     private mutating func finish(main: String, hostName: String) {
         let top = Place(file: main, line: 0)
-        if configuration.places[.clusterName] == nil {
+        if configuration.places[.clusterName] == nil, configuration.clusterName.isEmpty {
             report(
                 top,
                 "the name of the cluster is missing: add Name= to [Cluster], the same on all hosts"
@@ -242,16 +244,24 @@ extension Duration {
 /// Drop-ins are the files `*.conf` in the directory `electd.conf.d`. With them, the main file can
 /// stay as a package has installed it.
 extension Configuration {
+    /// - Parameters:
+    ///   - variables: the last drop-in. With any of them, the default file need not exist.
+    ///   - clusterName: the default for a host that is being set up, whose file need not exist.
     public init(
         readingFrom path: String? = nil,
-        hostName: String? = nil
+        hostName: String? = nil,
+        variables: [[UInt8]] = Configuration.variables,
+        clusterName: String? = nil
     ) throws(ConfigurationError) {
         let main = path ?? Configuration.defaultPath
         var files: [SettingsText] = []
         do {
             files.append(SettingsText(try contents(of: main), file: main))
         } catch {
-            throw ConfigurationError(file: main, sentence(error, isDefault: path == nil))
+            let isOptional = clusterName != nil || main == Self.defaultPath && !variables.isEmpty
+            guard isOptional, error == .noSuchFileOrDirectory else {
+                throw ConfigurationError(file: main, sentence(error, isDefault: path == nil))
+            }
         }
         for file in try dropIns(of: main) {
             do {
@@ -261,9 +271,11 @@ extension Configuration {
             }
         }
         self = try ConfigurationReader.read(
-            files,
-            main: main,
-            hostName: hostName ?? currentHostName()
+            files + variables.map { SettingsText(variable: $0) },
+            main: files.isEmpty && !variables.isEmpty
+                ? ConfigurationKey.variablePrefix + "*" : main,
+            hostName: hostName ?? currentHostName(),
+            clusterName: clusterName
         )
     }
 
@@ -304,7 +316,7 @@ func readAll(_ file: FileDescriptor, limit: Int) throws -> [UInt8] {
 private func sentence(_ error: Errno, isDefault: Bool) -> String {
     if error == .noSuchFileOrDirectory && isDefault {
         return """
-            the file does not exist: create it with at least Name= in [Cluster], or name another file \
+            the file does not exist: run 'electctl create' or 'electctl join', or name another file \
             with --config
             """
     }

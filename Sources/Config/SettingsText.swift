@@ -51,6 +51,28 @@ struct SettingsText {
         if let unfinished { take(unfinished.text, unfinished.place) }
     }
 
+    /// Reads `ELECTD_CONF_SECTION_KEY=value`. Each line of the value is one assignment.
+    init(variable: [UInt8]) {
+        let name = variable.prefix { $0 != UInt8(ascii: "=") }
+        let place = Place(file: String(decoding: name, as: UTF8.self), line: 0)
+        let all = ConfigurationKey.allCases
+        guard let key = all.first(where: { $0.variable == place.file }) else {
+            let near = all.filter { place.file.hasPrefix($0.variable.dropLast($0.name.count)) }
+            let known = list((near.isEmpty ? all : near).map(\.variable), "or")
+            report(place, "unknown variable; write \(known)")
+            return
+        }
+        guard let text = String(validating: variable.dropFirst(name.count + 1), as: UTF8.self)
+        else {
+            report(place, "the value is not UTF-8 text")
+            return
+        }
+        let values = text.split(whereSeparator: \.isNewline).map(trimmed).filter { !$0.isEmpty }
+        assignments = (values.isEmpty ? [""] : values).map {
+            Assignment(section: key.section, key: key.name, value: String($0), place: place)
+        }
+    }
+
     private mutating func take(_ joined: String, _ place: Place) {
         let text = trimmed(joined[...])
         if text.isEmpty { return }

@@ -238,10 +238,3 @@ enum Prerequisite: Equatable {
         }
     }
 }
-
-extension Configuration {
-    /// Without a name of its own a machine is `localhost`.
-    var hasOwnName: Bool {
-        places[.nodeName] != nil || !["localhost", "localhost.localdomain"].contains(nodeName)
-    }
-}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+
+extension ConfigurationKey {
+    /// A shorter prefix would collide with what jobs are given, such as `ELECTD_CLUSTER`.
+    static let variablePrefix = "ELECTD_CONF_"
+
+    /// The environment variable that sets this key: `ELECTD_CONF_NODE_HOLDLIMIT`.
+    public var variable: String { Self.variablePrefix + "\(section)_\(name)".uppercased() }
+}
+
+extension Configuration {
+    /// The variables of this process that configure electd, each as `NAME=value`.
+    public static var variables: [[UInt8]] {
+        var all: [[UInt8]] = []
+        while let entry = unsafe environ[all.count] {
+            all.append(unsafe Array(UnsafeRawBufferPointer(start: entry, count: strlen(entry))))
+        }
+        return all.filter { $0.starts(with: ConfigurationKey.variablePrefix.utf8) }
+    }
+}
