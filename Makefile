@@ -10,7 +10,7 @@ RELEASE = ELECTD_STATIC=1 $(SWIFT) build -c release --static-swift-stdlib \
 # Packages for a build, most of which Swift itself needs; more packages for the tests.
 BUILD_NEEDS = binutils binutils-gold ca-certificates g++ git libcurl4 libedit2 libncurses6 \
 	libsqlite3-0 libsystemd-dev libxml2 pkg-config tzdata zlib1g-dev
-TEST_NEEDS = iproute2 jq python3 python3-venv util-linux
+TEST_NEEDS = iproute2 jq python3 python3-venv strace util-linux
 VENV = .venv
 DAEMON = release-electd release-electctl
 

@@ -263,7 +263,7 @@ let package = Package(
         .testTarget(
             name: "ElectctlTests",
             dependencies: [
-                "electctl", "ElectClient", "ElectTypes", "FakeElectd", "Control", "Linux",
+                "electctl", "Config", "ElectClient", "ElectTypes", "FakeElectd", "Control", "Linux",
                 arguments,
             ],
             swiftSettings: strict

@@ -44,6 +44,7 @@ struct Electctl: ParsableCommand {
             CommandGroup(
                 name: "Host",
                 subcommands: [
+                    CreateCommand.self, JoinCommand.self, TokenCommand.self,
                     InitCommand.self, KeyCommand.self, RecoverCommand.self,
                     CompletionCommand.self,
                 ]
@@ -62,6 +63,7 @@ struct Electctl: ParsableCommand {
             if let objection = objection(toCommand: CommandLine.arguments.dropFirst()) {
                 throw Failure(.usage, objection)
             }
+            try JoinCommand.refuseToken(among: CommandLine.arguments.dropFirst())
             var command = try parseAsRoot()
             // In a script, an empty variable can lead to this. Status 0 would mean "yes".
             if command is Electctl || command is KeyCommand {
@@ -141,7 +143,7 @@ extension Electctl {
     private static let optionsOfWords = [
         "transfer": "--to", "wait-leader": "--host", "replace": "--by", "add": "--role",
         "pause": "--for", "history": "--count", "watch": "--count", "init": "--member",
-        "recover": "--keep",
+        "recover": "--keep", "join": "--token-file",
     ]
 }
 

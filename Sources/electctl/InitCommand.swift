@@ -97,11 +97,7 @@ struct InitCommand: ParsableCommand {
                 list: list
             )
         } catch {
-            throw Failure(
-                error.description,
-                isRefusal: error.isRefusal,
-                errno: error.errno
-            )
+            throw Failure(error)
         }
     }
 }
@@ -123,6 +119,12 @@ extension Founding {
         switch self {
         case .prepared(let node), .alreadyPrepared(let node): "\(node)"
         }
+    }
+}
+
+extension Failure {
+    init(_ error: FoundingError) {
+        self.init(error.description, isRefusal: error.isRefusal, errno: error.errno)
     }
 }
 

@@ -421,9 +421,7 @@ struct ChangeRules {
             return member.wantsVote
                 && health(of: member.id).isFit(for: settings.protocolVersion)
         }
-        let voters = next.voters.count
-        let wanted = voters.isMultiple(of: 2) ? 1 : 2
-        guard fit.count >= wanted, voters + wanted <= Int(settings.maxVoters) else { return nil }
+        guard let wanted = next.promotionSize(settings), fit.count >= wanted else { return nil }
         var state = next
         for at in fit.prefix(wanted) {
             state.members[at].role = state.members[at].asked ?? .observer
@@ -474,4 +472,18 @@ struct ChangeRules {
     /// Each joining host is checked alone, because one that does not fit would otherwise
     /// keep out all others.
     static func fits(_ state: ClusterState) -> Bool { state.encoded.count <= Decree.roomLimit }
+}
+
+extension ClusterState {
+    /// How many new voters make the next odd number; nil if that would be too many.
+    fileprivate func promotionSize(_ settings: Settings) -> Int? {
+        let size = voters.count.isMultiple(of: 2) ? 1 : 2
+        return voters.count + size <= Int(settings.maxVoters) ? size : nil
+    }
+
+    /// Whether observers will become voters as soon as they have answered enough heartbeats.
+    package var expectsPromotion: Bool {
+        guard settings.autoPromote, let size = promotionSize(settings) else { return false }
+        return members.count(where: \.wantsVote) >= size
+    }
 }

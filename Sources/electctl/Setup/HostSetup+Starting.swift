@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectClient
+import Election
+import Glibc
+import Linux
+import State
+
+extension HostSetup {
+    /// Starts the service if there is one, and waits until this host has its place in the cluster.
+    /// Returns the last line for the operator.
+    ///
+    /// - Parameter members: the addresses at which this host asks to join.
+    func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
+        if hasService {
+            try systemctl("enable")
+            // A daemon that has not found its cluster may still have the key of an earlier attempt.
+            try systemctl(state?.member == nil ? "restart" : "start")
+        } else if status() == nil {
+            let command = "electd" + (options.file.config.map { " --config \($0)" } ?? "")
+            return
+                "\(name) is prepared: start '\(command)', and repeat this command to see how many "
+                + "hosts may fail"
+        }
+        let (began, limit) = (boottime(), options.timeout ?? .seconds(30))
+        var reported = ""
+        while true {
+            let waited = Duration.nanoseconds(boottime() - began)
+            let isLate = limit != .zero && waited >= limit
+            let (status, state) = (status(), try configuration.hostState())
+            if let status, let state, status.answer.role != .unsure, state.member != nil,
+                isLate || status.isSettled(state)
+            {
+                return status.outcome
+            }
+            let reason = state?.namesake ?? Self.reason(status, members)
+            if isLate { throw Failure(.timedOut, "\(reason); electd keeps trying") }
+            // A reason in which only a time has changed is no news.
+            let words: String = reason.filter { !$0.isNumber }
+            if waited >= silence, words != reported {
+                standardError("waiting: \(reason)")
+                reported = words
+            }
+            usleep(100_000)
+        }
+    }
+
+    /// Whether systemd runs here, and `electd.service` reads the configuration of this command.
+    private var hasService: Bool {
+        (try? FileIdentity("/run/systemd/system")) != nil && Configuration.variables.isEmpty
+            && [nil, Configuration.defaultPath].contains(options.file.config)
+    }
+
+    private func systemctl(_ verb: String) throws(Failure) {
+        let words = ["systemctl", "--quiet", verb, "electd.service"]
+        let child: Int32
+        do {
+            child = try Children.start(words.map { Array($0.utf8CString) }, group: getpgrp())
+        } catch { throw Failure(error) }
+        var result: Int32 = 0
+        // If SIGCHLD is ignored there is no result, and the wait for electd shows a failure.
+        _ = unsafe waitpid(child, &result, 0)
+        if result == 0 { return }
+        throw Failure(
+            .failure,
+            "cannot \(verb) electd.service; correct that, and repeat this command"
+        )
+    }
+
+    private func status() -> Status? {
+        do throws(ClientError) {
+            var electd = try Electd(socket: "\(configuration.runtimeDirectory)/electd.sock")
+            return try electd.status()
+        } catch {
+            return nil
+        }
+    }
+
+    private static func reason(_ status: Status?, _ members: [Endpoint]) -> String {
+        guard let status else { return "electd does not answer; see 'systemctl status electd'" }
+        if status.answer.role != .unsure {
+            return "the cluster has not given this host its role yet"
+        }
+        // electd may also wait for something on this host, such as a disk.
+        guard status.clusterID.isEmpty, !members.isEmpty, !status.text.hasPrefix("waiting for the")
+        else { return status.text }
+        // A member does not reply to a wrong key, so this host cannot tell the causes apart.
+        return """
+            no member answers at \(members.text): a firewall may block that UDP port, electd may be \
+            stopped there, or the key in the token is wrong ('electctl token' on a member prints the \
+            current one)
+            """
+    }
+}
+
+extension HostState {
+    /// What to do if a member with another identity has the name of this host.
+    fileprivate var namesake: String? {
+        guard member == nil, let other = cluster?.member(named: name) else { return nil }
+        if other.isUp {
+            return "another \(name) still counts as up: wait if this host replaces it, otherwise "
+                + "join with another --name"
+        }
+        return "the earlier \(name) keeps its place: if its disk is lost, run 'electctl replace "
+            + "\(name) --by \(name)' on another member"
+    }
+}
+
+extension Status {
+    /// Whether the count of voters will stay as it is: no promotion is due, and each voter that is
+    /// up has been heard.
+    fileprivate func isSettled(_ state: HostState) -> Bool {
+        guard let cluster = state.cluster, cluster.slot == answer.decree else { return false }
+        return !cluster.expectsPromotion
+            && quorum.reachable >= members.count { $0.up && $0.role != .observer }
+    }
+
+    /// The role of this host, and how many hosts may fail, whichever they are.
+    var outcome: String {
+        let leaders = members.count { $0.role == .voter && $0.up && $0.priority > 0 && !$0.drained }
+        let spare = min(quorum.reachable - quorum.needed, leaders - 1)
+        let role = members.first { $0.name == selfName }?.role ?? .observer
+        let place =
+            "\(selfName) is \(role == .observer ? "an" : "a") \(role.rawValue) of \(cluster)"
+        if spare > 0 { return "\(place): \(spare) of \(quorum.voters) hosts may fail" }
+        let step =
+            switch members.count {
+            case 1: "failover needs 2 more hosts"
+            case 2: "failover needs 1 more host"
+            default: "see 'electctl status'"
+            }
+        return "\(place): no host may fail yet; \(step)"
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import ElectTypes
+import State
+
+/// All that a new host needs to join a cluster. After the prefix come these bytes in hexadecimal:
+///
+///     length of all │ number of keys │ keys │ "name address address …" │ start of the SHA-256
+///           2                1        32 each                                    4
+///
+/// Only letters and digits count, so a token survives line breaks, quotes and other encodings. The
+/// prefix and the length find it in any text that was copied with it.
+struct Token: Equatable {
+    var cluster: String
+    var addresses: [Endpoint]
+    /// As in the key file, which also has the previous key after `key rotate`.
+    var keys: [ClusterKey]
+
+    static let prefix = "electd_token1_"
+    private static let checksumLength = 4
+
+    enum Fault: String, Error {
+        case missing = "the input has no token"
+        case incomplete = "the token is incomplete"
+        case damaged = "the token is damaged: its checksum is wrong"
+    }
+
+    var text: String {
+        let words = ([cluster] + addresses.map(\.description)).joined(separator: " ")
+        let body: [UInt8] = [UInt8(keys.count)] + keys.flatMap(\.bytes) + Array(words.utf8)
+        let length = 2 + body.count + Self.checksumLength
+        let bytes = Self.sealed([UInt8(length / 256), UInt8(length % 256)] + body)
+        return Self.prefix + bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    }
+
+    private static func sealed(_ bytes: [UInt8]) -> [UInt8] {
+        bytes + SHA256Digest.checksum(bytes).prefix(checksumLength)
+    }
+}
+
+extension Token {
+    init(in input: [UInt8]) throws(Fault) {
+        let bytes = try Self.bytes(in: input)
+        let content = Array(bytes.dropLast(Self.checksumLength))
+        guard content.count > 3, Self.sealed(content) == bytes else { throw .damaged }
+        let keysEnd = 3 + Int(content[2]) * ClusterKey.length
+        let words = String(decoding: content.dropFirst(keysEnd), as: UTF8.self)
+            .split(separator: " ", maxSplits: 1).map(String.init)
+        // These words are written into the configuration.
+        guard keysEnd > 3, words.count == 2, let cluster = try? OperatorValue.name(words[0]),
+            let addresses = try? OperatorValue.reachable(words[1])
+        else { throw .damaged }
+        let keys = stride(from: 3, to: keysEnd, by: ClusterKey.length).compactMap { start in
+            ClusterKey(bytes: Array(content[start...].prefix(ClusterKey.length)))
+        }
+        self.init(cluster: cluster, addresses: addresses, keys: keys)
+    }
+
+    private static func bytes(in input: [UInt8]) throws(Fault) -> [UInt8] {
+        func counts(_ sign: Character) -> Bool { sign.isLetter || sign.isNumber }
+        let ascii = String(decoding: input.filter { $0 < 0x80 }, as: UTF8.self)
+        let text: String = ascii.lowercased().filter(counts)
+        let mark: String = prefix.filter(counts)
+        guard let start = text.firstRange(of: mark)?.upperBound else { throw .missing }
+        var digits = text[start...]
+        var bytes: [UInt8] = []
+        while bytes.count < 2 || bytes.count < Int(bytes[0]) * 256 + Int(bytes[1]) {
+            let pair = digits.prefix(2)
+            guard pair.count == 2 else { throw .incomplete }
+            guard let byte = UInt8(pair, radix: 16) else { throw .damaged }
+            bytes.append(byte)
+            digits = digits.dropFirst(2)
+        }
+        return bytes
+    }
+}
