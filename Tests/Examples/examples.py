@@ -26,7 +26,7 @@ from hosts import Failed, eventually
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
 MACHINES = "Tests/Systemd/example_cases.py"
-NEWCOMER = ("Tests/Systemd/host_cases.py", "def newcomer_follows_the_readme")
+NEWCOMER = ("Tests/Systemd/setup_cases.py", "def newcomer_follows_the_readme")
 
 # Examples that another test runs, or that cannot be run. Each has the file of that test and a text in it that
 # names the example, or None if the file has the lines of the example.
@@ -39,9 +39,10 @@ ELSEWHERE = {
     ("electsim.1", "$ electsim run "): ("Tests/ElectsimTests/PageTests.swift", 'onThePage("run")'),
     ("electsim.1", "$ electsim shrink "): ("Tests/ElectsimTests/PageTests.swift", 'onThePage("shrink")'),
     ("README.md", "make demo"): (".ci/run", "make demo"),
-    ("README.md", "apt install "): NEWCOMER,
-    ("README.md", "electctl key generate "): NEWCOMER,
-    ("README.md", "electctl init "): NEWCOMER,
+    ("electd.8", "ELECTD_CONF_"): ("Tests/Host/container_recipe.py", '"ELECTD_CONF_"'),
+    ("electd.8", "install -d "): ("Tests/Host/container_recipe.py", '"install -d "'),
+    ("electd.8", "podman run "): ("Tests/Host/container_recipe.py", '"podman run "'),
+    ("README.md", "db1# electctl create "): NEWCOMER,
     ("README.md", "[Service]"): NEWCOMER,
     ("README.md", "systemctl enable "): NEWCOMER,
 }
@@ -90,12 +91,12 @@ def expect_fit(example, output):
 
 
 def configuration_files():
-    """each configuration in electd.conf(5) and README.md passes --check-config"""
+    """each configuration in electd.conf(5) passes --check-config"""
     host = hosts[0]
     found = [t for p, t in pages.examples() if p == "electd.conf.5"]
     text("electd.conf.5", "[")
     expect(len(found) == 4, f"electd.conf(5) has {len(found)} examples")
-    for example in [*found, text("README.md", "[Cluster]")]:
+    for example in found:
         # A part of a file is used as a drop-in of the first example.
         whole = example if "[Cluster]" in example else found[0] + example
         (host.directory / "etc/example.conf").write_text(whole)
@@ -126,11 +127,22 @@ def founds_a_cluster():
 def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
-    for page, beginning in (("electctl.1", "electctl run "), ("README.md", "$ electctl run ")):
-        script = text(page, beginning).removeprefix("$ ")
+    for page, beginning in (("electctl.1", "electctl run "), ("README.md", "electctl leader ")):
+        script = text(page, beginning)
         expect(hosts[0].does(script).endswith("it runs\n"), f"{page}: the job does not run")
-        status, said = hosts[1].run(f"timeout 1 sh -c '{script.strip()}'")
+        status, said = hosts[1].run('timeout 1 sh -c "$1"', script[script.index("electctl run") :])
         expect(status == 124 and not said, f"{page}: on a follower it ends with {status}: {said}")
+
+
+def readme_asks_electd():
+    """the status, the shell and the Python of README.md show the leader"""
+    command, shown = text("README.md", "$ electctl status").removeprefix("$ ").split("\n", 1)
+    eventually("the status of README.md", lambda: pages.fits(shown, hosts[0].run(command)[1]))
+    questions = text("README.md", "electctl leader ").split("electctl run")[0]
+    expect([host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong")
+    script = text("README.md", "import electd")
+    _, said = hosts[0].run('PYTHONPATH=$1 python3 -B -c "$2"', str(ROOT / "Clients/Python"), script)
+    expect(re.fullmatch(r"leading under epoch \d+\n", said), f"Python says {said}")
 
 
 def runs_by_cron():
@@ -230,7 +242,8 @@ def leads_in_swift():
     if not linked.exists():
         raise cases.Skipped(f"{build} is not where 'make test' puts its modules")
     source = world_.directory / "leads.swift"
-    source.write_text(text("ElectClient.md", "import ElectClient"))
+    readme = text("README.md", "import ElectClient").split("\n", 1)[1]
+    source.write_text(text("ElectClient.md", "import ElectClient") + f"do {{\n{readme}}}\n")
     program = str(world_.directory / "leads-swift")
     # electctl is linked with everything that the library needs.
     objects = [o for o in linked.read_text().split() if "/electctl.build/" not in o]
@@ -244,6 +257,7 @@ def leads_in_swift():
     said = hosts[0].does(f"timeout 20 {program}")
     epoch = said.split("\n")[0].removeprefix("this host leads under epoch ")
     expect(f"\nfirst order, epoch {epoch}\nsecond order, epoch {epoch}\n" in said, f"it says {said}")
+    expect(said.endswith(f"leading under epoch {epoch}\n"), f"the lines of README.md say {said}")
 
 
 def leads_in_a_shell():
@@ -270,12 +284,12 @@ def compiles(*words):
 
 def fence_in_a_database():
     """the database accepts newer epochs and rejects older ones"""
-    for page in ("electd.7", "README.md"):
-        statements = text(page, "-- one row").split(";")
+    statements = text("electd.7", "-- one row").split(";")
+    for page, beginning in (("electd.7", "-- one row"), ("README.md", "UPDATE ")):
         database = sqlite3.connect(":memory:")
         for statement in statements[:2]:
             database.execute(statement)
-        update = next(s for s in statements if "UPDATE" in s)
+        update = next(s for s in text(page, beginning).split(";") if "UPDATE" in s)
         update = update[update.index("UPDATE"):]
         rows = [database.execute(update, {"epoch": epoch}).rowcount for epoch in (7, 8, 7, 8)]
         expect(rows == [1, 1, 0, 1], f"{page}: epochs 7, 8, 7, 8 change {rows} rows")
@@ -293,9 +307,6 @@ def fence_in_a_shell():
     epoch = int((shared / "fence").read_text())
     expect(epoch > 0, "the fence has no epoch")
     expect(hosts[0].run(f"fenced {epoch - 1} write-the-result")[0] == 5, "an old epoch writes")
-    world_.program("put-object", 'echo "$@"')
-    said = hosts[0].does(text("README.md", "answer="))
-    expect(said == f"--if-epoch-at-least {epoch} result.json\n", f"put-object gets {said}")
 
 
 # The output of commands.
@@ -389,6 +400,7 @@ CASES = [
     founds_a_cluster,
     configuration_files,
     begins_a_job,
+    readme_asks_electd,
     runs_by_cron,
     repeated_and_lost_ticks,
     three_answers,

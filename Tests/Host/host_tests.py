@@ -9,6 +9,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
 import addresses
 import cases
+import container_recipe
 import containers
 import disks
 import evidence
@@ -27,7 +28,7 @@ import users
 if __name__ == "__main__":
     modules = [
         networks, membership, keys, disks, limits, users, strangers, doctor, measures, evidence,
-        releases, containers, addresses,
+        releases, containers, container_recipe, addresses,
         leases, moves,
     ]
     sys.exit(cases.run([case for module in modules for case in module.CASES]))

@@ -4,7 +4,6 @@
 import contextlib
 import pathlib
 import re
-import shutil
 import subprocess
 import tempfile
 import time
@@ -58,88 +57,6 @@ def configured(machine, change):
 
 
 # The first installation.
-
-
-def steps():
-    """The steps under "Use it" in README.md: each indented block with the text before it."""
-    text = (ROOT / "README.md").read_text().split("## Use it\n")[1].split("\n| ask ")[0]
-    found, before = [], ""
-    for part in text.split("\n\n"):
-        if part.startswith("    ") and before is None:
-            found[-1][1].extend(["", *(line[4:] for line in part.splitlines())])
-        elif part.startswith("    "):
-            found.append((before, [line[4:] for line in part.splitlines()]))
-            before = None
-        else:
-            before = " ".join(part.split())
-    return found
-
-
-def scp(line):
-    """Copies a file as this scp command would, because the machines have no SSH server."""
-    source, (name, target) = line.split()[-2], line.split()[-1].split(":")
-    giver, taker = fleet.machines[0], fleet.machines[int(name[-1]) - 1]
-    file = giver.root / source.lstrip("/")
-    taker.write(target, file.read_text(), mode=file.stat().st_mode & 0o777)
-
-
-def follow(text, lines):
-    """Does one step on the machines that its text names."""
-    machines = fleet.machines[:1] if "on the first host" in text else fleet.machines
-    if lines[0][0] in "[0":
-        path = re.findall(r"`(/etc/[^`]+)`", text)[-1]
-        for machine in machines:
-            machine.write(path, "\n".join(lines) + "\n")
-        return
-    for line in lines:
-        if line.startswith("scp "):
-            scp(line)
-            continue
-        for machine in machines:
-            machine.run("sh", "-c", f"cd /root && {line}", check=True)
-
-
-def newcomer_follows_the_readme():
-    """the steps under "Use it" in README.md lead to a job that runs only on the leader"""
-    for number, machine in enumerate(fleet.machines, 1):
-        purge(machine)
-        machine.run("hostname", f"db{number}", check=True)
-        machine.run("ip", "address", "add", f"10.0.0.{number}/24", "dev", "eth0", check=True)
-        (machine.root / "root/dist").mkdir(exist_ok=True)
-        shutil.copy(fleet.package, machine.root / "root/dist")
-        machine.write("/usr/local/bin/the-one-job", "#!/bin/sh\nexec sleep infinity\n", mode=0o755)
-        machine.write("/usr/local/bin/backup", "#!/bin/sh\ntouch /run/backup\n", mode=0o755)
-    try:
-        for text, lines in steps():
-            follow(text, lines)
-        leader = eventually("a leader", lambda: status(fleet.machines[0]).get("leader"), within=20)
-
-        def runs_on():
-            return [m.run("hostname").stdout.strip() for m in fleet.machines if m.is_active("one-job")]
-
-        eventually(f"the job runs only on {leader}", lambda: runs_on() == [leader], within=20)
-        for machine in fleet.machines:
-            state = machine.run("systemctl", "is-system-running").stdout.strip()
-            expect(state == "running", f"a machine is {state}")
-            # Run the line of the crontab as cron would.
-            job = (machine.root / "etc/cron.d/backup").read_text().split("root ")[1]
-            ended = machine.run("sh", "-c", job).returncode
-            expect(ended == (0 if machine.is_active("one-job") else 3), f"'{job}' ends with {ended}")
-    finally:
-        for number, machine in enumerate(fleet.machines, 1):
-            machine.run("systemctl", "disable", "--now", "one-job.service")
-            machine.run("rm", "/etc/systemd/system/one-job.service", "/etc/cron.d/backup")
-            purge(machine)
-            machine.run("hostname", machine.name)
-            machine.run("ip", "address", "del", f"10.0.0.{number}/24", "dev", "eth0")
-
-
-def purge(machine):
-    """Removes the package with all its files."""
-    if (machine.root / "usr/sbin/electd").exists():
-        machine.run("systemctl", "disable", "--now", "job.service")
-        machine.run("dpkg", "-P", "electd", check=True)
-        reload_units(machine)
 
 
 def namesakes_are_told():
@@ -449,7 +366,6 @@ def boot_id_of_a_container():
 
 
 CASES = [
-    newcomer_follows_the_readme,
     namesakes_are_told,
     electd_brings_its_companion,
     host_name_comes_late,

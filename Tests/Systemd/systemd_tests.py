@@ -16,6 +16,7 @@ import job_cases
 import key_cases
 import leader_cases
 import package_cases
+import setup_cases
 import unit_cases
 from fleet import fleet
 
@@ -25,6 +26,7 @@ CASES = [
     *daemon_cases.CASES,
     *leader_cases.CASES,
     *address_cases.CASES,
+    *setup_cases.CASES,
     *host_cases.CASES,
     *key_cases.CASES,
     *example_cases.CASES,

@@ -1,0 +1,157 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The first installation: "Use it" in README.md, word for word, and what can go wrong on the way."""
+
+import contextlib
+import re
+import shutil
+import textwrap
+
+from fleet import expect, fleet, status
+from hosts import ROOT, eventually
+
+UNITS = ["one-job", "electd-address@10.0.0.100-24"]
+# Stands in front of systemctl, and kills its caller at the call with this verb.
+KILLER = '#!/bin/sh\n[ "$2" = {verb} ] || exec /bin/systemctl "$@"\n{before}\nkill -9 $PPID\n'
+
+
+def readme():
+    """The blocks under "Use it": the session on three hosts, the unit of the job, and the last command."""
+    text = (ROOT / "README.md").read_text().split("## Use it\n")[1].split("\n## ")[0]
+    return [textwrap.dedent(block) for block in re.findall(r"(?m)(?:^    .*\n)+", text)]
+
+
+def purge(machine):
+    """Removes the package with all its files."""
+    if (machine.root / "usr/sbin/electd").exists():
+        for unit in ("job", *UNITS):
+            machine.run("systemctl", "disable", "--now", unit)
+        machine.run("dpkg", "-P", "electd", check=True)
+    machine.run("rm", "-f", "/etc/systemd/system/one-job.service", "/var/log/one-job", "/usr/local/bin/systemctl")
+    machine.run("systemctl", "daemon-reload", check=True)
+    machine.run("systemctl", "reset-failed")
+
+
+def become(machine, name, address):
+    machine.run("sh", "-ec", f"hostname {name}; ip -4 address flush eth0; ip address add {address}/24 dev eth0")
+
+
+@contextlib.contextmanager
+def fresh_hosts():
+    """The machines with the names and addresses of README.md, and with the package just installed."""
+    machines = [*fleet.machines, fleet.client]
+    install = re.search(r"`(apt install \./.*?)`", (ROOT / "README.md").read_text().split("## Use it\n")[1])[1]
+    try:
+        for number, machine in enumerate(machines, 1):
+            become(machine, f"db{number}", f"10.0.0.{number}")
+        for machine in fleet.machines:
+            purge(machine)
+            shutil.copy(fleet.package, machine.root / "root")
+            machine.run("sh", "-c", f"cd /root && {install}", check=True)
+            job = "#!/bin/sh\necho start >>/var/log/one-job\nexec sleep infinity\n"
+            machine.write("/usr/local/bin/the-one-job", job, mode=0o755)
+        yield fleet.machines
+    finally:
+        for machine in machines:
+            if not machine.pid():
+                machine.boot()
+            purge(machine)
+            become(machine, machine.name, machine.address)
+
+
+def follow_readme(witness=False):
+    """Sets up one host after the other, each with its job, and compares the last line of each command."""
+    session, unit, enable = readme()
+    token = ""
+    for machine, step in zip(fleet.machines, re.split(r"(?m)^db\d# ", session)[1:], strict=True):
+        command, *_, last = step.splitlines()
+        if witness and machine is fleet.machines[2]:
+            command, last = command.replace("join", "join --witness"), last.replace("voter", "witness")
+        done = machine.run("sh", "-c", command, given=token, check=True)
+        token = token or done.stdout
+        expect(done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}")
+        expect(token.strip() not in machine.journal(), "the token is in the journal")
+        if "witness" not in last:
+            machine.write("/etc/systemd/system/one-job.service", unit)
+            machine.run("sh", "-c", enable, check=True)
+        serves(fleet.machines[:1])
+    return token
+
+
+def serves(candidates):
+    """Waits until exactly one machine, one of these, has the job and the address, and a client reaches it."""
+
+    def look():
+        jobs = [m for m in fleet.machines if m.run("pgrep", "-fx", "sleep infinity").returncode == 0]
+        holders = [m for m in fleet.machines if "10.0.0.100/" in m.run("ip", "address").stdout]
+        reached = fleet.client.run("ping", "-c1", "-W1", "10.0.0.100").returncode == 0
+        return len(jobs) == 1 and jobs == holders and jobs[0] in candidates and reached
+
+    eventually("one host has the job and the address", look)
+
+
+def job_began_once(machine):
+    starts = (machine.root / "var/log/one-job").read_text().split()
+    expect(len(starts) == 1, lambda: f"the job was interrupted: {machine.journal('-n', '60')}")
+
+
+def newcomer_follows_the_readme():
+    """README's steps lead to a job with an address, which joins do not interrupt and a power cut moves"""
+    with fresh_hosts() as (db1, db2, db3):
+        token = follow_readme()
+        for machine, words in ((db1, ["create", "prod-db"]), (db2, ["join"]), (db3, ["join"])):
+            daemon = machine.show("electd.service", "MainPID")
+            said = machine.run("electctl", *words, given=token, check=True).stderr
+            expect("wrote" not in said and machine.show("electd.service", "MainPID") == daemon, f"repeated: {said}")
+            state = machine.run("systemctl", "is-system-running").stdout.strip()
+            expect(state == "running", f"a machine is {state}")
+        job_began_once(db1)
+        db1.cut()
+        serves([db2, db3])
+        db1.boot()
+        become(db1, "db1", "10.0.0.1")
+        eventually("db1 is back by itself", lambda: status(db1).get("role") == "follower")
+
+
+def two_hosts_and_a_witness():
+    """README's steps with a witness; then the first host is reinstalled, and its token founds nothing"""
+    with fresh_hosts() as (db1, db2, _):
+        token = follow_readme(witness=True)
+        job_began_once(db1)
+        purge(db1)
+        serves([db2])
+        fleet.install(db1)
+        done = db1.run("electctl", "join", "--timeout", "20s", given=token)
+        expect(done.returncode == 124 and "electctl replace db1 --by db1" in done.stderr, f"{done}")
+        eventually("db1 is replaced", lambda: db2.run("electctl", "replace", "db1", "--by", "db1").returncode == 0)
+        said = db1.run("electctl", "join", given=token, check=True).stderr
+        expect(said.endswith("1 of 3 hosts may fail\n"), said)
+        expect(status(db1)["cluster_id"] == status(db2)["cluster_id"], "there are two clusters")
+
+
+def setup_meets_obstacles():
+    """two addresses, a member that cannot be reached, and SIGKILL before and after each call of systemctl"""
+    with fresh_hosts() as (db1, db2, db3):
+        db1.run("ip", "address", "add", "172.17.0.1/16", "dev", "eth0", check=True)
+        done = db1.run("electctl", "create", "prod-db")
+        expect(done.returncode == 2 and "10.0.0.1:7377, 172.17.0.1:7377" in done.stderr, f"{done}")
+        token = ""
+        for machine, words in ((db1, ["create", "prod-db", "--address", "10.0.0.1:7400"]), (db2, ["join"])):
+            machine.run("systemctl", "disable", "electd", check=True)
+            for verb in ("enable", "restart"):
+                for before in ("", '/bin/systemctl "$@"'):
+                    machine.write("/usr/local/bin/systemctl", KILLER.format(verb=verb, before=before), mode=0o755)
+                    done = machine.run("electctl", *words, given=token)
+                    expect(done.returncode in (-9, 137), f"it was not killed: {done}")
+            machine.run("rm", "/usr/local/bin/systemctl")
+            token += machine.run("electctl", *words, given=token, check=True).stdout
+            machine.run("systemctl", "is-enabled", "electd", check=True)
+        db3.run("ip", "rule", "add", "dport", "7400", "blackhole", check=True)
+        done = db3.run("electctl", "join", "--timeout", "5s", given=token)
+        db3.run("ip", "rule", "del", "dport", "7400", "blackhole", check=True)
+        expect(done.returncode == 124 and "10.0.0.1:7400: a firewall may block" in done.stderr, f"{done}")
+        said = db3.run("electctl", "join", given=token, check=True).stderr
+        expect(said.endswith("1 of 3 hosts may fail\n"), said)
+        expect(len({status(machine)["cluster_id"] for machine in fleet.machines}) == 1, "there are two clusters")
+
+
+CASES = [newcomer_follows_the_readme, two_hosts_and_a_witness, setup_meets_obstacles]
