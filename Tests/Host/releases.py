@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 
 from cases import Skipped
+from commands import does, expect
 from hosts import ROOT, Cluster, Failed, eventually
 from lease_page import boottime
 
@@ -87,4 +88,28 @@ def voters_of_an_earlier_release():
             raise Failed(f"{leader.name} no longer leads under epoch 1")
 
 
-CASES = [back_to_each_earlier_release, voters_of_an_earlier_release]
+def commands_during_an_upgrade():
+    """labels can be set through an earlier daemon or leader, and a leader inherits the lease of an earlier page"""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+        unpack("d4ef23d", pathlib.Path(name))
+        with Cluster(name, election="Lease=2s\nRestartGrace=60s") as cluster:
+            leader = cluster.start()
+            follower = cluster.others(leader)[0]
+            leader.programs = follower.programs = pathlib.Path(PROGRAMS)
+            does(leader, "set", "n1", "label=a=1")
+            follower.kill()
+            follower.start()
+            does(follower, "wait-leader")
+            does(follower, "set", "n1", "label=b=2")
+            labels = leader.status()["members"][0]["labels"]
+            expect(labels == {"a": "1", "b": "2"}, labels)
+            leader.send(signal.SIGUSR1)
+            leader.ended()
+            # Without voters, only the page can give it a lease.
+            for host in cluster.others(leader):
+                host.kill()
+            leader.start()
+            does(leader, "wait-leader", "--self", "--timeout", "20s")
+
+
+CASES = [back_to_each_earlier_release, voters_of_an_earlier_release, commands_during_an_upgrade]
