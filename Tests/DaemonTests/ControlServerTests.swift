@@ -230,6 +230,9 @@ struct ControlServerTests {
 /// The limits on connections: of all programs, of one user, and of administrators.
 @Suite("accepting connections")
 struct DoorTests {
+    /// This process has both ends of each connection, and two tests may fill a server at once.
+    init() throws { try allowFiles(4 * SocketLimit.openFiles) }
+
     @Test("many new connections are accepted a few at a time, and the loop runs in between")
     func crowd() throws {
         let server = try SocketUnderTest()

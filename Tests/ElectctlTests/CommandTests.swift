@@ -336,7 +336,7 @@ struct CommandTests {
             try electctl("leader --socket \(daemon.socket)", environment: withoutCapabilities)
                 == """
                 electctl: cannot ask electd at \(daemon.socket): this process is not in the group \
-                root of this socket; add its user to that group, and start it again
+                \(ownGroup) of this socket; add its user to that group, and start it again
                 exit 5
 
                 """
