@@ -85,6 +85,8 @@ struct Leader: Hashable, Sendable {
         return next.advance(published: publishedEnd, granted: granted, isHeld: isHeld, at: now)
     }
 
+    mutating func callOffTransition(at now: Instant) { transition?.callOff(at: now) }
+
     mutating func endProposal() { (proposal, transition) = (nil, nil) }
 
     // Ballots.

@@ -10,8 +10,8 @@ extension Replica {
     /// no other program should start to hold it.
     public var handsOver: Bool {
         guard learner.decided?.leader == me else { return false }
-        if let request = leader.proposal, request.accept.value.leader != me { return true }
-        if leader.transition?.interrupts ?? false { return true }
+        let namesSuccessor = leader.proposal.map { $0.accept.value.leader != me } ?? false
+        if leader.transition?.interrupts ?? namesSuccessor { return true }
         return maintenance.waitsForHolders || queue.waiting.contains(where: \.waitsForHolders)
     }
 

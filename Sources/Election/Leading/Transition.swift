@@ -31,6 +31,12 @@ struct Transition: Hashable, Sendable {
     var leaseLimit: Instant? { if case .catchingUp(let end) = stage { end } else { nil } }
     var interrupts: Bool { stage == .interrupting }
 
+    /// The programs could not end. A chosen decree cannot be refused, so they continue for a minute
+    /// and are then asked again.
+    mutating func callOff(at now: Instant) {
+        if interrupts { stage = .asking(until: now + .milliseconds(60_000)) }
+    }
+
     /// Returns whether the decree may be taken now.
     ///
     /// - Parameters:

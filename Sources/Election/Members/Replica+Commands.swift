@@ -218,6 +218,7 @@ extension Replica {
     }
 
     private mutating func callOffHandover(_ why: String, at now: Instant) {
+        leader.callOffTransition(at: now)
         for order in queue.callOff() { reply(to: order, .refused(why)) }
         if maintenance.waitsForHolders {
             (maintenance.waitsForHolders, maintenance.calledOffAt) = (false, now)
