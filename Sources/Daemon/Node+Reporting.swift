@@ -285,7 +285,5 @@ extension Node: ControlHost {
 
     func warn(_ text: String) { say(.warning, text) }
 
-    func ask(_ command: Command, force: Bool, id: RequestID) {
-        step(.asked(.command(command, force: force, id: id)), at: .now())
-    }
+    func ask(_ ask: Ask) { step(.asked(.command(ask)), at: .now()) }
 }

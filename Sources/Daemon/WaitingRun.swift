@@ -138,9 +138,7 @@ extension WaitingRun: ControlHost {
     func warn(_ text: String) {}
     func makeRequestID() -> RequestID { RequestID(0) }
 
-    func ask(_ command: Command, force: Bool, id: RequestID) {
-        control?.answered(id, .noLeader)
-    }
+    func ask(_ ask: Ask) { control?.answered(ask.id, .noLeader) }
 }
 
 /// A prerequisite of a start that may appear late in a boot.

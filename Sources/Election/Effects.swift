@@ -57,9 +57,7 @@ public struct Recovered: Sendable {
 }
 
 public enum Request: Hashable, Sendable {
-    /// `force` allows a change that leaves no voter to spare, or only one that can lead. A change
-    /// to voters without a live majority is always refused (hazard 7).
-    case command(Command, force: Bool = false, id: RequestID)
+    case command(Ask)
     /// A whole list of members, checked by the same rules. Only the explorer and
     /// the simulator use it.
     case members([Member], id: RequestID)

@@ -104,9 +104,9 @@ final class SocketUnderTest: ControlHost {
         return lastID
     }
 
-    func ask(_ command: Command, force: Bool, id: RequestID) {
-        commands.append(command)
-        lastForce = force
+    func ask(_ ask: Ask) {
+        commands.append(ask.command)
+        lastForce = ask.force
     }
 
     func holdChanged(_ isHeld: Bool) { heldWords.append(isHeld) }

@@ -200,7 +200,7 @@ import Testing
         ]
         for (number, (command, sentence)) in commands.enumerated() {
             let id = RequestID(UInt64(number))
-            candidate.step(.asked(.command(command, id: id)))
+            candidate.step(.asked(.command(Ask(id: id, command: command))))
             #expect(candidate.events.contains(.answered(id, .refused(sentence))), "\(command)")
         }
         for case .ask in candidate.said { Issue.record("it is passed on") }

@@ -12,7 +12,7 @@ import Testing
     private func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
 
     private func order(_ number: UInt64) -> Order {
-        Order(id: RequestID(number), command: .resume, from: ThreeVoters.n1)
+        Order(ask: Ask(id: RequestID(number), command: .resume), from: ThreeVoters.n1)
     }
 
     /// The decree that carried out this command.

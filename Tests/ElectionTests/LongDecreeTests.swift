@@ -67,7 +67,7 @@ import Testing
         var candidate = ThreeVoters.candidate(decree)
         candidate.pass(.milliseconds(50))
         #expect(candidate.events.contains(.leads(epoch: 4)), "there is room to name a leader")
-        candidate.step(.asked(.command(.drain(name: "n3"), id: RequestID(1))))
+        candidate.step(.asked(.command(Ask(id: RequestID(1), command: .drain(name: "n3")))))
         let sentence = "the decree would be too long; use fewer labels"
         #expect(candidate.events.contains(.answered(RequestID(1), .refused(sentence))))
     }

@@ -69,7 +69,7 @@ struct Rehearsal {
         pass(.milliseconds(3000))
         for (number, command) in Self.commands.enumerated() {
             let id = RequestID(UInt64(number + 1))
-            step(number % 3, .asked(.command(command, force: true, id: id)))
+            step(number % 3, .asked(.command(Ask(id: id, command: command, force: true))))
             pass(.milliseconds(700))
             scenes += replicas.map { Scene(replica: $0, now: now) }
         }
@@ -216,7 +216,7 @@ private struct HostUnderTest {
         let commands = Rehearsal.commands
         let command = commands[number % commands.count]
         let id = RequestID(UInt64(1000 + number))
-        step(.asked(.command(command, force: number & 0x100 != 0, id: id)))
+        step(.asked(.command(Ask(id: id, command: command, force: number & 0x100 != 0))))
     }
 
     mutating func notice(_ number: Int, _ value: UInt8) {

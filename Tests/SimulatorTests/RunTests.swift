@@ -153,7 +153,10 @@ import Testing
         var world = World(Plan(seed: 1, shape: shape))
         _ = world.pass(12_000_000_000)
         let leader = try #require(world.leader)
-        world.step(leader, .asked(.command(.settings([.lease: 500]), id: RequestID(1))))
+        world.step(
+            leader,
+            .asked(.command(Ask(id: RequestID(1), command: .settings([.lease: 500]))))
+        )
         _ = world.pass(6_000_000_000)
         #expect(world.history.newest?.state.settings.lease == .milliseconds(500))
         #expect(world.runsJob(leader) && world.jobsEnded == 0)

@@ -100,7 +100,9 @@ struct OddPeers {
             let reply = replies.removeFirst()
             say(reply.body, from: reply.from, bends: 6)
         case 13..<17: pass()
-        case 17: step(.asked(.command(command(), force: chance.below(2) == 0, id: request())))
+        case 17:
+            let (asked, force) = (command(), chance.below(2) == 0)
+            step(.asked(.command(Ask(id: request(), command: asked, force: force))))
         case 18: greet(anybody())
         case 19: step(.asked(.held(chance.below(2) == 0)))
         case 20: step(.asked(.restart(grace: .milliseconds(Int64(chance.below(120_000))))))

@@ -108,9 +108,9 @@ extension ControlServer {
         if let objection {
             return say(ControlError.refused(objection).reply(), to: connection)
         }
-        let order = Connection.SentCommand(id: host.makeRequestID(), command: command, force: force)
+        let order = Ask(id: host.makeRequestID(), command: command, force: force)
         connection.waitsFor = .outcome(order, asked, until: until)
-        host.ask(command, force: force, id: order.id)
+        host.ask(order)
     }
 
     func refuseChange(to connection: Connection) {
@@ -143,7 +143,7 @@ extension ControlServer {
     /// The ID stays the same, so a leader that has already executed the command replies with the
     /// result.
     private func askAgain(
-        _ order: Connection.SentCommand,
+        _ order: Ask,
         _ asked: Connection.CommandReply,
         until: Instant?,
         of connection: Connection
@@ -153,7 +153,7 @@ extension ControlServer {
         var asked = asked
         if case .transfer = asked { asked = .transfer(from: leader.leader ?? "") }
         connection.waitsFor = .outcome(order, asked, until: until)
-        host.ask(order.command, force: order.force, id: order.id)
+        host.ask(order)
     }
 
     func answerChanged() {

@@ -16,20 +16,14 @@ final class Connection {
         case events
         /// See Holds.swift.
         case hold(HoldPhase)
-        case outcome(SentCommand, CommandReply, until: Instant?)
+        case outcome(Ask, CommandReply, until: Instant?)
         /// Waits for a leader that can execute the command. `refusal` is the reason if one refused
         /// it for now.
-        case postponed(SentCommand, CommandReply, until: Instant?, refusal: String?)
+        case postponed(Ask, CommandReply, until: Instant?, refusal: String?)
         /// Waits for what this host is finding out.
         case findings(until: Instant, reply: () -> [UInt8])
         /// Waits for the decree of this slot, by which the leader has executed the command.
         case decree(Slot, CommandReply, until: Instant?)
-    }
-
-    struct SentCommand {
-        var id: RequestID
-        var command: Command
-        var force: Bool
     }
 
     enum CommandReply {

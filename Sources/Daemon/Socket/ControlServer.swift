@@ -322,7 +322,7 @@ protocol ControlHost: AnyObject {
     func makeRequestID() -> RequestID
 
     /// The result arrives later, or before this returns.
-    func ask(_ command: Command, force: Bool, id: RequestID)
+    func ask(_ ask: Ask)
 }
 
 extension ControlServer {

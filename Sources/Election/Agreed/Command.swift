@@ -120,7 +120,7 @@ extension Command: CustomStringConvertible {
 extension Request: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .command(let command, let force, _): "\(command)" + (force ? " --force" : "")
+        case .command(let ask): "\(ask.command)" + (ask.force ? " --force" : "")
         case .members(let members, _):
             "members "
                 + members.map { "\($0.id)=\($0.role)/\($0.priority)" }.joined(separator: " ")

@@ -4,10 +4,8 @@ import Paxos
 
 /// A command that this leader must carry out.
 struct Order: Hashable, Sendable {
-    let id: RequestID
-    let command: Command
+    let ask: Ask
     let from: NodeID
-    var force = false
     /// Until then, the command waits for a condition that may come true, such as a late
     /// report of a voter.
     var patience = Instant.zero
@@ -17,6 +15,8 @@ struct Order: Hashable, Sendable {
     var isStop = false
     /// A whole list of members, in place of the command.
     var members: [Member]?
+
+    var id: RequestID { ask.id }
 }
 
 struct ForwardedCommand: Hashable, Sendable {

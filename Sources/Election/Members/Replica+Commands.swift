@@ -23,15 +23,14 @@ extension Replica {
         case .members(let members, let id):
             guard carriesOut(at: now) else { return tell(.answered(id, .noLeader)) }
             // The list of members replaces the command, which has no effect here.
-            let order = Order(id: id, command: .resume, from: me, force: true, members: members)
-            take(order, at: now)
-        case .command(let command, let force, let id):
+            let request = Ask(id: id, command: .resume, force: true)
+            take(Order(ask: request, from: me, members: members), at: now)
+        case .command(let request):
             if carriesOut(at: now) {
-                take(Order(id: id, command: command, from: me, force: force), at: now)
-            } else if let objection = command.objection {
-                tell(.answered(id, .refused(objection)))
+                take(Order(ask: request, from: me), at: now)
+            } else if let objection = request.command.objection {
+                tell(.answered(request.id, .refused(objection)))
             } else if let heard = heardLeader, heard.until > now, !isHalted {
-                let request = Ask(id: id, command: command, force: force)
                 queue.forward(
                     ForwardedCommand(
                         ask: request,
@@ -42,7 +41,7 @@ extension Replica {
                 )
                 ask(heard.leader, .ask, .ask(request), at: now)
             } else {
-                tell(.answered(id, .noLeader))
+                tell(.answered(request.id, .noLeader))
             }
         }
     }
@@ -50,7 +49,7 @@ extension Replica {
     // Commands from other hosts, and their answers.
 
     mutating func handleAsk(_ ask: Ask, from node: NodeID, at now: Instant) {
-        let order = Order(id: ask.id, command: ask.command, from: node, force: ask.force)
+        let order = Order(ask: ask, from: node)
         guard isMember(node) else {
             let refusal = Outcome.refused(
                 "\(node) is not a member of this cluster; ask on a host that is"
@@ -122,7 +121,7 @@ extension Replica {
         let until = lastStep + settings.lease * 4
         queue.forward(
             ForwardedCommand(
-                ask: Ask(id: order.id, command: order.command, force: order.force),
+                ask: order.ask,
                 leader: me,
                 until: until,
                 latest: until,
@@ -152,7 +151,7 @@ extension Replica {
                     return nil
                 }
                 state.cause = order.isStop ? .stop : state.cause
-                if order.command == .remove(name: order.from.name) { state.cause = .left }
+                if order.ask.command == .remove(name: order.from.name) { state.cause = .left }
                 state.askedBy = order.from.name
                 state.lastRequest = order.id
                 guard
@@ -181,10 +180,10 @@ extension Replica {
         let rules = rules(after: decided, at: now)
         var state = nextState(after: decided)
         guard let members = order.members else {
-            return try rules.change(state, by: order.command, force: order.force)
+            return try rules.change(state, by: order.ask.command, force: order.ask.force)
         }
         (state.members, state.cause) = (members, .settings)
-        return try rules.checked(state, force: order.force)
+        return try rules.checked(state, force: order.ask.force)
     }
 
     func rules(after decided: Decree, at now: Instant) -> ChangeRules {
@@ -245,16 +244,12 @@ extension Replica {
         if isHalted { return tell(.stopped) }
         if carriesOut(at: now) {
             leader.releaseUntil = now + settings.lease
-            queue.putBack(
-                Order(
-                    id: RequestID(random.next()),
-                    command: .transfer(to: nil),
-                    from: me,
-                    force: true,
-                    patience: now + stopPatience,
-                    isStop: true
-                )
+            let request = Ask(
+                id: RequestID(random.next()),
+                command: .transfer(to: nil),
+                force: true
             )
+            queue.putBack(Order(ask: request, from: me, patience: now + stopPatience, isStop: true))
         } else if learner.decided?.leader == me || phase == .holdingBallot {
             release(to: nil, at: now)
             if leader.releaseUntil == nil { finishLeaving(at: now) }

@@ -363,10 +363,13 @@ public struct Refusal: Hashable, Sendable {
     }
 }
 
-/// A command that a member forwards to the leader.
+/// A command with its number. The same value goes from the socket into the replica, and from there
+/// to the leader.
 public struct Ask: Hashable, Sendable {
     public var id: RequestID
     public var command: Command
+    /// Allows a change that leaves no voter to spare, or only one that can lead. A change
+    /// to voters without a live majority is always refused (hazard 7).
     public var force: Bool
 
     public init(id: RequestID, command: Command, force: Bool = false) {

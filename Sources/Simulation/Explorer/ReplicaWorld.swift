@@ -57,7 +57,7 @@ struct ReplicaWorld: Sendable {
     }
 
     static func transfer(to name: String) -> Request {
-        .command(.transfer(to: name), id: orderID)
+        .command(Ask(id: orderID, command: .transfer(to: name)))
     }
 
     private static let orderID = RequestID(7)

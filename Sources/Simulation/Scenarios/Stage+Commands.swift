@@ -218,7 +218,7 @@ extension Stage {
         }
         let force = words.last == "--force"
         let command = try command(words.dropLast(force ? 1 : 0))
-        step(host, .asked(.command(command, force: force, id: id)))
+        step(host, .asked(.command(Ask(id: id, command: command, force: force))))
     }
 
     /// `transfer n2`, `add n4 witness`, `remove n3`, `replace n3 n4`, `set n3 role=observer`, `set

@@ -75,7 +75,7 @@ extension World {
     private mutating func requestID() -> RequestID { RequestID(faultDice.next()) }
 
     mutating func order(_ command: Command, force: Bool = false) {
-        order(.command(command, force: force, id: requestID()))
+        order(.command(Ask(id: requestID(), command: command, force: force)))
     }
 
     private mutating func order(_ request: Request) {
