@@ -300,6 +300,14 @@ extension Replica {
         withPeer(node) { $0.wrote(number, in: $0.speaker, at: now) }
     }
 
+    func spoken(by node: NodeID) -> ClosedRange<UInt8>? {
+        node == me ? own.versions : peer(node)?.versions
+    }
+
+    func isHeard(_ node: NodeID, at now: Instant) -> Bool {
+        node == me || peer(node)?.isHeard(within: lately, at: now) ?? false
+    }
+
     func isMember(_ node: NodeID) -> Bool {
         learner.decided?.state.place(of: node) != nil
     }

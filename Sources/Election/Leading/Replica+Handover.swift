@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Paxos
 
-// Hand-over, protocol versions, addresses, and the pause of elections.
+// A planned hand-over (R18, release). It begins with a command, a better candidate, or SIGTERM.
+//
+//     old leader   its programs end ─▶ a decree names the successor ─▶ withdraws ─▶ Release
+//     voters                                                          are free ◀─────┤
+//     successor                                           takes a ballot, and leads ◀┘
 
 extension Replica {
+    // The programs of the old leader end first.
+
     /// Whether this leader will hand over soon. Programs that hold its leadership should end, and
     /// no other program should start to hold it.
     public var handsOver: Bool {
@@ -15,56 +20,187 @@ extension Replica {
         return maintenance.waitsForHolders || queue.waiting.contains(where: \.waitsForHolders)
     }
 
-    func spoken(by node: NodeID) -> ClosedRange<UInt8>? {
-        node == me ? own.versions : peer(node)?.versions
+    /// Returns whether a command that names another leader must wait for programs of this host.
+    mutating func waitForHolders(_ order: Order, at now: Instant) -> Bool {
+        guard leader.isHeld else { return false }
+        var order = order
+        // The patience for other conditions begins after that.
+        (order.waitsForHolders, order.patience) = (true, now + settings.heartbeat * 4)
+        queue.putBack(order)
+        return true
     }
 
-    mutating func located(_ node: NodeID, _ address: String?, at now: Instant) {
-        let length = address?.utf8.count ?? 0
-        guard node != me, isMember(node), length <= Member.addressLength else { return }
-        withPeer(node) { peer in
-            peer.location = address
-            peer.isHomeSince = address == nil ? peer.isHomeSince ?? now : nil
+    mutating func callOffHandover(_ why: String, at now: Instant) {
+        leader.callOffTransition(at: now)
+        for order in queue.callOff() { reply(to: order, .refused(why)) }
+        if maintenance.waitsForHolders {
+            (maintenance.waitsForHolders, maintenance.calledOffAt) = (false, now)
         }
     }
 
-    /// The address that a member's messages come from; nil if the decree has that address.
-    func newAddress(of node: NodeID, by decree: Decree) -> String? {
-        guard let at = place(of: node), let address = peers[at].location,
-            let member = decree.state.member(node), !member.allAddresses.contains(address)
-        else { return nil }
-        return address
+    // The old leader releases the voters.
+
+    /// Gives up leadership. All ballots are dropped before the voters are told (R18, release).
+    ///
+    /// - Parameter isUnfit: Whether the disk has failed or is too slow.
+    mutating func release(to successor: NodeID?, isUnfit: Bool = false, at now: Instant) {
+        let highest = leader.highestUsed(
+            by: me,
+            promised: voter.promised,
+            isPending: recordState.after(.promised) != nil
+        )
+        publishing.ceaseReason = learner.decided?.leader == me ? .released : .succeeded
+        leader.disinherit()
+        abandonBallots()
+        guard highest > .zero else { return }
+        // Programs that still hold the leadership learn only now that it ends, as after a failed
+        // sync. They may use the rest of the lease to end, so the voters are not released from it.
+        if leader.isHeld { return }
+        voter.release(highest)
+        let release = Release(ballot: highest, successor: successor, isUnfit: isUnfit)
+        for node in learner.decided?.quorum.voters ?? [] where node != me {
+            ask(node, .release, .release(release), at: now)
+        }
+        // This node may lead again, but the other candidates go first.
+        candidate.wait(until: now + settings.lease)
+        candidate.departedLeader = me
+        leader.releaseUntil = now + settings.lease
+        if learner.decided?.quorum.isAlone(me) ?? false { endRelease(at: now) }
     }
 
-    // The pause of elections.
-
-    func pauseEnd(at now: Instant) -> Instant? {
-        guard let pause = learner.decided?.state.pause, pause.since == candidate.pause.since,
-            candidate.pause.until > now
-        else { return nil }
-        return candidate.pause.until
+    mutating func endRelease(at now: Instant) {
+        guard leader.releaseUntil != nil else { return }
+        leader.releaseUntil = nil
+        stopResending(.release)
+        if isLeaving { finishLeaving(at: now) }
     }
 
-    mutating func notePause(at now: Instant) {
-        guard let pause = learner.decided?.state.pause, pause.since != candidate.pause.since else {
+    // The other hosts.
+
+    /// It may come from the owner of the ballot, or from another voter that has heard it.
+    mutating func handleRelease(_ release: Release, at now: Instant) {
+        let node = release.ballot.owner
+        guard node != me else { return }
+        // The node has taken a higher ballot since, so this Release was delayed.
+        if voter.promised.owner == node, voter.promised > release.ballot { return }
+        let was = voter.voterGuard.released
+        voter.release(release.ballot)
+        // The canvass has answers of voters that were bound to that node. So it starts again.
+        if voter.voterGuard.released != was, case .canvassing = phase { abandonBallots() }
+        if heardLeader?.leader == node { heardLeader = nil }
+        // The Release of an earlier leader says nothing about the present one.
+        guard voter.promised.owner == node || learner.decided?.leader == node else { return }
+        candidate.departedLeader = node
+        candidate.departureCause = release.isUnfit ? .unhealthy : .stop
+        // A leader that stops hands over even during a pause. If it names no successor, none could
+        // take over, and any voter may now become the leader.
+        if release.successor == nil, learner.decided?.leader == node {
+            candidate.pause.until = .zero
+        }
+        // The named successor gets the time of one lease to begin, because its disk may be slow.
+        // The Release may arrive more than once.
+        if let named = release.successor, named != me {
+            if candidate.successor != named { candidate.backoffUntil = now + settings.lease }
+        } else {
+            candidate.backoffUntil = .zero
+        }
+        candidate.successor = release.successor
+    }
+
+    /// The voter has missed the Release of a former leader, which may have ended since (R18).
+    mutating func passOnRelease(to node: NodeID, boundBy ballot: Ballot) {
+        guard ballot > .zero, ballot.owner != me, voter.voterGuard.isReleased(ballot) else {
             return
         }
-        candidate.pause = PauseSeen(since: pause.since, until: now + pause.span)
+        let release = Release(
+            ballot: voter.voterGuard.released,
+            successor: candidate.successor,
+            isUnfit: candidate.departureCause == .unhealthy
+        )
+        send(to: node, .release(release))
     }
-}
 
-public enum ProtocolVersion {
-    public static let supported: ClosedRange<UInt8> = 1...1
+    // A hand-over without a command.
 
-    /// The version of messages to a peer: the one that the cluster has agreed on, or the nearest
-    /// that both hosts speak. If they have none in common, it is one of this host's own. Then the
-    /// peer cannot read the message, but learns who this host is.
-    public static func spoken(
-        agreed: UInt8,
-        by own: ClosedRange<UInt8>,
-        and other: ClosedRange<UInt8>
-    ) -> UInt8 {
-        let common = own.overlaps(other) ? own.clamped(to: other) : own
-        return min(max(agreed, common.lowerBound), common.upperBound)
+    /// Hands over to a ready host if this one is not ready, or to one with a higher priority.
+    mutating func preempt(
+        _ state: inout ClusterState,
+        after decided: Decree,
+        at now: Instant
+    ) -> Bool {
+        maintenance.waitsForHolders = false
+        guard pauseEnd(at: now) == nil else { return false }
+        let better =
+            own.isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now)
+        guard let better else { return false }
+        maintenance.waitsForHolders = leader.isHeld
+        if leader.isHeld { return false }
+        withPeer(better) { $0.vainHandovers += 1 }
+        (state.leader, state.epoch, state.cause) = (better, state.epoch + 1, .transfer)
+        return true
+    }
+
+    /// A ready host with a higher priority that has answered for long.
+    private func preferredSuccessor(by decided: Decree, at now: Instant) -> NodeID? {
+        guard let wait = settings.preemptAfter, maintenance.calledOffAt == nil,
+            let own = decided.state.member(me)
+        else { return nil }
+        return readySuccessors(by: decided, at: now).first { peer in
+            guard let member = decided.state.member(peer.id), member.priority > own.priority
+            else { return false }
+            // A host that was made the leader and never led may be reachable only from
+            // here. It waits longer.
+            let wait = wait * (1 << min(peer.vainHandovers, 10))
+            return now - max(peer.heartbeatHistory.readySince, maintenance.since) >= wait
+        }?.id
+    }
+
+    // SIGTERM. A leader first hands over, by a command to itself. A decree that is already proposed
+    // must be chosen before that, because a ballot has only one value for a slot (R13).
+
+    var stopPatience: Span { settings.heartbeat * 2 }
+
+    mutating func stop(at now: Instant) {
+        guard !isLeaving else { return }
+        isLeaving = true
+        if isHalted { return tell(.stopped) }
+        if carriesOut(at: now) {
+            leader.releaseUntil = now + settings.lease
+            let request = Ask(
+                id: RequestID(random.next()),
+                command: .transfer(to: nil),
+                force: true
+            )
+            queue.putBack(Order(ask: request, from: me, patience: now + stopPatience, isStop: true))
+        } else if learner.decided?.leader == me || phase == .holdingBallot {
+            release(to: nil, at: now)
+            if leader.releaseUntil == nil { finishLeaving(at: now) }
+        } else {
+            finishLeaving(at: now)
+        }
+    }
+
+    /// Whether the present proposal delays the stop for too long. Then this host releases its
+    /// leadership without naming a successor.
+    func isStopOverdue(at now: Instant) -> Bool {
+        guard isLeaving else { return false }
+        // The voters may be bound for longer than this lease lasted, so they must be released.
+        if leaseEnd(at: now) == nil { return true }
+        guard let request = leader.proposal else { return false }
+        return queue.waiting.contains {
+            $0.isStop && max($0.patience, request.sentAt + stopPatience) <= now
+        }
+    }
+
+    mutating func finishLeaving(at now: Instant) {
+        // A removed voter ends by itself when the new voters hold the decree (R22).
+        guard isLeaving, !isHalted, phase != .departing else { return }
+        if leaseEnd(at: now) != nil { release(to: nil, at: now) }
+        if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
+    }
+
+    mutating func stopped() {
+        halt()
+        tell(.stopped)
     }
 }

@@ -275,43 +275,6 @@ extension Replica {
         if leader.demand.length != asked { giveTime(at: now) }
     }
 
-    // The release of leadership.
-
-    /// Gives up leadership. All ballots are dropped before the voters are told (R18, release).
-    ///
-    /// - Parameter isUnfit: Whether the disk has failed or is too slow.
-    mutating func release(to successor: NodeID?, isUnfit: Bool = false, at now: Instant) {
-        let highest = leader.highestUsed(
-            by: me,
-            promised: voter.promised,
-            isPending: recordState.after(.promised) != nil
-        )
-        publishing.ceaseReason = learner.decided?.leader == me ? .released : .succeeded
-        leader.disinherit()
-        abandonBallots()
-        guard highest > .zero else { return }
-        // Programs that still hold the leadership learn only now that it ends, as after a failed
-        // sync. They may use the rest of the lease to end, so the voters are not released from it.
-        if leader.isHeld { return }
-        voter.release(highest)
-        let release = Release(ballot: highest, successor: successor, isUnfit: isUnfit)
-        for node in learner.decided?.quorum.voters ?? [] where node != me {
-            ask(node, .release, .release(release), at: now)
-        }
-        // This node may lead again, but the other candidates go first.
-        candidate.wait(until: now + settings.lease)
-        candidate.departedLeader = me
-        leader.releaseUntil = now + settings.lease
-        if learner.decided?.quorum.isAlone(me) ?? false { endRelease(at: now) }
-    }
-
-    mutating func endRelease(at now: Instant) {
-        guard leader.releaseUntil != nil else { return }
-        leader.releaseUntil = nil
-        stopResending(.release)
-        if isLeaving { finishLeaving(at: now) }
-    }
-
     // A restart.
 
     mutating func prepareRestart(grace: Span, at now: Instant) {

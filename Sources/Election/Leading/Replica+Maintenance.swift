@@ -49,11 +49,6 @@ struct Maintenance: Hashable, Sendable {
 extension Replica {
     /// Members that go down or come up within this time share a decree.
     private static var viewBatch: Span { .milliseconds(100) }
-    /// A learned address is written into a decree at most this often.
-    private static var moveInterval: Span { .milliseconds(10_000) }
-    /// A learned address is removed when its member was heard only from its own
-    /// addresses for this time.
-    private static var learnedKept: Span { .milliseconds(60_000) }
 
     mutating func beginMaintenance(epoch: UInt64, at now: Instant) {
         if maintenance.epoch != epoch { maintenance = Maintenance(epoch: epoch) }
@@ -171,112 +166,10 @@ extension Replica {
         return now - heartbeatHistory.steadySince >= heartbeatHistory.hold(settings.downAfter)
     }
 
-    /// A member that is heard from an unknown address gets it as its learned address. It loses that
-    /// address when another member is heard from there, or when it was heard from its own addresses
-    /// for a while. Only members that are heard now count: a former leader may have recorded a
-    /// newer address of the others.
-    private mutating func moveMembers(_ state: inout ClusterState, at now: Instant) -> Bool {
-        let before = state.members
-        for at in state.members.indices {
-            let member = state.members[at]
-            guard let learned = member.learnedAddress, location(of: member.id, at: now) != learned
-            else { continue }
-            if isHome(member.id, at: now) || isTaken(learned, from: member.id, in: state, at: now) {
-                state.members[at].learnedAddress = nil
-            }
-        }
-        let mayLearn = maintenance.movedAt.map { now - $0 >= Self.moveInterval } ?? true
-        for at in state.members.indices where mayLearn {
-            let member = state.members[at]
-            guard let address = location(of: member.id, at: now),
-                !member.allAddresses.contains(address),
-                !isTaken(address, from: member.id, in: state, at: now)
-            else { continue }
-            state.members[at].learnedAddress = address
-        }
-        if state.members == before { return false }
-        state.cause = .address
-        return true
-    }
-
-    func isHeard(_ node: NodeID, at now: Instant) -> Bool {
-        node == me || peer(node)?.isHeard(within: lately, at: now) ?? false
-    }
-
-    /// Whether another member is heard from this address: the address floats between hosts, or
-    /// belongs to a router that translates addresses.
-    private func isTaken(
-        _ address: String,
-        from member: NodeID,
-        in state: ClusterState,
-        at now: Instant
-    ) -> Bool {
-        state.members.contains { other in
-            guard other.id != member, isHeard(other.id, at: now) else { return false }
-            return location(of: other.id, at: now).map { $0 == address }
-                ?? other.addresses.contains(address)
-        }
-    }
-
-    private func isHome(_ node: NodeID, at now: Instant) -> Bool {
-        guard let since = peer(node)?.isHomeSince, isHeard(node, at: now) else { return false }
-        return now - since >= Self.learnedKept
-    }
-
-    private func location(of node: NodeID, at now: Instant) -> String? {
-        if node == me { return ownLocation(at: now) }
-        return isHeard(node, at: now) ? peer(node)?.location : nil
-    }
-
-    /// This host's address, as the first candidate after it sees it. A host cannot see its own
-    /// address. Hosts in different networks may see different ones, so only one counts.
-    private func ownLocation(at now: Instant) -> String? {
-        guard let decided = learner.decided, peers.contains(where: { $0.ownLocation != nil }) else {
-            return nil
-        }
-        let others = Succession.successors(of: decided) + decided.state.members.map(\.id)
-        let first = others.lazy.compactMap { peer($0) }
-            .first { $0.isHeard(within: lately, at: now) }
-        return first?.ownLocation
-    }
-
     /// Removes a pause that has ended, so that no host counts it again after a start.
     private func endPause(_ state: inout ClusterState, at now: Instant) -> Bool {
         guard state.pause != nil, pauseEnd(at: now) == nil else { return false }
         ChangeRules.resume(&state)
         return true
-    }
-
-    /// Hands over to a ready host if this one is not ready, or to one with a higher priority.
-    private mutating func preempt(
-        _ state: inout ClusterState,
-        after decided: Decree,
-        at now: Instant
-    ) -> Bool {
-        maintenance.waitsForHolders = false
-        guard pauseEnd(at: now) == nil else { return false }
-        let better =
-            own.isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now)
-        guard let better else { return false }
-        maintenance.waitsForHolders = leader.isHeld
-        if leader.isHeld { return false }
-        withPeer(better) { $0.vainHandovers += 1 }
-        (state.leader, state.epoch, state.cause) = (better, state.epoch + 1, .transfer)
-        return true
-    }
-
-    /// A ready host with a higher priority that has answered for long.
-    private func preferredSuccessor(by decided: Decree, at now: Instant) -> NodeID? {
-        guard let wait = settings.preemptAfter, maintenance.calledOffAt == nil,
-            let own = decided.state.member(me)
-        else { return nil }
-        return readySuccessors(by: decided, at: now).first { peer in
-            guard let member = decided.state.member(peer.id), member.priority > own.priority
-            else { return false }
-            // A host that was made the leader and never led may be reachable only from
-            // here. It waits longer.
-            let wait = wait * (1 << min(peer.vainHandovers, 10))
-            return now - max(peer.heartbeatHistory.readySince, maintenance.since) >= wait
-        }?.id
     }
 }

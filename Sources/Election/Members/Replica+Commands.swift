@@ -2,10 +2,8 @@
 
 import Paxos
 
-// Commands of operators, and the stop of this host.
-
 extension Replica {
-    private func carriesOut(at now: Instant) -> Bool {
+    func carriesOut(at now: Instant) -> Bool {
         leaseEnd(at: now) != nil && phase == .holdingBallot
     }
 
@@ -103,7 +101,7 @@ extension Replica {
         reply(to: order, .postponed("too many commands wait; try again in a moment"))
     }
 
-    private mutating func reply(to order: Order, _ outcome: Outcome, after: RecordID? = nil) {
+    mutating func reply(to order: Order, _ outcome: Outcome, after: RecordID? = nil) {
         if order.isStop { return }
         if order.from == me { return tell(.answered(order.id, outcome), after: after) }
         let answer = AskAnswer(id: order.id, outcome: outcome)
@@ -142,14 +140,7 @@ extension Replica {
                     reply(to: order, .done(slot: decided.slot), after: recordState.after(.decided))
                     continue
                 }
-                if state.leader != me, leader.isHeld {
-                    var order = order
-                    order.waitsForHolders = true
-                    // The patience for other conditions begins after that.
-                    order.patience = now + settings.heartbeat * 4
-                    queue.putBack(order)
-                    return nil
-                }
+                if state.leader != me, waitForHolders(order, at: now) { return nil }
                 state.cause = order.isStop ? .stop : state.cause
                 if order.ask.command == .remove(name: order.from.name) { state.cause = .left }
                 state.askedBy = order.from.name
@@ -216,14 +207,6 @@ extension Replica {
         )
     }
 
-    private mutating func callOffHandover(_ why: String, at now: Instant) {
-        leader.callOffTransition(at: now)
-        for order in queue.callOff() { reply(to: order, .refused(why)) }
-        if maintenance.waitsForHolders {
-            (maintenance.waitsForHolders, maintenance.calledOffAt) = (false, now)
-        }
-    }
-
     mutating func settleOrder(_ decree: Decree, at now: Instant) {
         // The successor must have this decree on disk, and reports that with its next reply.
         for at in queue.waiting.indices where queue.waiting[at].isStop {
@@ -231,54 +214,5 @@ extension Replica {
         }
         guard let order = queue.settle(by: decree) else { return }
         reply(to: order, .done(slot: decree.slot), after: recordState.after(.decided))
-    }
-
-    // SIGTERM. A leader first hands over, by a command to itself. A decree that is already proposed
-    // must be chosen before that, because a ballot has only one value for a slot (R13).
-
-    private var stopPatience: Span { settings.heartbeat * 2 }
-
-    private mutating func stop(at now: Instant) {
-        guard !isLeaving else { return }
-        isLeaving = true
-        if isHalted { return tell(.stopped) }
-        if carriesOut(at: now) {
-            leader.releaseUntil = now + settings.lease
-            let request = Ask(
-                id: RequestID(random.next()),
-                command: .transfer(to: nil),
-                force: true
-            )
-            queue.putBack(Order(ask: request, from: me, patience: now + stopPatience, isStop: true))
-        } else if learner.decided?.leader == me || phase == .holdingBallot {
-            release(to: nil, at: now)
-            if leader.releaseUntil == nil { finishLeaving(at: now) }
-        } else {
-            finishLeaving(at: now)
-        }
-    }
-
-    /// Whether the present proposal delays the stop for too long. Then this host releases its
-    /// leadership without naming a successor.
-    func isStopOverdue(at now: Instant) -> Bool {
-        guard isLeaving else { return false }
-        // The voters may be bound for longer than this lease lasted, so they must be released.
-        if leaseEnd(at: now) == nil { return true }
-        guard let request = leader.proposal else { return false }
-        return queue.waiting.contains {
-            $0.isStop && max($0.patience, request.sentAt + stopPatience) <= now
-        }
-    }
-
-    mutating func finishLeaving(at now: Instant) {
-        // A removed voter ends by itself when the new voters hold the decree (R22).
-        guard isLeaving, !isHalted, phase != .departing else { return }
-        if leaseEnd(at: now) != nil { release(to: nil, at: now) }
-        if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
-    }
-
-    mutating func stopped() {
-        halt()
-        tell(.stopped)
     }
 }

@@ -63,6 +63,20 @@ extension Replica {
         return due
     }
 
+    func pauseEnd(at now: Instant) -> Instant? {
+        guard let pause = learner.decided?.state.pause, pause.since == candidate.pause.since,
+            candidate.pause.until > now
+        else { return nil }
+        return candidate.pause.until
+    }
+
+    mutating func notePause(at now: Instant) {
+        guard let pause = learner.decided?.state.pause, pause.since != candidate.pause.since else {
+            return
+        }
+        candidate.pause = PauseSeen(since: pause.since, until: now + pause.span)
+    }
+
     /// While elections are paused, only the leader may become a candidate again.
     private var silentUntil: Instant? {
         learner.decided?.leader == me ? nil : pauseEnd(at: lastStep)
@@ -230,19 +244,6 @@ extension Replica {
             }
         default: break
         }
-    }
-
-    /// The voter has missed the Release of a former leader, which may have ended since (R18).
-    private mutating func passOnRelease(to node: NodeID, boundBy ballot: Ballot) {
-        guard ballot > .zero, ballot.owner != me, voter.voterGuard.isReleased(ballot) else {
-            return
-        }
-        let release = Release(
-            ballot: voter.voterGuard.released,
-            successor: candidate.successor,
-            isUnfit: candidate.departureCause == .unhealthy
-        )
-        send(to: node, .release(release))
     }
 
     /// This host's voter has promised or granted something to another node.

@@ -174,36 +174,6 @@ extension Replica {
         }
     }
 
-    /// It may come from the owner of the ballot, or from another voter that has heard it.
-    mutating func handleRelease(_ release: Release, at now: Instant) {
-        let node = release.ballot.owner
-        guard node != me else { return }
-        // The node has taken a higher ballot since, so this Release was delayed.
-        if voter.promised.owner == node, voter.promised > release.ballot { return }
-        let was = voter.voterGuard.released
-        voter.release(release.ballot)
-        // The canvass has answers of voters that were bound to that node. So it starts again.
-        if voter.voterGuard.released != was, case .canvassing = phase { abandonBallots() }
-        if heardLeader?.leader == node { heardLeader = nil }
-        // The Release of an earlier leader says nothing about the present one.
-        guard voter.promised.owner == node || learner.decided?.leader == node else { return }
-        candidate.departedLeader = node
-        candidate.departureCause = release.isUnfit ? .unhealthy : .stop
-        // A leader that stops hands over even during a pause. If it names no successor, none could
-        // take over, and any voter may now become the leader.
-        if release.successor == nil, learner.decided?.leader == node {
-            candidate.pause.until = .zero
-        }
-        // The named successor gets the time of one lease to begin, because its disk may be slow.
-        // The Release may arrive more than once.
-        if let named = release.successor, named != me {
-            if candidate.successor != named { candidate.backoffUntil = now + settings.lease }
-        } else {
-            candidate.backoffUntil = .zero
-        }
-        candidate.successor = release.successor
-    }
-
     /// This writes nothing and promises nothing (R19, canvass).
     mutating func handleCanvass(_ canvass: Canvass, from node: NodeID, at now: Instant) {
         let serves: Bool

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Paxos
+
+extension Replica {
+    /// A learned address is written into a decree at most this often.
+    private static var moveInterval: Span { .milliseconds(10_000) }
+    /// A learned address is removed when its member was heard only from its own
+    /// addresses for this time.
+    private static var learnedKept: Span { .milliseconds(60_000) }
+
+    mutating func located(_ node: NodeID, _ address: String?, at now: Instant) {
+        let length = address?.utf8.count ?? 0
+        guard node != me, isMember(node), length <= Member.addressLength else { return }
+        withPeer(node) { peer in
+            peer.location = address
+            peer.isHomeSince = address == nil ? peer.isHomeSince ?? now : nil
+        }
+    }
+
+    /// The address that a member's messages come from; nil if the decree has that address.
+    func newAddress(of node: NodeID, by decree: Decree) -> String? {
+        guard let at = place(of: node), let address = peers[at].location,
+            let member = decree.state.member(node), !member.allAddresses.contains(address)
+        else { return nil }
+        return address
+    }
+
+    /// A member that is heard from an unknown address gets it as its learned address. It loses that
+    /// address when another member is heard from there, or when it was heard from its own addresses
+    /// for a while. Only members that are heard now count: a former leader may have recorded a
+    /// newer address of the others.
+    mutating func moveMembers(_ state: inout ClusterState, at now: Instant) -> Bool {
+        let before = state.members
+        for at in state.members.indices {
+            let member = state.members[at]
+            guard let learned = member.learnedAddress, location(of: member.id, at: now) != learned
+            else { continue }
+            if isHome(member.id, at: now) || isTaken(learned, from: member.id, in: state, at: now) {
+                state.members[at].learnedAddress = nil
+            }
+        }
+        let mayLearn = maintenance.movedAt.map { now - $0 >= Self.moveInterval } ?? true
+        for at in state.members.indices where mayLearn {
+            let member = state.members[at]
+            guard let address = location(of: member.id, at: now),
+                !member.allAddresses.contains(address),
+                !isTaken(address, from: member.id, in: state, at: now)
+            else { continue }
+            state.members[at].learnedAddress = address
+        }
+        if state.members == before { return false }
+        state.cause = .address
+        return true
+    }
+
+    /// Whether another member is heard from this address: the address floats between hosts, or
+    /// belongs to a router that translates addresses.
+    private func isTaken(
+        _ address: String,
+        from member: NodeID,
+        in state: ClusterState,
+        at now: Instant
+    ) -> Bool {
+        state.members.contains { other in
+            guard other.id != member, isHeard(other.id, at: now) else { return false }
+            return location(of: other.id, at: now).map { $0 == address }
+                ?? other.addresses.contains(address)
+        }
+    }
+
+    private func isHome(_ node: NodeID, at now: Instant) -> Bool {
+        guard let since = peer(node)?.isHomeSince, isHeard(node, at: now) else { return false }
+        return now - since >= Self.learnedKept
+    }
+
+    private func location(of node: NodeID, at now: Instant) -> String? {
+        if node == me { return ownLocation(at: now) }
+        return isHeard(node, at: now) ? peer(node)?.location : nil
+    }
+
+    /// This host's address, as the first candidate after it sees it. A host cannot see its own
+    /// address. Hosts in different networks may see different ones, so only one counts.
+    private func ownLocation(at now: Instant) -> String? {
+        guard let decided = learner.decided, peers.contains(where: { $0.ownLocation != nil }) else {
+            return nil
+        }
+        let others = Succession.successors(of: decided) + decided.state.members.map(\.id)
+        let first = others.lazy.compactMap { peer($0) }
+            .first { $0.isHeard(within: lately, at: now) }
+        return first?.ownLocation
+    }
+}
