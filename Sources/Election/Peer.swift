@@ -2,83 +2,87 @@
 
 import Paxos
 
-/// Another node as this replica knows it, and the requests that it has not answered yet.
+/// Another node as this replica knows it.
 struct Peer: Hashable, Sendable {
     let id: NodeID
+    var requests = Retransmission()
+    var copies = CopyDetector()
+    var address = ObservedAddress()
 
-    var heardAt: Instant?
+    private(set) var heardAt: Instant?
     /// Whether its last message named another cluster.
-    var isOfOtherCluster = false
+    private(set) var isOfOtherCluster = false
     /// When it last answered. Unlike `heardAt`, this shows that it receives this host's messages.
-    var repliedAt: Instant?
+    private(set) var repliedAt: Instant?
     /// Since when a canvass has been without an answer.
-    var unansweredSince: Instant?
-    var roundTrip = RoundTrip()
-    /// Requests are not repeated sooner, however short the round trip is.
-    var shortestTimeout = Span.zero
-    var shownSlot: Slot = 0
+    private(set) var unansweredSince: Instant?
+    private(set) var shownSlot: Slot = 0
     /// The newest slot that it holds on disk, and when it last reported one.
-    var durableSlot: Slot = 0
-    var durableAt: Instant?
-    var offeredSlot: Slot = 0
-    var offeredAt = Instant.zero
+    private(set) var durableSlot: Slot = 0
+    private(set) var durableAt: Instant?
+    private var offeredSlot: Slot = 0
+    private var offeredAt = Instant.zero
     /// When it was last told that this host lags.
-    var pulledAt: Instant?
+    private var pulledAt: Instant?
     /// By the leader's last heartbeat.
-    var isHeardByLeader = false
+    private(set) var isHeardByLeader = false
     /// By its last ack, or by the leader's last heartbeat.
-    var isReady = true
+    private(set) var isReady = true
     /// When it was last heard as the leader.
-    var ledAt: Instant?
+    private(set) var ledAt: Instant?
     /// How often this host made it the leader without a command, since it was last heard as the
     /// leader.
-    var vainHandovers = 0
+    private(set) var failedHandovers = 0
     var heartbeatHistory = HeartbeatHistory()
     /// The members that it hears although they are down by the decree.
-    var alsoHears: [NodeID] = []
-    /// The address that its messages come from, if that is not one of its own.
-    var location: String?
-    /// Since when its messages come from its own addresses; nil if they do not.
-    var isHomeSince: Instant?
-    /// The address that this host's messages come from, by its last answer; nil if the
-    /// decree has that address.
-    var ownLocation: String?
-    /// The last reported reason why it may not join, and when that was reported.
-    var joinTold = ""
-    var joinToldAt: Instant?
-    var contradictedAt: Instant?
+    private(set) var alsoHears: [NodeID] = []
+    var joinRefusal = RepeatedNotice()
+    private var contradictedAt: Instant?
 
-    var versions: ClosedRange<UInt8>?
-    /// The highest known write number of its record (R23).
-    private(set) var writeNumber: UInt64 = 0
-    var writeHeardAt = Instant.zero
-    /// The run that reported that write itself; nil if another host reported it, or if the run has
-    /// not greeted this host.
-    private(set) var writeRun: UInt64?
-    /// The start of the session over which `run` has greeted this host.
-    var greetedOver = Instant.zero
-    /// Its present run, since when it is known, and the runs that it has replaced (R23b).
-    var run: UInt64?
-    var runSince = Instant.zero
-    var replacedRuns: [UInt64] = []
-    /// Until then, two copies of the node count as running.
-    var copiedUntil = Instant.zero
-    /// The start of the session over which it was last heard.
-    var session = Instant.zero
-
-    /// At most one of each kind.
-    var wanted: [Wanted] = []
+    private(set) var versions: ClosedRange<UInt8>?
 
     init(_ id: NodeID) { self.id = id }
 
-    /// Notes a write of its record (R23). The run is nil if it is not certain.
-    mutating func wrote(_ number: UInt64, in run: UInt64? = nil, at now: Instant) {
-        guard number > writeNumber else { return }
-        (writeNumber, writeHeardAt, writeRun) = (number, now, run)
+    var roundTrip: RoundTrip { requests.roundTrip }
+
+    mutating func heard(showing slot: Slot, newest: Slot, at now: Instant) {
+        (heardAt, isOfOtherCluster, shownSlot) = (now, false, max(shownSlot, slot))
+        if shownSlot >= newest { requests.stopResending(.decided) }
+        requests.resendSoon(at: now)
     }
 
-    /// The run that sends over the newest session; nil if that is not certain.
-    var speaker: UInt64? { session == greetedOver ? run : nil }
+    /// Returns whether two copies of it are running (R23b).
+    mutating func greeted(_ hello: Hello, session: Instant, quiet: Span, at now: Instant) -> Bool {
+        versions = hello.versions
+        let before = copies.run
+        let isCopy = copies.greeted(hello, session: session, quiet: quiet, at: now)
+        // A new run may have lost its last decree (R5).
+        if before != nil, copies.run != before { shownSlot = 0 }
+        return isCopy
+    }
+
+    mutating func acknowledged(_ ack: Ack, at now: Instant) {
+        requests.roundTrip.sample(now - ack.sentAt)
+        holds(ack.durableSlot, at: now)
+        isReady = ack.isReady
+    }
+
+    mutating func answered(_ beat: UInt64, with ack: Ack, gap: Span, at now: Instant) {
+        heartbeatHistory.answered(beat, gap: gap, at: now)
+        if !ack.isReady { heartbeatHistory.wasUnready(at: now) }
+        alsoHears = ack.alsoHears
+    }
+
+    mutating func described(by entry: Heartbeat.TableEntry, at now: Instant) {
+        (isHeardByLeader, isReady) = (entry.isHeard, entry.isReady)
+        copies.wrote(entry.writeNumber, at: now)
+    }
+
+    mutating func nominated() { failedHandovers += 1 }
+
+    mutating func leads(at now: Instant) { (failedHandovers, ledAt) = (0, now) }
+
+    mutating func canvassed(at now: Instant) { unansweredSince = unansweredSince ?? now }
 
     mutating func holds(_ slot: Slot, at now: Instant) {
         durableSlot = max(durableSlot, slot)
@@ -105,98 +109,32 @@ struct Peer: Hashable, Sendable {
         return true
     }
 
-    /// Heartbeats measure round trips for leaders only, so a host that never led has only this
-    /// measure. It is too long if the first of several copies was lost.
-    mutating func answeredCanvass(at now: Instant) {
-        guard let canvass = wanted.first(where: { $0.kind == .canvass }) else { return }
-        roundTrip.sample(now - canvass.since)
+    /// Whether to ask it for its decree now. If that decree was refused, the pause is at least
+    /// `longPause`, because the node would send the whole decree again at once.
+    mutating func pull(longPause: Span, at now: Instant) -> Bool {
+        let isDoubted = contradictedAt.map { now - $0 < .reportPause } ?? false
+        return pulledAt.note(now, after: max(isDoubted ? longPause : .zero, roundTrip.timeout))
     }
 
-    // Requests.
+    // These two return whether to report it.
 
-    mutating func ask(
-        _ kind: Wanted.Kind,
-        _ envelope: Envelope,
-        after: RecordID? = nil,
-        sync: Span,
-        at now: Instant
-    ) {
-        stopResending(kind)
-        if kind == .canvass { unansweredSince = unansweredSince ?? now }
-        // A request that has not left yet is not due.
-        let due = after == nil ? now + timeout(of: kind, sync) : .never
-        wanted.append(
-            Wanted(kind: kind, since: now, envelope: envelope, after: after, due: due)
-        )
+    mutating func namedOtherCluster(at now: Instant) -> Bool {
+        isOfOtherCluster = true
+        return heardAt.note(now, after: .reportPause)
     }
 
-    /// The limit also holds for slow disks, because a sync of this host may once have hung.
-    private func timeout(of kind: Wanted.Kind, _ sync: Span) -> Span {
-        let wait = max(roundTrip.timeout, shortestTimeout)
-        return min(wait + (kind.waitsForDisk ? sync : .zero), RoundTrip.longest)
+    mutating func contradicted(at now: Instant) -> Bool {
+        contradictedAt.note(now, after: .reportPause)
     }
 
-    mutating func stored(_ id: RecordID, sync: Span, at now: Instant) {
-        for at in wanted.indices where wanted[at].after == id {
-            wanted[at].after = nil
-            wanted[at].due = now + timeout(of: wanted[at].kind, sync)
-        }
-    }
-
-    /// Returns the requests that are due again: the same bytes under the same number.
-    mutating func resend(sync: Span, at now: Instant) -> [Envelope] {
-        guard wanted.contains(where: { $0.due <= now }) else { return [] }
-        roundTrip.doubled()
-        var late: [Envelope] = []
-        for at in wanted.indices where wanted[at].due <= now {
-            wanted[at].envelope.attempt += 1
-            wanted[at].due = now + timeout(of: wanted[at].kind, sync)
-            late.append(wanted[at].envelope)
-        }
-        return late
-    }
-
-    /// The node was heard, so its open requests are due now if they were repeated more than once.
-    /// After a single repetition they are not: an answer that leaves a request open must not cause
-    /// the next copy of it.
-    mutating func resendSoon(at now: Instant) {
-        defer { roundTrip.heard() }
-        guard roundTrip.backoff > 1 else { return }
-        for at in wanted.indices where wanted[at].after == nil { wanted[at].due = now }
-    }
-
-    mutating func stopResending(_ kind: Wanted.Kind) {
-        // This runs at every step, and usually nothing is open.
-        guard !wanted.isEmpty else { return }
-        wanted.removeAll { $0.kind == kind }
-    }
-}
-
-/// A request that is sent again, unchanged, until it is answered or no longer needed.
-struct Wanted: Hashable, Sendable {
-    enum Kind: Hashable, Sendable {
-        case hello, canvass, prepare, accept, release, decided, ask, join
-
-        /// Whether the peer must write its record before it answers, which takes about as
-        /// long as a write here.
-        var waitsForDisk: Bool { self == .prepare || self == .accept }
-    }
-
-    let kind: Kind
-    let since: Instant
-    var envelope: Envelope
-    /// The write that must be on disk before it is sent; nil once it was sent.
-    var after: RecordID?
-    var due: Instant
-
-    /// After so many repetitions without an answer, a decree, a greeting or a request to join is
-    /// given up until the peer is heard or a new session begins. Any message of the peer shows that
-    /// it still lags.
-    private static let attemptsLimit = 8
-
-    var isInVain: Bool {
-        guard envelope.attempt >= Self.attemptsLimit else { return false }
-        return kind == .decided || kind == .hello || kind == .join
+    mutating func forgetIncidentals() {
+        requests.forgetIncidentals()
+        copies.forgetIncidentals()
+        (address, heartbeatHistory) = (ObservedAddress(), HeartbeatHistory())
+        (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)
+        (alsoHears, joinRefusal, contradictedAt) = ([], RepeatedNotice(), nil)
+        if heardAt != nil { heardAt = .never }
+        if durableAt != nil { durableAt = .never }
     }
 }
 
@@ -209,60 +147,7 @@ extension Instant? {
     }
 }
 
-/// The time to wait for an answer before a request is sent again: RFC 6298, with other bounds.
-///
-/// Samples come from heartbeats. Each has its own time of sending, so an answer belongs to exactly
-/// one request (Karn's algorithm). The only others are from canvasses.
-package struct RoundTrip: Hashable, Sendable {
-    private(set) var smoothed: Span?
-    private(set) var variation = Span.zero
-    /// Falls to a shorter sample at once, and rises slowly.
-    private var fastest = Span.zero
-    private(set) var backoff = 0
-
-    static let shortest = Span.milliseconds(5)
-    package static let longest = Span.milliseconds(500)
-    package static let beforeAnySample = Span.milliseconds(10)
-    /// A longer round trip or sync counts as this one, because sums of them must not overflow. A
-    /// peer may send any time, and a disk may hang for hours.
-    static let longestSample = Span.milliseconds(60_000)
-
-    /// RFC 6298, 2.2 and 2.3.
-    mutating func sample(_ measured: Span) {
-        guard measured >= .zero else { return }
-        let time = min(measured, Self.longestSample)
-        guard let smoothed else {
-            (smoothed, fastest) = (time, time)
-            variation = time / 2
-            return
-        }
-        fastest = min(time, fastest + (time - fastest) / 32)
-        let error = Span(nanoseconds: abs((smoothed - time).nanoseconds))
-        variation = (variation * 3 + error) / 4
-        self.smoothed = (smoothed * 7 + time) / 8
-    }
-
-    var worst: Span { (smoothed ?? .zero) + variation * 4 }
-
-    /// The time to wait (RFC 6298, 2.3 and 5.5).
-    var timeout: Span {
-        let base = smoothed == nil ? Self.beforeAnySample : worst
-        let bounded = max(base, Self.shortest)
-        return min(bounded * (1 << min(backoff, 10)), Self.longest)
-    }
-
-    /// The time to wait for an Ack. It is longer than the round trip even if that never varies
-    /// (G in RFC 6298, 2.3).
-    ///
-    /// - Parameter isLate: Whether an Ack is overdue already. Then a few slow samples, as on a busy
-    ///   host, must not use up the time for retries.
-    func heartbeatTimeout(isLate: Bool) -> Span {
-        guard let smoothed else { return Self.beforeAnySample }
-        let patient = max(worst, smoothed + Self.shortest)
-        return isLate ? min(patient, fastest * 2 + Self.shortest) : patient
-    }
-
-    mutating func doubled() { backoff = min(backoff + 1, 10) }
-
-    mutating func heard() { backoff = 0 }
+extension Span {
+    /// The same mistake of another host is reported at most once in this time.
+    static var reportPause: Span { .milliseconds(60_000) }
 }

@@ -15,11 +15,9 @@ extension Replica {
         random = SplitMix64(seed: 0)
         recordState.forgetIncidentals()
         candidate.forgetIncidentals(promised: voter.promised, at: now)
-        leader.demand.end()
-        (leader.renewal, leader.joins) = (Renewal(), JoinBurst())
-        if leader.nextHeartbeat <= now { leader.nextHeartbeat = .zero }
+        leader.forgetIncidentals(at: now)
         (maintenance, joining) = (Maintenance(), Joining())
-        for at in queue.waiting.indices { queue.waiting[at].patience = .zero }
+        queue.forgetIncidentals()
         if let heardLeader, heardLeader.until <= now { self.heardLeader = nil }
         if case .canvassing(var canvassing) = phase {
             canvassing.replies.sort { $0.node < $1.node }
@@ -30,41 +28,6 @@ extension Replica {
     }
 }
 
-extension Peer {
-    fileprivate mutating func forgetIncidentals() {
-        roundTrip = RoundTrip()
-        (pulledAt, ledAt) = (nil, nil)
-        (offeredSlot, offeredAt) = (0, .zero)
-        (runSince, session, writeHeardAt, greetedOver) = (.zero, .zero, .zero, .zero)
-        heartbeatHistory = HeartbeatHistory()
-        (alsoHears, joinTold, joinToldAt, contradictedAt) = ([], "", nil, nil)
-        (location, ownLocation, isHomeSince) = (nil, nil, nil)
-        if heardAt != nil { heardAt = .never }
-        if durableAt != nil { durableAt = .never }
-        stopResending(.hello)
-        for at in wanted.indices {
-            wanted[at].due = .never
-            wanted[at].envelope.forgetIncidentals()
-        }
-        wanted.sort { $0.kind.rank < $1.kind.rank }
-    }
-}
-
 extension Envelope {
     mutating func forgetIncidentals() { (number, attempt, isInDoubt) = (0, 0, false) }
-}
-
-extension Wanted.Kind {
-    fileprivate var rank: Int {
-        switch self {
-        case .hello: 0
-        case .canvass: 1
-        case .prepare: 2
-        case .accept: 3
-        case .release: 4
-        case .decided: 5
-        case .ask: 6
-        case .join: 7
-        }
-    }
 }

@@ -41,14 +41,15 @@ extension Replica {
         // It does not count.
         guard node != me, !isHalted else { return }
         if let theirs = message.cluster, let ours = learner.decided?.cluster, theirs != ours {
-            let isNews = withPeer(node) { peer in
-                peer.isOfOtherCluster = true
-                return peer.heardAt.note(now, after: Self.toldAgain)
-            }
+            let isNews = withPeer(node) { $0.namedOtherCluster(at: now) }
             if isNews { tell(.otherCluster(node)) }
             return
         }
-        noteHeard(node, slot: message.slot, session: session, at: now)
+        let (newest, quiet) = (learner.slot, quietOfCopies)
+        withPeer(node) { peer in
+            peer.copies.heard(over: session, quiet: quiet, at: now)
+            peer.heard(showing: message.slot, newest: newest, at: now)
+        }
         if case .hello(let hello) = message.body {
             greeted(hello, by: node, session: session, at: now)
         } else if isCopied(node, at: now), !message.body.isDecided {
@@ -61,26 +62,6 @@ extension Replica {
         // This comes after the message, because a Decided may just have closed the gap.
         if message.slot < learner.slot { offerDecree(to: node, at: now) }
         if message.slot > learner.slot { pull(from: node, at: now) }
-    }
-
-    private mutating func noteHeard(
-        _ node: NodeID,
-        slot: Slot,
-        session: Instant,
-        at now: Instant
-    ) {
-        let (newest, quiet) = (learner.slot, quietOfCopies)
-        withPeer(node) { peer in
-            (peer.heardAt, peer.isOfOtherCluster) = (now, false)
-            // Two copies do not greet this host again. While messages alternate between
-            // their sessions, both are running (R23). A single run that sets up a new
-            // session changes only once.
-            if peer.session != session, peer.copiedUntil > now { peer.copiedUntil = now + quiet }
-            peer.session = session
-            peer.shownSlot = max(peer.shownSlot, slot)
-            if peer.shownSlot >= newest { peer.stopResending(.decided) }
-            peer.resendSoon(at: now)
-        }
     }
 
     /// Sends the newest decree to a node that lags, even if it is not a member. If the node has
@@ -102,12 +83,7 @@ extension Replica {
     /// asks for nothing else.
     private mutating func pull(from node: NodeID, at now: Instant) {
         let lately = lately
-        let isDue = withPeer(node) { peer in
-            // A node whose decree was refused would send the whole decree again at once.
-            let isDoubted = peer.contradictedAt.map { now - $0 < Self.toldAgain } ?? false
-            let pause = isDoubted ? max(lately, peer.roundTrip.timeout) : peer.roundTrip.timeout
-            return peer.pulledAt.note(now, after: pause)
-        }
+        let isDue = withPeer(node) { $0.pull(longPause: lately, at: now) }
         if isDue { refuse(node, .zero, .behind, at: now) }
     }
 
@@ -187,7 +163,8 @@ extension Replica {
         let envelope = envelope(to: node, body, isInDoubt: isSilent(node, at: now))
         post(envelope, after: after)
         let sync = recordState.syncTime
-        withPeer(node) { $0.ask(kind, envelope, after: after, sync: sync, at: now) }
+        withPeer(node) { $0.requests.ask(kind, envelope, after: after, sync: sync, at: now) }
+        if kind == .canvass { withPeer(node) { $0.canvassed(at: now) } }
     }
 
     /// Greets a node over a new session (R23). The greeting is repeated until the node
@@ -196,8 +173,8 @@ extension Replica {
         let envelope = envelope(to: node, .hello(hello(to: node)))
         outgoing.effects.messages.append(envelope)
         withPeer(node) { peer in
-            peer.stopResending(.hello)
-            if peer.run == nil { peer.ask(.hello, envelope, sync: .zero, at: now) }
+            peer.requests.stopResending(.hello)
+            if peer.copies.run == nil { peer.requests.ask(.hello, envelope, sync: .zero, at: now) }
         }
     }
 
@@ -207,11 +184,11 @@ extension Replica {
     /// before that, even if other hosts have reported it.
     func hello(to node: NodeID) -> Hello {
         var heard: [HeardNumber] = []
-        for at in peers.indices where peers[at].writeNumber > 0 {
-            let number = HeardNumber(node: peers[at].id, number: peers[at].writeNumber)
+        for at in peers.indices where peers[at].copies.writeNumber > 0 {
+            let number = HeardNumber(node: peers[at].id, number: peers[at].copies.writeNumber)
             if number.node != node {
                 heard.append(number)
-            } else if peers[at].run != nil {
+            } else if peers[at].copies.run != nil {
                 // The receiver's own number comes first, because the list has a limit.
                 heard.insert(number, at: 0)
             }
@@ -221,7 +198,7 @@ extension Replica {
             writeNumber: recordState.written,
             heard: Array(heard.prefix(ClusterState.memberLimit)),
             versions: own.versions,
-            writeRun: peer(node)?.writeRun
+            writeRun: peer(node)?.copies.writeRun
         )
     }
 
@@ -235,27 +212,29 @@ extension Replica {
     }
 
     mutating func resend(at now: Instant) {
-        for at in peers.indices where !peers[at].wanted.isEmpty {
-            outgoing.effects.messages += peers[at].resend(sync: recordState.syncTime, at: now)
-            guard peers[at].wanted.contains(where: \.isInVain) else { continue }
+        for at in peers.indices where !peers[at].requests.wanted.isEmpty {
+            outgoing.effects.messages += peers[at].requests.resend(
+                sync: recordState.syncTime,
+                at: now
+            )
+            guard peers[at].requests.wanted.contains(where: \.isExhausted) else { continue }
             // A host that no voter has greeted may not answer and sends no other requests. So it
             // never gives up its greetings.
-            let isAwake = isAwake
-            peers[at].wanted.removeAll { $0.isInVain && ($0.kind != .hello || isAwake) }
+            peers[at].requests.dropExhausted(keepingHello: !isAwake)
         }
     }
 
     func isAsking(_ node: NodeID, _ kind: Wanted.Kind) -> Bool {
-        peer(node)?.wanted.contains { $0.kind == kind } ?? false
+        peer(node)?.requests.wanted.contains { $0.kind == kind } ?? false
     }
 
     mutating func stopResending(_ kind: Wanted.Kind, to node: NodeID) {
         guard let at = place(of: node) else { return }
-        peers[at].stopResending(kind)
+        peers[at].requests.stopResending(kind)
     }
 
     mutating func stopResending(_ kind: Wanted.Kind) {
-        for at in peers.indices { peers[at].stopResending(kind) }
+        for at in peers.indices { peers[at].requests.stopResending(kind) }
     }
 
     mutating func stopResendingCandidacy() {
@@ -297,7 +276,7 @@ extension Replica {
 
     mutating func noteWrite(_ number: UInt64, of node: NodeID, at now: Instant) {
         guard node != me else { return }
-        withPeer(node) { $0.wrote(number, in: $0.speaker, at: now) }
+        withPeer(node) { $0.copies.wrote(number, in: $0.copies.speaker, at: now) }
     }
 
     func spoken(by node: NodeID) -> ClosedRange<UInt8>? {
@@ -320,15 +299,12 @@ extension Replica {
         let isVoter = isVoter
         for member in decided.state.members where member.id != me {
             let wait = isVoter && member.role.votes ? .zero : RoundTrip.shortest * observers
-            withPeer(member.id) { $0.shortestTimeout = wait }
+            withPeer(member.id) { $0.requests.pace(atLeast: wait) }
         }
     }
 
     /// A time in which a live peer is heard several times.
     var lately: Span { settings.lease * 2 }
-
-    /// The same mistake of another host is reported at most once in this time.
-    static var toldAgain: Span { .milliseconds(60_000) }
 }
 
 extension Message.Body {

@@ -129,7 +129,9 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         if announced.standing != .unsure { next = min(next, announced.validUntil) }
         // Each peer is read in place, because it is large.
         for at in peers.indices {
-            for index in peers[at].wanted.indices { next = min(next, peers[at].wanted[index].due) }
+            for index in peers[at].requests.wanted.indices {
+                next = min(next, peers[at].requests.wanted[index].due)
+            }
         }
         if let due = phaseDue { next = min(next, due) }
         if let end = leader.releaseUntil { next = min(next, end) }
@@ -196,7 +198,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         case .leader:
             tell(.leads(epoch: decree.epoch))
             // The next heartbeat is due now, so the other hosts learn at once who leads.
-            leader.nextHeartbeat = now
+            leader.scheduleHeartbeat(at: now)
             beginMaintenance(epoch: decree.epoch, at: now)
         case .follower: tell(.follows(decree.leader, epoch: decree.epoch))
         case .unsure: if old.standing != .unsure { tell(.unsure) }
@@ -213,12 +215,12 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         voter.start(record, at: now)
         recordState = RecordState(written: record.id.number, decided: record.decided)
         publishing.floor = record.decided.map(\.slot)
-        candidate.contactRetry.due = now + settings.lease
+        candidate.contactRetry.postpone(until: now + settings.lease)
         if let end = recovered.inherited, let decided = record.decided, decided.leader == me {
             leader.inherit(until: end, by: decided)
             publishing.published = answer(at: now)
         }
-        notePause(at: now)
+        candidate.notePause(record.decided?.state.pause, at: now)
         meetMembers()
         tell(
             .started(
@@ -260,7 +262,9 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         recordState.stored(id, at: now)
         // A ballot may be used once it is on disk (R3, ballots), and its time begins then.
         if isBallotPending, recordState.after(.promised) == nil { giveTime(at: now) }
-        for at in peers.indices { peers[at].stored(id, sync: recordState.syncTime, at: now) }
+        for at in peers.indices {
+            peers[at].requests.stored(id, sync: recordState.syncTime, at: now)
+        }
     }
 
     /// A failed write or sync is not repeated: after a failed sync the kernel may mark the pages as
@@ -281,7 +285,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         outgoing.toSelf = []
         recordState.dropMessages()
         heardLeader = nil
-        for at in peers.indices { peers[at].wanted = [] }
+        for at in peers.indices { peers[at].requests.stopAll() }
         turnAwayCommands()
         // This run will not learn another decree.
         for answer in queue.settleForwarded(by: nil) { tell(.answered(answer.id, answer.outcome)) }

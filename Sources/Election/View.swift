@@ -97,7 +97,7 @@ extension Replica {
         )
         view.pauseLeft = pauseEnd(at: now).map { $0 - now }
         view.applicants = applicants(at: now)
-        view.refusal = isJoining ? joining.told : nil
+        view.refusal = isJoining ? joining.refusal.text : nil
         return view
     }
 

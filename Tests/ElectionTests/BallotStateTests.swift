@@ -30,7 +30,7 @@ import Testing
         var (candidate, random) = (Candidate(), SplitMix64(seed: 1))
         var longest = Span.zero
         for _ in 0..<200 {
-            candidate.backoffUntil = .zero
+            candidate.nominated()
             candidate.backOff(
                 step: .milliseconds(20),
                 lease: .milliseconds(500),
@@ -48,7 +48,8 @@ import Testing
     @Test("a departed leader is remembered until a decree names its successor or another leader")
     func departed() {
         var candidate = Candidate()
-        (candidate.departedLeader, candidate.successor) = (n1, n2)
+        let release = Release(ballot: Ballot(round: 1, owner: n1), successor: n2)
+        candidate.leaderReleased(release, me: n3, until: .zero)
         let decree = ThreeVoters.decree()
         candidate.note(decree)
         #expect(candidate.departedLeader == n1 && candidate.successor == nil)
@@ -67,11 +68,11 @@ import Testing
         let ballot = Ballot(round: round, owner: n1)
         leader.begin(ballot, after: decree, at: .zero)
         for voter in [n1, n2] {
-            _ = leader.with(ballot) { held in
-                let promise = Promise<Decree>(ballot: ballot, slot: decree.slot + 1, accepted: nil)
-                held.proposer.receive(promise, from: voter)
-                held.count(voter, until: end)
-            }
+            leader.receive(
+                Promise(ballot: ballot, slot: decree.slot + 1, accepted: nil),
+                from: voter
+            )
+            leader.count(voter, under: ballot, until: end)
         }
     }
 

@@ -86,7 +86,15 @@ import Testing
         )
         replica.own = OwnHost(start)
         for member in members {
-            replica.withPeer(member.id) { $0.versions = ProtocolVersion.supported }
+            let hello = Hello(
+                run: 1,
+                writeNumber: 0,
+                heard: [],
+                versions: ProtocolVersion.supported
+            )
+            _ = replica.withPeer(member.id) {
+                $0.greeted(hello, session: .zero, quiet: .zero, at: .zero)
+            }
         }
         replica.founding.choose(members)
         #expect(replica.foundingDecree() == nil)

@@ -37,12 +37,12 @@ import Testing
     func withdrawn() throws {
         let decree = try #require(Stage("founded n1")["n1"].record.decided)
         var leader = Leader()
-        leader.isHeld = true
+        leader.hold(true)
         leader.notePublished(Answer(standing: .leader, decree: decree, validUntil: .never))
         leader.notePublished(.unsure)
         leader.beginTransition(to: decree, patience: .zero, at: .zero)
         let whileHeld = leader.advanceTransition(of: decree.leader, at: .zero)
-        leader.isHeld = false
+        leader.hold(false)
         let afterwards = leader.advanceTransition(of: decree.leader, at: .zero)
         #expect(!whileHeld && afterwards)
     }

@@ -11,23 +11,23 @@ struct Leader: Hashable, Sendable {
     /// The ballots of this run that still matter, oldest first. An older one stays while its
     /// lease lasts (R14).
     private(set) var ballots: [LeaderBallot] = []
-    var proposal: AcceptRequest?
+    private(set) var proposal: AcceptRequest?
     /// Nil unless the proposal is chosen.
     private(set) var transition: Transition?
-    var nextHeartbeat = Instant.zero
+    private(set) var nextHeartbeat = Instant.zero
     var renewal = Renewal()
     var demand = LeaseDemand()
     var joins = JoinBurst()
     /// Whether programs of this host hold its leadership.
-    var isHeld = false
+    private(set) var isHeld = false
     /// The published end of the lease. While programs hold the leadership it never moves back,
     /// because they may still be ending after a withdrawal.
     private var publishedEnd = Instant.zero
-    var restarting: Restarting?
+    private(set) var restarting: Restarting?
     /// Until when this host repeats its Release to the voters.
-    var releaseUntil: Instant?
+    private(set) var releaseUntil: Instant?
     /// The slot in which this run has last changed the voters.
-    var changedVotersIn: Slot?
+    private(set) var changedVotersIn: Slot?
     private(set) var inherited: Inherited?
 
     /// The lease that the last run left on the lease page. It ends early if a
@@ -65,6 +65,37 @@ struct Leader: Hashable, Sendable {
         if let transition, transition.leaseLimit != nil { transition.decree } else { decided }
     }
 
+    mutating func scheduleHeartbeat(at due: Instant) { nextHeartbeat = due }
+
+    // A hand-over, and a restart.
+
+    mutating func hold(_ held: Bool) { isHeld = held }
+
+    mutating func beginRelease(until end: Instant) { releaseUntil = end }
+
+    /// Returns whether a release was under way.
+    mutating func endRelease() -> Bool { releaseUntil.take() != nil }
+
+    mutating func beginRestart(grace: Span, until end: Instant, at now: Instant) {
+        guard (restarting?.until ?? now) <= now else { return }
+        (restarting, nextHeartbeat) = (Restarting(grace: grace, since: now, until: end), now)
+    }
+
+    /// Once the grace is granted, the members get the new end of the lease at once. So they follow
+    /// this host while it is away.
+    mutating func passOnGrace(leaseEnd end: Instant?, at now: Instant) {
+        guard let restarting, !restarting.isTold, let end,
+            end >= restarting.since + restarting.grace
+        else { return }
+        self.restarting?.isTold = true
+        nextHeartbeat = now
+    }
+
+    mutating func forgetIncidentals(at now: Instant) {
+        (demand, renewal, joins) = (LeaseDemand(), Renewal(), JoinBurst())
+        if nextHeartbeat <= now { nextHeartbeat = .zero }
+    }
+
     // A change of voters (R24).
 
     mutating func notePublished(_ answer: Answer) {
@@ -87,7 +118,7 @@ struct Leader: Hashable, Sendable {
 
     mutating func callOffTransition(at now: Instant) { transition?.callOff(at: now) }
 
-    mutating func endProposal() { (proposal, transition) = (nil, nil) }
+    private mutating func endProposal() { (proposal, transition) = (nil, nil) }
 
     // Ballots.
 
@@ -131,17 +162,57 @@ struct Leader: Hashable, Sendable {
         return ballots[at].proposer.isPrepared(for: slot, by: quorum)
     }
 
-    mutating func with<Result>(
-        _ ballot: Ballot,
-        _ change: (inout LeaderBallot) -> Result
-    ) -> Result? {
-        guard let at = ballots.firstIndex(where: { $0.ballot == ballot }) else { return nil }
-        return change(&ballots[at])
+    func holds(_ ballot: Ballot) -> Bool { place(of: ballot) != nil }
+
+    private func place(of ballot: Ballot) -> Int? { ballots.firstIndex { $0.ballot == ballot } }
+
+    mutating func receive(_ promise: Promise<Decree>, from node: NodeID) {
+        guard let at = place(of: promise.ballot) else { return }
+        ballots[at].proposer.receive(promise, from: node)
+        ballots[at].notePromise(of: node)
     }
 
-    mutating func withNewest<Result>(_ change: (inout LeaderBallot) -> Result) -> Result? {
-        guard let at = ballots.indices.last else { return nil }
-        return change(&ballots[at])
+    /// Notes a voter that is bound to another node. Returns whether the others can make a quorum.
+    mutating func refused(by node: NodeID, of quorum: Quorum) -> Bool {
+        guard let at = ballots.indices.last else { return false }
+        ballots[at].noteRefusal(of: node)
+        return quorum.isMet { !ballots[at].refusedBy.contains($0) }
+    }
+
+    /// Phase 2 under the newest ballot (R13).
+    mutating func propose(_ decree: Decree, to quorum: Quorum, lease: Span, at now: Instant) {
+        guard let at = ballots.indices.last else { return }
+        let accept = ballots[at].proposer.propose(decree, for: decree.slot, quorum: quorum)
+        proposal = AcceptRequest(accept: accept, sentAt: now, lease: lease)
+    }
+
+    /// Returns the decree if it is chosen now (R12).
+    mutating func receive(_ accepted: Accepted, from node: NodeID, of quorum: Quorum) -> Decree? {
+        guard let at = place(of: accepted.ballot) else { return nil }
+        ballots[at].proposer.receive(accepted, from: node)
+        return ballots[at].proposer.chosen(by: quorum)
+    }
+
+    mutating func chose(_ decree: Decree, after before: Decree?, at now: Instant) {
+        endProposal()
+        nextHeartbeat = now
+        if let before, before.quorum != decree.quorum { changedVotersIn = decree.slot }
+    }
+
+    mutating func count(_ voter: NodeID, under ballot: Ballot, until end: Instant) {
+        if let at = place(of: ballot) { ballots[at].count(voter, until: end) }
+    }
+
+    /// The newest ballot must get a lease before `end` (R17).
+    mutating func giveTime(until end: Instant) {
+        if let at = ballots.indices.last { ballots[at].deadline = end }
+    }
+
+    /// Returns whether this is the first request for grants under the newest ballot.
+    mutating func noteAsked() -> Bool {
+        guard let at = ballots.indices.last, !ballots[at].hasAsked else { return false }
+        ballots[at].hasAsked = true
+        return true
     }
 
     /// When the newest ballot is given up: never before its lease has ended (R17).

@@ -66,11 +66,6 @@ struct JoinBurst: Hashable, Sendable {
 // every later failover.
 
 extension Replica {
-    /// The set lease returns when it would have been long enough during all of this time.
-    private static var leaseTrial: Span { .milliseconds(600_000) }
-    /// The leader lengthens the lease when it has been too short during all of this time.
-    private static var leaseDoubt: Span { .milliseconds(10_000) }
-
     struct LeaseNeeded {
         var trip = Span.zero
         var sync = Span.zero
@@ -121,24 +116,19 @@ extension Replica {
         if state.settings == decided.state.settings {
             let set = state.settings.withSetLease ?? state.settings
             let parts = leaseNeeded(by: set)
-            let needed = parts.total
             // Syncs do not count here: until the next decree, the last ones are those of the burst.
             if set.heartbeat * 2 + parts.trip * 2 > set.lease {
                 leader.joins.noteSlowNetwork(at: now)
             }
-            if needed > set.lease { maintenance.tooSlowAt = now }
-            if needed <= state.settings.lease { maintenance.fastEnoughAt = now }
-            if set != state.settings, leader.joins.hasJustPassed(at: now) {
-                (state.settings, maintenance.fastEnoughAt) = (set, now)
-            } else if now - max(maintenance.since, maintenance.fastEnoughAt) >= Self.leaseDoubt {
-                state.settings.lengthenLease(to: min(needed * 5 / 4, LeaseDemand.longest))
-            } else if set != state.settings,
-                now - max(maintenance.since, maintenance.tooSlowAt) >= Self.leaseTrial
-            {
-                state.settings = set
-            } else {
-                return false
-            }
+            let calm = leader.joins.hasJustPassed(at: now)
+            let new = maintenance.adapt(
+                state.settings,
+                needed: parts.total,
+                afterBurst: calm,
+                at: now
+            )
+            guard let new else { return false }
+            state.settings = new
         }
         state.cause = .settings
         return true

@@ -33,9 +33,7 @@ extension Replica {
     mutating func callOffHandover(_ why: String, at now: Instant) {
         leader.callOffTransition(at: now)
         for order in queue.callOff() { reply(to: order, .refused(why)) }
-        if maintenance.waitsForHolders {
-            (maintenance.waitsForHolders, maintenance.calledOffAt) = (false, now)
-        }
+        maintenance.callOff(at: now)
     }
 
     // The old leader releases the voters.
@@ -61,16 +59,13 @@ extension Replica {
         for node in learner.decided?.quorum.voters ?? [] where node != me {
             ask(node, .release, .release(release), at: now)
         }
-        // This node may lead again, but the other candidates go first.
-        candidate.wait(until: now + settings.lease)
-        candidate.departedLeader = me
-        leader.releaseUntil = now + settings.lease
+        candidate.resigned(me, until: now + settings.lease)
+        leader.beginRelease(until: now + settings.lease)
         if learner.decided?.quorum.isAlone(me) ?? false { endRelease(at: now) }
     }
 
     mutating func endRelease(at now: Instant) {
-        guard leader.releaseUntil != nil else { return }
-        leader.releaseUntil = nil
+        guard leader.endRelease() else { return }
         stopResending(.release)
         if isLeaving { finishLeaving(at: now) }
     }
@@ -90,21 +85,10 @@ extension Replica {
         if heardLeader?.leader == node { heardLeader = nil }
         // The Release of an earlier leader says nothing about the present one.
         guard voter.promised.owner == node || learner.decided?.leader == node else { return }
-        candidate.departedLeader = node
-        candidate.departureCause = release.isUnfit ? .unhealthy : .stop
+        candidate.leaderReleased(release, me: me, until: now + settings.lease)
         // A leader that stops hands over even during a pause. If it names no successor, none could
         // take over, and any voter may now become the leader.
-        if release.successor == nil, learner.decided?.leader == node {
-            candidate.pause.until = .zero
-        }
-        // The named successor gets the time of one lease to begin, because its disk may be slow.
-        // The Release may arrive more than once.
-        if let named = release.successor, named != me {
-            if candidate.successor != named { candidate.backoffUntil = now + settings.lease }
-        } else {
-            candidate.backoffUntil = .zero
-        }
-        candidate.successor = release.successor
+        if release.successor == nil, learner.decided?.leader == node { candidate.endPause() }
     }
 
     /// The voter has missed the Release of a former leader, which may have ended since (R18).
@@ -128,14 +112,13 @@ extension Replica {
         after decided: Decree,
         at now: Instant
     ) -> Bool {
-        maintenance.waitsForHolders = false
-        guard pauseEnd(at: now) == nil else { return false }
-        let better =
+        let best =
             own.isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now)
-        guard let better else { return false }
-        maintenance.waitsForHolders = leader.isHeld
-        if leader.isHeld { return false }
-        withPeer(better) { $0.vainHandovers += 1 }
+        let wanted = pauseEnd(at: now) == nil ? best : nil
+        guard let better = maintenance.handOver(to: wanted, isHeld: leader.isHeld) else {
+            return false
+        }
+        withPeer(better) { $0.nominated() }
         (state.leader, state.epoch, state.cause) = (better, state.epoch + 1, .transfer)
         return true
     }
@@ -150,7 +133,7 @@ extension Replica {
             else { return false }
             // A host that was made the leader and never led may be reachable only from
             // here. It waits longer.
-            let wait = wait * (1 << min(peer.vainHandovers, 10))
+            let wait = wait * (1 << min(peer.failedHandovers, 10))
             return now - max(peer.heartbeatHistory.readySince, maintenance.since) >= wait
         }?.id
     }
@@ -165,7 +148,7 @@ extension Replica {
         isLeaving = true
         if isHalted { return tell(.stopped) }
         if carriesOut(at: now) {
-            leader.releaseUntil = now + settings.lease
+            leader.beginRelease(until: now + settings.lease)
             let request = Ask(
                 id: RequestID(random.next()),
                 command: .transfer(to: nil),

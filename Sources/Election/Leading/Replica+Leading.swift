@@ -32,18 +32,7 @@ extension Replica {
     }
 
     /// Starts the time in which the newest ballot must get a lease (R17).
-    mutating func giveTime(at now: Instant) {
-        let end = now + patience
-        _ = leader.withNewest { $0.deadline = end }
-    }
-
-    private mutating func noteAsked(at now: Instant) {
-        let isFirst = leader.withNewest { ballot in
-            defer { ballot.hasAsked = true }
-            return !ballot.hasAsked
-        }
-        if isFirst ?? false { giveTime(at: now) }
-    }
+    mutating func giveTime(at now: Instant) { leader.giveTime(until: now + patience) }
 
     mutating func useBallot(at now: Instant) {
         if let decided = learner.decided { leader.dropOldBallots(by: decided, at: now) }
@@ -62,7 +51,7 @@ extension Replica {
             stopResending(.prepare)
         }
         if !isProposing, let next = nextDecree(at: now) { propose(next, at: now) }
-        passOnGrace(at: now)
+        if leader.restarting != nil { leader.passOnGrace(leaseEnd: leaseEnd(at: now), at: now) }
         if heartbeats, leader.nextHeartbeat <= now { beat(at: now) }
         if heartbeats, leader.renewal.retryAt <= now { retryRenewal(at: now) }
     }
@@ -103,13 +92,10 @@ extension Replica {
     }
 
     private mutating func propose(_ decree: Decree, at now: Instant) {
-        let (slot, quorum) = (voter.slot, phaseOneQuorum)
-        let accept = leader.withNewest { $0.proposer.propose(decree, for: slot, quorum: quorum) }
-        guard let accept else { return }
-        noteAsked(at: now)
-        let request = AcceptRequest(accept: accept, sentAt: now, lease: firstLease)
-        leader.proposal = request
-        for node in choosers(of: accept.value).voters {
+        leader.propose(decree, to: phaseOneQuorum, lease: firstLease, at: now)
+        guard let request = leader.proposal else { return }
+        if leader.noteAsked() { giveTime(at: now) }
+        for node in choosers(of: request.accept.value).voters {
             ask(node, .accept, .accept(request), at: now)
         }
     }
@@ -121,9 +107,7 @@ extension Replica {
 
     mutating func handleAccepted(_ reply: AcceptedReply, from node: NodeID, at now: Instant) {
         let ballot = reply.accepted.ballot
-        guard isElector(node), leader.ballots.contains(where: { $0.ballot == ballot }) else {
-            return
-        }
+        guard isElector(node), leader.holds(ballot) else { return }
         noteWrite(reply.writeNumber, of: node, at: now)
         count(node, under: ballot, sentAt: reply.sentAt, lease: reply.lease, at: now)
         guard let accept = leader.proposal?.accept, accept.value.id == reply.decree,
@@ -131,19 +115,17 @@ extension Replica {
         else { return }
         stopResending(.accept, to: node)
         let quorum = choosers(of: accept.value)
-        let chosen = leader.with(ballot) { ballot in
-            ballot.proposer.receive(reply.accepted, from: node)
-            return ballot.proposer.chosen(by: quorum)
+        if let decree = leader.receive(reply.accepted, from: node, of: quorum) {
+            conclude(decree, at: now)
         }
-        if let decree = chosen ?? nil { conclude(decree, at: now) }
     }
 
     /// Only here, in the run that owns the ballot, does a decree become known as chosen (R12).
     mutating func chose(_ decree: Decree, at now: Instant) {
         let before = learner.decided
-        leader.endProposal()
+        leader.chose(decree, after: before, at: now)
         stopResending(.accept)
-        candidate.setbacks = 0
+        candidate.succeeded()
         decide(decree, at: now)
         // Members that were just removed also get the decree.
         let removed = before?.state.members.filter { decree.state.member($0.id) == nil } ?? []
@@ -156,11 +138,9 @@ extension Replica {
         }
         if let before { countMaintenance(decree, after: before, at: now) }
         settleOrder(decree, at: now)
-        leader.nextHeartbeat = now
         let isHandedOver = before?.leader == me && decree.leader != me
         let hasNewVoters = before?.quorum.voters != decree.quorum.voters
         if !isHandedOver, hasNewVoters { publishing.ceaseReason = .votersChanged }
-        if before != nil, hasNewVoters { leader.changedVotersIn = decree.slot }
         if hasNewVoters || before?.leader != me { giveTime(at: now) }
         if isHandedOver || !mayStand(by: decree) {
             // This decree ends the lease of this host, so Decided and Release are sent together
@@ -179,7 +159,7 @@ extension Replica {
         guard let decided = learner.decided, let newest = leader.ballots.indices.last else {
             return
         }
-        noteAsked(at: now)
+        if leader.noteAsked() { giveTime(at: now) }
         let heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
         let future = futureVoters
         for member in decided.state.members where !future.contains(member.id) {
@@ -191,7 +171,7 @@ extension Replica {
         for node in future { beat(to: node, at: now) }
         maintenance.beat(at: now, wait: lately)
         leader.renewal.begin(timeout: renewalTimeout(at: now), at: now)
-        leader.nextHeartbeat = now + own.clocks.shortened(settings.heartbeat)
+        leader.scheduleHeartbeat(at: now + own.clocks.shortened(settings.heartbeat))
     }
 
     mutating func beat(to node: NodeID, isRetry: Bool = false, at now: Instant) {
@@ -216,7 +196,7 @@ extension Replica {
                 let peer = peer(node)
                 let isHeard = peer?.repliedAt.map { now - $0 <= lately } ?? false
                 return Heartbeat.TableEntry(
-                    writeNumber: node == me ? recordState.written : peer?.writeNumber ?? 0,
+                    writeNumber: node == me ? recordState.written : peer?.copies.writeNumber ?? 0,
                     isHeard: node == me || isHeard,
                     isReady: node == me ? own.isReady : peer?.isReady ?? true
                 )
@@ -226,15 +206,9 @@ extension Replica {
     }
 
     mutating func handleAck(_ ack: Ack, from node: NodeID, at now: Instant) {
-        guard leader.ballots.contains(where: { $0.ballot == ack.ballot }), ack.sentAt <= now else {
-            return
-        }
+        guard leader.holds(ack.ballot), ack.sentAt <= now else { return }
         if node != me {
-            withPeer(node) { peer in
-                peer.roundTrip.sample(now - ack.sentAt)
-                peer.holds(ack.durableSlot, at: now)
-                peer.isReady = ack.isReady
-            }
+            withPeer(node) { $0.acknowledged(ack, at: now) }
             noteWrite(ack.writeNumber, of: node, at: now)
             noteAnswer(ack, of: node, at: now)
         }
@@ -253,10 +227,10 @@ extension Replica {
     ) {
         guard lease > .zero, sentAt <= now else { return }
         let end = sentAt + own.clocks.counted(lease)
-        _ = leader.with(ballot) { $0.count(node, until: end) }
+        leader.count(node, under: ballot, until: end)
         guard leader.ballots.last?.ballot == ballot, learner.decided?.leader == me else { return }
         leader.renewal.granted(by: node, sentAt: sentAt, of: renewingVoters)
-        candidate.setbacks = 0
+        candidate.succeeded()
         // The grant has ended when it arrives: the lease is too short for the network.
         if end <= now, leaseEnd(at: now) == nil { failedToHold(at: now) }
     }
@@ -279,11 +253,8 @@ extension Replica {
 
     mutating func prepareRestart(grace: Span, at now: Instant) {
         let grace = min(grace, LeaseDemand.longest)
-        guard (leader.restarting?.until ?? now) <= now, !isLeaving, grace > usualLease,
-            leaseEnd(at: now) != nil, phase == .holdingBallot
-        else { return }
-        leader.restarting = Restarting(grace: grace, since: now, until: now + settings.lease)
-        leader.nextHeartbeat = now
+        guard !isLeaving, grace > usualLease, carriesOut(at: now) else { return }
+        leader.beginRestart(grace: grace, until: now + settings.lease, at: now)
     }
 
     /// The length of the grants that this host asks for, except before a restart.
@@ -293,16 +264,6 @@ extension Replica {
         // If the process was not restarted in time, it asks for the usual length again.
         guard let restarting = leader.restarting, restarting.until > now else { return usualLease }
         return own.clocks.grant(counting: restarting.grace)
-    }
-
-    /// Sends the members the new end of the lease at once, so that they follow this
-    /// host while it is away.
-    private mutating func passOnGrace(at now: Instant) {
-        guard let restarting = leader.restarting, !restarting.isTold, let end = leaseEnd(at: now),
-            end >= restarting.since + restarting.grace
-        else { return }
-        leader.restarting?.isTold = true
-        leader.nextHeartbeat = now
     }
 
     /// Whether the process may end for a restart now. No write may be under way. A leader's grace

@@ -5,54 +5,9 @@ import Paxos
 // Changes that a leader makes without a command. It looks for one such change at each heartbeat,
 // after the commands of operators.
 
-struct Maintenance: Hashable, Sendable {
-    var epoch: UInt64 = 0
-    /// When this host last began to lead. The silence of a member is counted from then at the
-    /// earliest.
-    var since = Instant.zero
-    /// When to look for changes before the next heartbeat.
-    var due = Instant.never
-    /// When a member was first found to be up or down while the decree says otherwise.
-    var viewChangedAt: Instant?
-    /// When a learned address was last written into a decree.
-    var movedAt: Instant?
-    /// When the network or the disks were last too slow for the lease that was set.
-    var tooSlowAt = Instant.zero
-    /// When they were last fast enough for the lease in force.
-    var fastEnoughAt = Instant.zero
-    /// Whether a better candidate takes over as soon as the programs of this host have ended.
-    var waitsForHolders = false
-    /// When a hand-over without a command was last called off. The next one must wait, or the
-    /// programs of this host would be stopped and started again and again.
-    var calledOffAt: Instant?
-    var joiners: [Joiner] = []
-    var applicants: [Applicant] = []
-    /// When the heartbeats were sent that may still be answered, the newest last.
-    var beats: [Instant] = []
-    var beatCount: UInt64 = 0
-
-    private static let beatsLimit = 256
-
-    /// - Parameter wait: How long an answer to a heartbeat may take.
-    mutating func beat(at now: Instant, wait: Span) {
-        beatCount += 1
-        beats.removeAll { now - $0 > wait }
-        if beats.count == Self.beatsLimit { beats.removeFirst() }
-        beats.append(now)
-    }
-
-    func number(sentAt: Instant) -> UInt64? {
-        beats.lastIndex(of: sentAt).map { beatCount - UInt64(beats.count - 1 - $0) }
-    }
-}
-
 extension Replica {
-    /// Members that go down or come up within this time share a decree.
-    private static var viewBatch: Span { .milliseconds(100) }
-
     mutating func beginMaintenance(epoch: UInt64, at now: Instant) {
-        if maintenance.epoch != epoch { maintenance = Maintenance(epoch: epoch) }
-        maintenance.since = now
+        maintenance.begin(epoch: epoch, at: now)
         for at in peers.indices { peers[at].heartbeatHistory.begin() }
     }
 
@@ -65,16 +20,13 @@ extension Replica {
         // An address that was reported for an older decree may be in the newest one.
         let isOfNewest = ack.slot == learner.slot
         withPeer(node) { peer in
-            peer.heartbeatHistory.answered(beat, gap: gap, at: now)
-            if !ack.isReady { peer.heartbeatHistory.wasUnready(at: now) }
-            peer.alsoHears = ack.alsoHears
-            peer.ownLocation = isOfNewest ? ack.leaderAddress : nil
+            peer.answered(beat, with: ack, gap: gap, at: now)
+            peer.address.hearsThisHost(from: isOfNewest ? ack.leaderAddress : nil)
         }
     }
 
     mutating func nextMaintenance(after decided: Decree, at now: Instant) -> Decree? {
-        guard maintenance.due <= now || leader.nextHeartbeat <= now else { return nil }
-        maintenance.due = .never
+        guard maintenance.takeTurn(nextHeartbeat: leader.nextHeartbeat, at: now) else { return nil }
         // A new leader has measured no member before its first decree is on disk.
         guard leaseEnd(at: now) != nil, decided.leader == me, maintenance.epoch == decided.epoch
         else {
@@ -111,17 +63,7 @@ extension Replica {
             let (node, isUp) = (state.members[at].id, state.members[at].isUp)
             if isUp ? isMissed(node, at: now) : isBack(node, at: now) { changed.append(at) }
         }
-        guard !changed.isEmpty else {
-            maintenance.viewChangedAt = nil
-            return false
-        }
-        let first = maintenance.viewChangedAt ?? now
-        guard now - first >= Self.viewBatch else {
-            maintenance.viewChangedAt = first
-            maintenance.due = first + Self.viewBatch
-            return false
-        }
-        maintenance.viewChangedAt = nil
+        guard maintenance.batchView(hasChanged: !changed.isEmpty, at: now) else { return false }
         state.cause = .up
         for at in changed {
             state.members[at].isUp.toggle()
@@ -138,7 +80,7 @@ extension Replica {
                 continue
             }
             if member.learnedAddress != nil, member.learnedAddress != was.learnedAddress {
-                maintenance.movedAt = now
+                maintenance.learnedAddress(at: now)
             }
             guard member.isUp != was.isUp else { continue }
             withPeer(member.id) { peer in

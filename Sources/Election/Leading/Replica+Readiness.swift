@@ -32,7 +32,7 @@ extension Replica {
 
     /// The service of an unready leader is down, so its hand-over does not wait for a heartbeat.
     mutating func hurryIfUnready(at now: Instant) {
-        if !own.isReady, leaseEnd(at: now) != nil { maintenance.due = now }
+        if !own.isReady, leaseEnd(at: now) != nil { maintenance.hurry(at: now) }
     }
 
     /// The hosts that have told this leader that they are ready, and can take over now.
@@ -48,7 +48,7 @@ extension Replica {
         if let last = maintenance.calledOffAt, now - last < Self.reliefPause { return nil }
         let ready = readySuccessors(by: decided, at: now).filter { peer in
             // A host that was made the leader and never led may be reachable only from here.
-            let leases: Int = (1 << min(peer.vainHandovers, 4)) - 1
+            let leases: Int = (1 << min(peer.failedHandovers, 4)) - 1
             return now - maintenance.since >= settings.lease * leases
         }
         // Some failures show only while a host leads. Two such hosts must not take turns forever.

@@ -44,7 +44,7 @@ struct ForwardedCommand: Hashable, Sendable {
 ///
 /// Each command has a number. Copies of it may arrive late, but it is carried out only once.
 struct CommandQueue: Hashable, Sendable {
-    var waiting: [Order] = []
+    private(set) var waiting: [Order] = []
     private(set) var inHand: Order?
     private var answers: [AskAnswer] = []
     private(set) var forwarded: [ForwardedCommand] = []
@@ -88,6 +88,14 @@ struct CommandQueue: Hashable, Sendable {
         if decree.state.lastRequest == order.id { return order }
         putBack(order)
         return nil
+    }
+
+    mutating func extendStop(until end: Instant) {
+        for at in waiting.indices where waiting[at].isStop { waiting[at].patience = end }
+    }
+
+    mutating func forgetIncidentals() {
+        for at in waiting.indices { waiting[at].patience = .zero }
     }
 
     mutating func removeAll() -> (waiting: [Order], inHand: Order?) {

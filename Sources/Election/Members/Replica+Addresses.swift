@@ -3,9 +3,24 @@
 import ElectTypes
 import Paxos
 
+/// The addresses from which a peer and this host hear each other.
+struct ObservedAddress: Hashable, Sendable {
+    /// The address that its messages come from, if that is not one of its own.
+    private(set) var location: String?
+    /// Since when its messages come from its own addresses; nil if they do not.
+    private(set) var isHomeSince: Instant?
+    /// The address that this host's messages come from, by its last answer; nil if the
+    /// decree has that address.
+    private(set) var ownLocation: String?
+
+    mutating func heard(from address: String?, at now: Instant) {
+        (location, isHomeSince) = (address, address == nil ? isHomeSince ?? now : nil)
+    }
+
+    mutating func hearsThisHost(from address: String?) { ownLocation = address }
+}
+
 extension Replica {
-    /// A learned address is written into a decree at most this often.
-    private static var moveInterval: Span { .milliseconds(10_000) }
     /// A learned address is removed when its member was heard only from its own
     /// addresses for this time.
     private static var learnedKept: Span { .milliseconds(60_000) }
@@ -13,15 +28,12 @@ extension Replica {
     mutating func located(_ node: NodeID, _ address: String?, at now: Instant) {
         let length = address?.utf8.count ?? 0
         guard node != me, isMember(node), length <= Member.addressLength else { return }
-        withPeer(node) { peer in
-            peer.location = address
-            peer.isHomeSince = address == nil ? peer.isHomeSince ?? now : nil
-        }
+        withPeer(node) { $0.address.heard(from: address, at: now) }
     }
 
     /// The address that a member's messages come from; nil if the decree has that address.
     func newAddress(of node: NodeID, by decree: Decree) -> String? {
-        guard let at = place(of: node), let address = peers[at].location,
+        guard let at = place(of: node), let address = peers[at].address.location,
             let member = decree.state.member(node), !member.allAddresses.contains(address)
         else { return nil }
         return address
@@ -41,7 +53,7 @@ extension Replica {
                 state.members[at].learnedAddress = nil
             }
         }
-        let mayLearn = maintenance.movedAt.map { now - $0 >= Self.moveInterval } ?? true
+        let mayLearn = maintenance.mayLearnAddress(at: now)
         for at in state.members.indices where mayLearn {
             let member = state.members[at]
             guard let address = location(of: member.id, at: now),
@@ -71,24 +83,28 @@ extension Replica {
     }
 
     private func isHome(_ node: NodeID, at now: Instant) -> Bool {
-        guard let since = peer(node)?.isHomeSince, isHeard(node, at: now) else { return false }
+        guard let since = peer(node)?.address.isHomeSince, isHeard(node, at: now) else {
+            return false
+        }
         return now - since >= Self.learnedKept
     }
 
     private func location(of node: NodeID, at now: Instant) -> String? {
         if node == me { return ownLocation(at: now) }
-        return isHeard(node, at: now) ? peer(node)?.location : nil
+        return isHeard(node, at: now) ? peer(node)?.address.location : nil
     }
 
     /// This host's address, as the first candidate after it sees it. A host cannot see its own
     /// address. Hosts in different networks may see different ones, so only one counts.
     private func ownLocation(at now: Instant) -> String? {
-        guard let decided = learner.decided, peers.contains(where: { $0.ownLocation != nil }) else {
+        guard let decided = learner.decided,
+            peers.contains(where: { $0.address.ownLocation != nil })
+        else {
             return nil
         }
         let others = Succession.successors(of: decided) + decided.state.members.map(\.id)
         let first = others.lazy.compactMap { peer($0) }
             .first { $0.isHeard(within: lately, at: now) }
-        return first?.ownLocation
+        return first?.address.ownLocation
     }
 }

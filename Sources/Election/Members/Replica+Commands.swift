@@ -12,7 +12,7 @@ extension Replica {
         case .stop: stop(at: now)
         case .restart(let grace): prepareRestart(grace: grace, at: now)
         case .held(let held):
-            leader.isHeld = held
+            leader.hold(held)
             hurryIfUnready(at: now)
         case .ready(let ready):
             own.isReady = ready
@@ -68,7 +68,7 @@ extension Replica {
     }
 
     mutating func handleAnswer(_ answer: AskAnswer, from node: NodeID, at now: Instant) {
-        withPeer(node) { $0.stopResending(.ask) }
+        withPeer(node) { $0.requests.stopResending(.ask) }
         // Only one forwarded command at a time is repeated until it is answered.
         if let next = queue.next(for: node, after: answer.id) {
             ask(node, .ask, .ask(next), at: now)
@@ -209,9 +209,7 @@ extension Replica {
 
     mutating func settleOrder(_ decree: Decree, at now: Instant) {
         // The successor must have this decree on disk, and reports that with its next reply.
-        for at in queue.waiting.indices where queue.waiting[at].isStop {
-            queue.waiting[at].patience = now + stopPatience
-        }
+        queue.extendStop(until: now + stopPatience)
         guard let order = queue.settle(by: decree) else { return }
         reply(to: order, .done(slot: decree.slot), after: recordState.after(.decided))
     }

@@ -17,36 +17,8 @@ extension Replica {
             isAnswer = isAnswer || heard.number >= own.firstWrite
         }
         let quiet = quietOfCopies
-        let older = olderImage(shownBy: hello, of: node, session: session)
-        let isCopy = withPeer(node) { peer -> Bool in
-            peer.versions = hello.versions
-            defer { peer.wrote(hello.writeNumber, in: hello.run, at: now) }
-            guard let run = peer.run, run != hello.run else {
-                if peer.run == nil { peer.runSince = now }
-                (peer.run, peer.greetedOver) = (hello.run, session)
-                return false
-            }
-            // If the handshake is older than the present run, the greeting proves nothing: it may
-            // have been delayed.
-            guard session > peer.runSince else {
-                // Two runs can answer one handshake if a copy of its first message was late.
-                if session == peer.greetedOver { peer.greetedOver = .zero }
-                return false
-            }
-            // A run returns that another run had replaced, over a later handshake:
-            // both are alive (R23b).
-            let isBack = peer.replacedRuns.contains(hello.run)
-            if isBack {
-                peer.copiedUntil = now + quiet
-                peer.replacedRuns.removeAll { $0 == hello.run }
-            }
-            peer.replacedRuns.append(run)
-            if peer.replacedRuns.count > 8 { peer.replacedRuns.removeFirst() }
-            (peer.run, peer.runSince, peer.greetedOver) = (hello.run, now, session)
-            // The new run may have lost its last decree (R5).
-            peer.shownSlot = 0
-            return isBack
-        }
+        let older = peer(node)?.copies.olderImage(shownBy: hello, of: node, session: session)
+        let isCopy = withPeer(node) { $0.greeted(hello, session: session, quiet: quiet, at: now) }
         if isCopy {
             tell(.copied(node))
             refuse(node, .zero, .copied, at: now)
@@ -70,7 +42,7 @@ extension Replica {
 
     /// Whether two copies of the node are alive. Then its messages do not count.
     func isCopied(_ node: NodeID, at now: Instant) -> Bool {
-        peer(node).map { $0.copiedUntil > now } ?? false
+        peer(node).map { $0.copies.copiedUntil > now } ?? false
     }
 
     /// For how long one of two copies must be silent before the other one counts.
@@ -83,16 +55,6 @@ extension Replica {
         guard number > recordState.written || isMadeTwice, !isHalted else { return }
         tell(.olderImage(told: number, own: recordState.written, by: node))
         halt()
-    }
-
-    /// The node's first greeting may show that it runs on an old image of its disk. It learns that
-    /// from this host's greeting. A write that was heard after the handshake had begun proves
-    /// nothing: it may be newer than the greeting.
-    private func olderImage(shownBy hello: Hello, of node: NodeID, session: Instant) -> Event? {
-        guard let peer = peer(node), peer.run != hello.run, peer.writeHeardAt < session,
-            hello.writeNumber < peer.writeNumber
-        else { return nil }
-        return .olderImageOf(node, told: peer.writeNumber, own: hello.writeNumber)
     }
 
     /// Both copies halt, because neither knows which is right (R23b).

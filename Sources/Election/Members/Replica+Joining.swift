@@ -42,19 +42,52 @@ struct Applicant: Hashable, Sendable {
     let at: Instant
 }
 
+/// Decides when a host asks to join, and which host it asks.
 struct Joining: Hashable, Sendable {
-    var nextAt = Instant.zero
-    var askedAt = Instant.zero
-    var attempts = 0
-    var told = ""
-    var toldAt = Instant.zero
+    private var nextAt = Instant.zero
+    private var askedAt = Instant.zero
+    private var attempts = 0
+    var refusal = RepeatedNotice()
+
+    /// A refused host asks again after this time.
+    private static var joinPatience: Span { .milliseconds(2000) }
+
+    /// A host that no longer hears the leader asks at once: if it has moved, the other hosts learn
+    /// its address from its messages.
+    func due(heard: HeardLeader?, interval: Span) -> Instant {
+        min(nextAt, max(heard?.until ?? .never, askedAt + interval))
+    }
+
+    /// Returns the leader, and the other voters in turn if it does not reply. A host with a newer
+    /// decree sends it.
+    mutating func ask(by decided: Decree, interval: Span, at now: Instant) -> NodeID {
+        let others = decided.quorum.voters.filter { $0 != decided.leader }
+        defer { (attempts, askedAt, nextAt) = (attempts + 1, now, now + interval) }
+        return ([decided.leader] + others)[attempts % (others.count + 1)]
+    }
+
+    mutating func answered(_ answer: JoinAnswer, heartbeat: Span, at now: Instant) {
+        if answer != .notLeader { attempts = 0 }
+        nextAt = now + (answer == .notLeader ? heartbeat : Self.joinPatience)
+    }
+
+    /// Asks again at once, because a new decree may name another leader, or this host.
+    mutating func restart() { (attempts, nextAt) = (0, .zero) }
+}
+
+/// Keeps a refusal that is repeated from filling the journal.
+struct RepeatedNotice: Hashable, Sendable {
+    private(set) var text = ""
+    private var reportedAt: Instant?
+
+    /// Returns whether to report the sentence: it is a new one, or the pause has passed.
+    mutating func note(_ sentence: String, at now: Instant) -> Bool {
+        if text != sentence { (text, reportedAt) = (sentence, nil) }
+        return reportedAt.note(now, after: .reportPause)
+    }
 }
 
 extension Replica {
-    /// A refused host asks again after this time.
-    private static var joinPatience: Span { .milliseconds(2000) }
-    /// A host that was not heard for this time no longer wants to join.
-    private static var joinLife: Span { .milliseconds(15_000) }
     private static var placeKept: Span { .milliseconds(300_000) }
     private static var joinersLimit: Int { 32 }
 
@@ -64,24 +97,13 @@ extension Replica {
         learner.decided != nil && phase == .resting && !isLeaving && !isMember(me)
     }
 
-    /// A host that no longer hears the leader asks at once: if it has moved, the other hosts learn
-    /// its address from its messages.
     var joinDue: Instant? {
-        guard isJoining else { return nil }
-        guard let heard = heardLeader else { return joining.nextAt }
-        return min(joining.nextAt, max(heard.until, joining.askedAt + joinInterval))
+        isJoining ? joining.due(heard: heardLeader, interval: contactPause) : nil
     }
 
-    private var joinInterval: Span { max(settings.lease, .milliseconds(500)) }
-
-    /// If the leader does not reply, the other voters are asked in turn. A host with a
-    /// newer decree sends it.
     mutating func askToJoin(at now: Instant) {
         guard let decided = learner.decided else { return }
-        let others = decided.quorum.voters.filter { $0 != decided.leader }
-        let asked = ([decided.leader] + others)[joining.attempts % (others.count + 1)]
-        joining.attempts += 1
-        (joining.askedAt, joining.nextAt) = (now, now + joinInterval)
+        let asked = joining.ask(by: decided, interval: contactPause, at: now)
         stopResending(.join)
         let join = Join(member: own.member, versions: own.versions)
         ask(asked, .join, .join(join), at: now)
@@ -90,21 +112,10 @@ extension Replica {
     mutating func handleJoinAnswer(_ answer: JoinAnswer, from node: NodeID, at now: Instant) {
         stopResending(.join, to: node)
         guard isJoining else { return }
-        switch answer {
-        case .notLeader: joining.nextAt = now + settings.heartbeat
-        case .watched: (joining.attempts, joining.nextAt) = (0, now + Self.joinPatience)
-        case .refused(let sentence):
-            (joining.attempts, joining.nextAt) = (0, now + Self.joinPatience)
-            if sentence == joining.told, now - joining.toldAt < Self.toldAgain { return }
-            (joining.told, joining.toldAt) = (sentence, now)
-            tell(.joinRefused(node, sentence))
-        }
-    }
-
-    /// Asks again at once, because a new decree may name another leader, or this host.
-    mutating func noteJoined() {
-        stopResending(.join)
-        (joining.attempts, joining.nextAt) = (0, .zero)
+        joining.answered(answer, heartbeat: settings.heartbeat, at: now)
+        guard case .refused(let sentence) = answer else { return }
+        let isNews = joining.refusal.note(sentence, at: now)
+        if isNews { tell(.joinRefused(node, sentence)) }
     }
 
     // The leader.
@@ -113,15 +124,6 @@ extension Replica {
     /// approved, a name alone is not enough.
     private var replacesByItself: Bool { settings.autoReplace && settings.admission == .open }
 
-    /// Notes a host that waits for an operator. `electctl status` shows it on every member.
-    private mutating func noteApplicant(_ node: NodeID, at now: Instant) {
-        maintenance.applicants.removeAll { $0.id.name == node.name || now - $0.at > Self.joinLife }
-        maintenance.applicants.append(Applicant(id: node, at: now))
-        if maintenance.applicants.count > Heartbeat.applicantLimit {
-            maintenance.applicants.removeFirst()
-        }
-    }
-
     func applicants(at now: Instant) -> [String] {
         guard leaseEnd(at: now) != nil else {
             return heardLeader.map { $0.until > now ? $0.applicants : [] } ?? []
@@ -129,7 +131,7 @@ extension Replica {
         // A member that is up again has its place: its host no longer runs with another identity.
         return maintenance.applicants.filter { applicant in
             let namesake = learner.decided?.state.member(named: applicant.id.name)
-            return now - applicant.at <= Self.joinLife && !(namesake?.isUp ?? false)
+            return now - applicant.at <= Maintenance.joinLife && !(namesake?.isUp ?? false)
                 && !isMember(applicant.id)
         }
         .map(\.id.name)
@@ -141,32 +143,16 @@ extension Replica {
             return send(to: node, .joinAnswer(.notLeader))
         }
         if let objection = objection(to: join, decided.state, at: now) {
-            if isUnannounced(node.name, in: decided.state) { noteApplicant(node, at: now) }
+            if isUnannounced(node.name, in: decided.state) {
+                maintenance.noteApplicant(node, at: now)
+            }
             return refuseJoin(of: node, objection, at: now)
         }
-        let since = maintenance.joiners.first { $0.member.id == node }?.since ?? now
-        maintenance.joiners.removeAll {
-            $0.member.id.name == node.name || $0.member.id.key == node.key
-        }
         let old = decided.state.member(named: node.name)
-        var member = join.member
-        if old == nil, member.role.votes { (member.asked, member.role) = (member.role, .observer) }
-        (member.isUp, member.isDrained, member.learnedAddress) = (true, false, nil)
-        maintenance.joiners.append(
-            Joiner(
-                member: member,
-                versions: join.versions,
-                since: since,
-                askedAt: now,
-                place: old?.id
-            )
-        )
-        guard let old else {
-            maintenance.due = now
-            return
-        }
+        maintenance.note(join, replacing: old?.id, at: now)
+        guard let old else { return }
         if replacesByItself, !keepsPlace(old) { return send(to: node, .joinAnswer(.watched)) }
-        noteApplicant(node, at: now)
+        maintenance.noteApplicant(node, at: now)
         let command = "run 'electctl replace \(node) --by \(node)'"
         refuseJoin(
             of: node,
@@ -248,29 +234,22 @@ extension Replica {
 
     private mutating func refuseJoin(of node: NodeID, _ sentence: String, at now: Instant) {
         send(to: node, .joinAnswer(.refused(sentence)))
-        let isNews = withPeer(node) { peer in
-            if peer.joinTold != sentence { (peer.joinTold, peer.joinToldAt) = (sentence, nil) }
-            return peer.joinToldAt.note(now, after: Self.toldAgain)
-        }
+        let isNews = withPeer(node) { $0.joinRefusal.note(sentence, at: now) }
         if isNews { tell(.joinRefused(node, sentence)) }
     }
 
     mutating func dropJoiners(at now: Instant) {
-        guard !maintenance.joiners.isEmpty else { return }
-        let life = Self.joinLife
-        var kept: [Joiner] = []
         for joiner in maintenance.joiners {
             let node = joiner.member.id
             let answered = peer(node)?.heartbeatHistory.answeredAt ?? .zero
-            guard now - max(joiner.askedAt, answered) <= life, !isMember(node) else { continue }
-            // The cluster may have another version since the host asked.
-            if let objection = objection(toVersionsOf: node.name, joiner.versions) {
+            if now - max(joiner.askedAt, answered) > Maintenance.joinLife || isMember(node) {
+                maintenance.dropJoiner(node)
+            } else if let objection = objection(toVersionsOf: node.name, joiner.versions) {
+                // The cluster has changed its version since the host asked.
                 refuseJoin(of: node, objection, at: now)
-            } else {
-                kept.append(joiner)
+                maintenance.dropJoiner(node)
             }
         }
-        maintenance.joiners = kept
     }
 
     func newMembers(

@@ -10,14 +10,14 @@ import Paxos
 struct Candidate: Hashable, Sendable {
     /// The highest round that other hosts have shown. The next ballot is higher (R3).
     private(set) var highestRound: UInt64 = 0
-    var backoffUntil = Instant.zero
-    var setbacks: UInt64 = 0
+    private(set) var backoffUntil = Instant.zero
+    private(set) var setbacks: UInt64 = 0
     /// The leader that has released its lease, or whose process is gone.
-    var departedLeader: NodeID?
-    var departureCause = Cause.stop
-    var successor: NodeID?
+    private(set) var departedLeader: NodeID?
+    private(set) var departureCause = Cause.stop
+    private(set) var successor: NodeID?
     var contactRetry = ContactRetry()
-    var pause = PauseSeen()
+    private var pause = PauseSeen()
 
     mutating func note(_ ballot: Ballot) { highestRound = max(highestRound, ballot.round) }
 
@@ -41,6 +41,50 @@ struct Candidate: Hashable, Sendable {
         if successor == decree.leader || decree.leader != departedLeader { departedLeader = nil }
         if successor != decree.leader { successor = nil }
     }
+
+    /// A majority has served this host's ballot.
+    mutating func succeeded() { setbacks = 0 }
+
+    /// Another node's decree names this host, so it need not wait for a ballot (R18, R21).
+    mutating func nominated() { backoffUntil = .zero }
+
+    mutating func leaderHeard() { (departedLeader, successor, setbacks) = (nil, nil, 0) }
+
+    /// The leader has released nothing, so its lease must expire first.
+    mutating func leaderCrashed(_ node: NodeID) {
+        if departedLeader != node { (departedLeader, departureCause) = (node, .expired) }
+        if successor == node { backoffUntil = .zero }
+    }
+
+    /// The named successor has until `end` to begin, because its disk may be slow. The Release may
+    /// arrive more than once.
+    mutating func leaderReleased(_ release: Release, me: NodeID, until end: Instant) {
+        departedLeader = release.ballot.owner
+        departureCause = release.isUnfit ? .unhealthy : .stop
+        if let named = release.successor, named != me {
+            if successor != named { backoffUntil = end }
+        } else {
+            backoffUntil = .zero
+        }
+        successor = release.successor
+    }
+
+    /// This host may lead again, but until `end` the other candidates go first.
+    mutating func resigned(_ me: NodeID, until end: Instant) {
+        wait(until: end)
+        departedLeader = me
+    }
+
+    mutating func notePause(_ agreed: Pause?, at now: Instant) {
+        guard let agreed, agreed.since != pause.since else { return }
+        pause = PauseSeen(since: agreed.since, until: now + agreed.span)
+    }
+
+    func end(of agreed: Pause?, at now: Instant) -> Instant? {
+        agreed?.since == pause.since && pause.until > now ? pause.until : nil
+    }
+
+    mutating func endPause() { pause.until = .zero }
 
     /// The longest wait before a bound voter is asked again. It is limited because the leader may
     /// release the voter early. If the leader has done so, the voter has only missed the Release,
@@ -73,11 +117,26 @@ struct PauseSeen: Hashable, Sendable {
 
 /// The state of canvassing while this host may not become a candidate.
 struct ContactRetry: Hashable, Sendable {
-    var due = Instant.zero
+    private(set) var due = Instant.zero
     /// Whether any node was asked since a leader was last heard.
-    var hasAsked = false
+    private(set) var hasAsked = false
     /// Selects one of the members without a vote, another one each time.
-    var turn = 0
+    private(set) var turn = 0
+
+    mutating func postpone(until end: Instant) { due = max(due, end) }
+
+    mutating func asked(next: Instant) { (due, hasAsked) = (next, true) }
+
+    /// Returns whether open requests are no longer needed.
+    mutating func leaderHeard(next: Instant, isResting: Bool) -> Bool {
+        defer { (due, hasAsked) = (next, hasAsked && !isResting) }
+        return hasAsked && isResting
+    }
+
+    mutating func next(of members: [Member]) -> NodeID {
+        turn += 1
+        return members[turn % members.count].id
+    }
 }
 
 /// The answers to a canvass (R19).

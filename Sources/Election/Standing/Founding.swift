@@ -87,7 +87,7 @@ extension Replica {
     var knownFounders: [NodeID] {
         guard let list = founding.list else { return [] }
         var known = [me]
-        for at in peers.indices where peers[at].run != nil && peers[at].id.name != me.name {
+        for at in peers.indices where peers[at].copies.run != nil && peers[at].id.name != me.name {
             let node = peers[at].id
             if list.entries.contains(where: { $0.name == node.name }) { known.append(node) }
         }

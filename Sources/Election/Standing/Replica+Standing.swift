@@ -64,17 +64,7 @@ extension Replica {
     }
 
     func pauseEnd(at now: Instant) -> Instant? {
-        guard let pause = learner.decided?.state.pause, pause.since == candidate.pause.since,
-            candidate.pause.until > now
-        else { return nil }
-        return candidate.pause.until
-    }
-
-    mutating func notePause(at now: Instant) {
-        guard let pause = learner.decided?.state.pause, pause.since != candidate.pause.since else {
-            return
-        }
-        candidate.pause = PauseSeen(since: pause.since, until: now + pause.span)
+        candidate.end(of: learner.decided?.state.pause, at: now)
     }
 
     /// While elections are paused, only the leader may become a candidate again.
@@ -85,7 +75,7 @@ extension Replica {
     mutating func canvass(at now: Instant) {
         if phase == .resting { tell(.canvassing(slot: voter.slot)) }
         phase = .canvassing(Canvassing(slot: voter.slot, since: now))
-        noteAsking(at: now)
+        candidate.contactRetry.asked(next: now + contactPause)
         for node in electorate where node != me {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
@@ -95,10 +85,10 @@ extension Replica {
         let newest = learner.slot
         let isDeparting = phase == .departing
         withPeer(node) { peer in
-            peer.answeredCanvass(at: now)
+            peer.requests.answeredCanvass(at: now)
             // A departing host asks until the node holds the decree (R22), any other host only
             // until it is answered.
-            if !isDeparting || reply.durableSlot >= newest { peer.stopResending(.canvass) }
+            if !isDeparting || reply.durableSlot >= newest { peer.requests.stopResending(.canvass) }
             peer.holds(reply.durableSlot, at: now)
         }
         if isDeparting { return countDeparture(at: now) }
@@ -191,10 +181,7 @@ extension Replica {
 
     mutating func handlePromise(_ reply: PromiseReply, from node: NodeID, at now: Instant) {
         let promise = reply.promise
-        guard isElector(node), leader.ballots.contains(where: { $0.ballot == promise.ballot })
-        else {
-            return
-        }
+        guard isElector(node), leader.holds(promise.ballot) else { return }
         // No voter was asked for a later slot. A value reported for the open slot would have
         // to be proposed (R13).
         guard promise.slot <= voter.slot else { return }
@@ -203,10 +190,7 @@ extension Replica {
         {
             return contradicted(by: node, oddity, at: now)
         }
-        _ = leader.with(promise.ballot) { ballot in
-            ballot.proposer.receive(promise, from: node)
-            ballot.notePromise(of: node)
-        }
+        leader.receive(promise, from: node)
         noteWrite(reply.writeNumber, of: node, at: now)
         stopResending(.prepare, to: node)
     }
@@ -230,13 +214,8 @@ extension Replica {
         case .bound:
             passOnRelease(to: node, boundBy: refusal.promised)
             // The voter is asked again later, when the grant that binds it has ended.
-            let refusedBy: [NodeID] =
-                leader.withNewest { ballot in
-                    ballot.noteRefusal(of: node)
-                    return ballot.refusedBy
-                } ?? []
             if node != me { withPeer(node) { $0.heartbeatHistory.heard(at: now) } }
-            let isHopeless = !phaseOneQuorum.isMet { !refusedBy.contains($0) }
+            let isHopeless = !leader.refused(by: node, of: phaseOneQuorum)
             if isHopeless, !leader.isPrepared(for: voter.slot, by: phaseOneQuorum) {
                 let wait = min(refusal.freeIn, candidate.askAgainAfter(settings))
                 candidate.wait(until: now + wait)
@@ -275,11 +254,7 @@ extension Replica {
             voter.voterGuard.grantedTo == node || candidate.successor == node,
             pauseEnd(at: now) == nil
         else { return }
-        // The node has released nothing, so its lease must expire first.
-        if candidate.departedLeader != node {
-            (candidate.departedLeader, candidate.departureCause) = (node, .expired)
-        }
-        if candidate.successor == node { candidate.backoffUntil = .zero }
+        candidate.leaderCrashed(node)
         canvass(at: now)
     }
 
@@ -308,20 +283,15 @@ extension Replica {
     }
 
     mutating func retryContact(at now: Instant) {
-        noteAsking(at: now)
+        candidate.contactRetry.asked(next: now + contactPause)
         for node in askedAround where node != me && !isAsking(node, .canvass) {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
         // All voters may have moved or be gone. Another member may be a voter by now, or know one.
         let others = learner.decided?.state.members.filter { !$0.role.votes && $0.id != me } ?? []
         guard phase != .departing, !others.isEmpty else { return }
-        candidate.contactRetry.turn += 1
-        let other = others[candidate.contactRetry.turn % others.count].id
+        let other = candidate.contactRetry.next(of: others)
         if !isAsking(other, .canvass) { send(to: other, .canvass(founding.question)) }
-    }
-
-    mutating func noteAsking(at now: Instant) {
-        (candidate.contactRetry.due, candidate.contactRetry.hasAsked) = (now + contactPause, true)
     }
 
     var contactPause: Span { max(settings.lease, .milliseconds(500)) }
@@ -329,16 +299,17 @@ extension Replica {
     /// The voters. A removed host asks all members, because the voters may have changed since.
     private var askedAround: [NodeID] {
         guard let decided = learner.decided else {
-            return isFounder ? electorate : peers.filter { $0.run != nil }.map(\.id)
+            return isFounder ? electorate : peers.filter { $0.copies.run != nil }.map(\.id)
         }
         return phase == .departing ? decided.state.members.map(\.id) : electorate
     }
 
     /// No node need be asked until a lease after `end`.
     mutating func noteLeader(until end: Instant) {
-        candidate.contactRetry.due = end + settings.lease
-        guard candidate.contactRetry.hasAsked, phase == .resting else { return }
-        candidate.contactRetry.hasAsked = false
+        let next = end + settings.lease
+        guard candidate.contactRetry.leaderHeard(next: next, isResting: phase == .resting) else {
+            return
+        }
         stopResending(.canvass)
     }
 

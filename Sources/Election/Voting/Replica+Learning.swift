@@ -49,9 +49,7 @@ extension Replica {
         } else if isExpected {
             removed(at: now)
         }
-        // Another node's decree makes this host the leader, so it need not wait before it takes a
-        // ballot (R18, R21).
-        if decree.leader == me { candidate.backoffUntil = .zero } else { endRelease(at: now) }
+        if decree.leader == me { candidate.nominated() } else { endRelease(at: now) }
     }
 
     /// The reason why this cannot be the decree of the open slot (R11, R13).
@@ -98,15 +96,16 @@ extension Replica {
         if founding.end() { recordState.changed(.origin) }
         leader.disinherit()
         candidate.note(decree)
-        candidate.contactRetry.due = max(candidate.contactRetry.due, now + settings.lease)
-        notePause(at: now)
-        noteJoined()
+        candidate.contactRetry.postpone(until: now + settings.lease)
+        candidate.notePause(decree.state.pause, at: now)
+        stopResending(.join)
+        joining.restart()
         if isMember(me) { own.wasMember = true }
         meetMembers()
         for at in peers.indices {
             // The members will report again whether this host has moved.
-            peers[at].ownLocation = nil
-            if peers[at].shownSlot >= decree.slot { peers[at].stopResending(.decided) }
+            peers[at].address.hearsThisHost(from: nil)
+            if peers[at].shownSlot >= decree.slot { peers[at].requests.stopResending(.decided) }
         }
         outgoing.effects.cause = decree.state.cause
         tell(.decided(decree), after: recordState.after(.decided))
@@ -142,7 +141,7 @@ extension Replica {
         // not halt yet.
         abandonBallots()
         phase = .departing
-        candidate.contactRetry.due = .never
+        candidate.contactRetry.postpone(until: .never)
         stopResending(.canvass)
         stopResending(.decided)
     }

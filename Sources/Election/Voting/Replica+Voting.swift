@@ -21,7 +21,7 @@ extension Replica {
             return founding.list?.entries.count == 1 || knownFounders.count > 1
         }
         if decided.quorum.isAlone(me) { return true }
-        for at in peers.indices where peers[at].run != nil {
+        for at in peers.indices where peers[at].copies.run != nil {
             if decided.quorum.contains(peers[at].id) { return true }
         }
         return false
@@ -152,12 +152,10 @@ extension Replica {
             )
             if publishing.floor == nil { publishing.floor = heartbeat.slot }
             noteLeader(until: now + heartbeat.leaseLeft)
-            candidate.departedLeader = nil
-            candidate.successor = nil
-            candidate.setbacks = 0
+            candidate.leaderHeard()
             leader.demand.end()
             endRelease(at: now)
-            withPeer(node) { ($0.vainHandovers, $0.ledAt) = (0, now) }
+            withPeer(node) { $0.leads(at: now) }
         }
         let members = decided.state.members
         guard heartbeat.table.count == members.count else { return }
@@ -165,11 +163,7 @@ extension Replica {
             if member.id == me {
                 checkImage(told: entry.writeNumber, by: node)
             } else {
-                withPeer(member.id) { peer in
-                    peer.isHeardByLeader = entry.isHeard
-                    peer.isReady = entry.isReady
-                    peer.wrote(entry.writeNumber, at: now)
-                }
+                withPeer(member.id) { $0.described(by: entry, at: now) }
             }
         }
     }
@@ -200,7 +194,7 @@ extension Replica {
     /// the message, so this is reported once a minute at most.
     mutating func contradicted(by node: NodeID, _ what: String, at now: Instant) {
         guard node != me else { return tell(.contradiction(node, what)) }
-        let isNews = withPeer(node) { $0.contradictedAt.note(now, after: Self.toldAgain) }
+        let isNews = withPeer(node) { $0.contradicted(at: now) }
         if isNews { tell(.contradiction(node, what)) }
     }
 }

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// Decides when a leader makes a change without a command. It begins again with each epoch.
+struct Maintenance: Hashable, Sendable {
+    private(set) var epoch: UInt64 = 0
+    /// When this host last began to lead. The silence of a member is counted from then at the
+    /// earliest.
+    private(set) var since = Instant.zero
+    /// When to look for changes before the next heartbeat.
+    private(set) var due = Instant.never
+    /// When a member was first found to be up or down while the decree says otherwise.
+    private var viewChangedAt: Instant?
+    /// When a learned address was last written into a decree.
+    private var movedAt: Instant?
+    /// When the network or the disks were last too slow for the lease that was set.
+    private var tooSlowAt = Instant.zero
+    /// When they were last fast enough for the lease in force.
+    private var fastEnoughAt = Instant.zero
+    /// Whether a better candidate takes over as soon as the programs of this host have ended.
+    private(set) var waitsForHolders = false
+    /// When a hand-over without a command was last called off. The next one must wait, or the
+    /// programs of this host would be stopped and started again and again.
+    private(set) var calledOffAt: Instant?
+    private(set) var joiners: [Joiner] = []
+    private(set) var applicants: [Applicant] = []
+    /// When the heartbeats were sent that may still be answered, the newest last.
+    private var beats: [Instant] = []
+    private var beatCount: UInt64 = 0
+
+    private static let beatsLimit = 256
+    /// Members that go down or come up within this time share a decree.
+    private static var viewBatch: Span { .milliseconds(100) }
+    /// A learned address is written into a decree at most this often.
+    private static var moveInterval: Span { .milliseconds(10_000) }
+    /// The set lease returns when it would have been long enough during all of this time.
+    private static var leaseTrial: Span { .milliseconds(600_000) }
+    /// The leader lengthens the lease when it has been too short during all of this time.
+    private static var leaseDoubt: Span { .milliseconds(10_000) }
+    /// A host that was not heard for this time no longer wants to join.
+    static var joinLife: Span { .milliseconds(15_000) }
+
+    mutating func begin(epoch: UInt64, at now: Instant) {
+        if self.epoch != epoch { self = Maintenance() }
+        (self.epoch, since) = (epoch, now)
+    }
+
+    mutating func hurry(at now: Instant) { due = now }
+
+    /// Returns whether to look for changes now.
+    mutating func takeTurn(nextHeartbeat: Instant, at now: Instant) -> Bool {
+        guard min(due, nextHeartbeat) <= now else { return false }
+        due = .never
+        return true
+    }
+
+    /// Returns whether the members that went down or came up have waited long enough for others.
+    mutating func batchView(hasChanged: Bool, at now: Instant) -> Bool {
+        let first = viewChangedAt.take() ?? now
+        guard hasChanged, now - first < Self.viewBatch else { return hasChanged }
+        (viewChangedAt, due) = (first, first + Self.viewBatch)
+        return false
+    }
+
+    func mayLearnAddress(at now: Instant) -> Bool {
+        movedAt.map { now - $0 >= Self.moveInterval } ?? true
+    }
+
+    mutating func learnedAddress(at now: Instant) { movedAt = now }
+
+    /// Returns these settings with a longer lease, or with the set one again; nil if they stay.
+    mutating func adapt(_ settings: Settings, needed: Span, afterBurst: Bool, at now: Instant)
+        -> Settings?
+    {
+        let set = settings.withSetLease ?? settings
+        if needed > set.lease { tooSlowAt = now }
+        if needed <= settings.lease { fastEnoughAt = now }
+        if afterBurst, set != settings {
+            fastEnoughAt = now
+            return set
+        }
+        if now - max(since, fastEnoughAt) >= Self.leaseDoubt {
+            var longer = settings
+            longer.lengthenLease(to: min(needed * 5 / 4, LeaseDemand.longest))
+            return longer
+        }
+        return set != settings && now - max(since, tooSlowAt) >= Self.leaseTrial ? set : nil
+    }
+
+    /// Returns the successor as soon as no program holds the leadership.
+    mutating func handOver(to successor: NodeID?, isHeld: Bool) -> NodeID? {
+        waitsForHolders = successor != nil && isHeld
+        return isHeld ? nil : successor
+    }
+
+    mutating func callOff(at now: Instant) {
+        if waitsForHolders { (waitsForHolders, calledOffAt) = (false, now) }
+    }
+
+    /// Notes a request to join. A host with a new name is admitted at once, as an observer.
+    mutating func note(_ join: Join, replacing old: NodeID?, at now: Instant) {
+        var member = join.member
+        let since = joiners.first { $0.member.id == member.id }?.since ?? now
+        joiners.removeAll {
+            $0.member.id.name == member.id.name || $0.member.id.key == member.id.key
+        }
+        if old == nil, member.role.votes { (member.asked, member.role) = (member.role, .observer) }
+        (member.isUp, member.isDrained, member.learnedAddress) = (true, false, nil)
+        joiners.append(
+            Joiner(member: member, versions: join.versions, since: since, askedAt: now, place: old)
+        )
+        if old == nil { due = now }
+    }
+
+    mutating func dropJoiner(_ node: NodeID) { joiners.removeAll { $0.member.id == node } }
+
+    /// Notes a host that waits for an operator. `electctl status` shows it on every member.
+    mutating func noteApplicant(_ node: NodeID, at now: Instant) {
+        applicants.removeAll { $0.id.name == node.name || now - $0.at > Self.joinLife }
+        applicants.append(Applicant(id: node, at: now))
+        if applicants.count > Heartbeat.applicantLimit { applicants.removeFirst() }
+    }
+
+    /// - Parameter wait: How long an answer to a heartbeat may take.
+    mutating func beat(at now: Instant, wait: Span) {
+        beatCount += 1
+        beats.removeAll { now - $0 > wait }
+        if beats.count == Self.beatsLimit { beats.removeFirst() }
+        beats.append(now)
+    }
+
+    func number(sentAt: Instant) -> UInt64? {
+        beats.lastIndex(of: sentAt).map { beatCount - UInt64(beats.count - 1 - $0) }
+    }
+}

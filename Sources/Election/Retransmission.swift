@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The requests that a peer has not answered yet, and when to send them again.
+struct Retransmission: Hashable, Sendable {
+    /// At most one of each kind.
+    private(set) var wanted: [Wanted] = []
+    var roundTrip = RoundTrip()
+    /// Requests are not repeated sooner, however short the round trip is.
+    private var shortestTimeout = Span.zero
+
+    mutating func pace(atLeast wait: Span) { shortestTimeout = wait }
+
+    /// Heartbeats measure round trips for leaders only, so a host that never led has only this
+    /// measure. It is too long if the first of several copies was lost.
+    mutating func answeredCanvass(at now: Instant) {
+        guard let canvass = wanted.first(where: { $0.kind == .canvass }) else { return }
+        roundTrip.sample(now - canvass.since)
+    }
+
+    mutating func ask(
+        _ kind: Wanted.Kind,
+        _ envelope: Envelope,
+        after: RecordID? = nil,
+        sync: Span,
+        at now: Instant
+    ) {
+        stopResending(kind)
+        // A request that has not left yet is not due.
+        let due = after == nil ? now + timeout(of: kind, sync) : .never
+        wanted.append(
+            Wanted(kind: kind, since: now, envelope: envelope, after: after, due: due)
+        )
+    }
+
+    /// The limit also holds for slow disks, because a sync of this host may once have hung.
+    private func timeout(of kind: Wanted.Kind, _ sync: Span) -> Span {
+        let wait = max(roundTrip.timeout, shortestTimeout)
+        return min(wait + (kind.waitsForDisk ? sync : .zero), RoundTrip.longest)
+    }
+
+    mutating func stored(_ id: RecordID, sync: Span, at now: Instant) {
+        for at in wanted.indices where wanted[at].after == id {
+            wanted[at].after = nil
+            wanted[at].due = now + timeout(of: wanted[at].kind, sync)
+        }
+    }
+
+    /// Returns the requests that are due again: the same bytes under the same number.
+    mutating func resend(sync: Span, at now: Instant) -> [Envelope] {
+        guard wanted.contains(where: { $0.due <= now }) else { return [] }
+        roundTrip.doubled()
+        var late: [Envelope] = []
+        for at in wanted.indices where wanted[at].due <= now {
+            wanted[at].envelope.attempt += 1
+            wanted[at].due = now + timeout(of: wanted[at].kind, sync)
+            late.append(wanted[at].envelope)
+        }
+        return late
+    }
+
+    /// The node was heard, so its open requests are due now if they were repeated more than once.
+    /// After a single repetition they are not: an answer that leaves a request open must not cause
+    /// the next copy of it.
+    mutating func resendSoon(at now: Instant) {
+        defer { roundTrip.heard() }
+        guard roundTrip.backoff > 1 else { return }
+        for at in wanted.indices where wanted[at].after == nil { wanted[at].due = now }
+    }
+
+    mutating func stopResending(_ kind: Wanted.Kind) {
+        // This runs at every step, and usually nothing is open.
+        guard !wanted.isEmpty else { return }
+        wanted.removeAll { $0.kind == kind }
+    }
+
+    mutating func stopAll() { wanted = [] }
+
+    mutating func dropExhausted(keepingHello: Bool) {
+        wanted.removeAll { $0.isExhausted && !(keepingHello && $0.kind == .hello) }
+    }
+
+    mutating func forgetIncidentals() {
+        roundTrip = RoundTrip()
+        stopResending(.hello)
+        for at in wanted.indices {
+            wanted[at].due = .never
+            wanted[at].envelope.forgetIncidentals()
+        }
+        wanted.sort { $0.kind < $1.kind }
+    }
+}
+
+/// A request that is sent again, unchanged, until it is answered or no longer needed.
+struct Wanted: Hashable, Sendable {
+    enum Kind: Hashable, Comparable, Sendable {
+        case hello, canvass, prepare, accept, release, decided, ask, join
+
+        /// Whether the peer must write its record before it answers, which takes about as
+        /// long as a write here.
+        var waitsForDisk: Bool { self == .prepare || self == .accept }
+    }
+
+    let kind: Kind
+    let since: Instant
+    var envelope: Envelope
+    /// The write that must be on disk before it is sent; nil once it was sent.
+    var after: RecordID?
+    var due: Instant
+
+    /// After so many repetitions without an answer, a decree, a greeting or a request to join is
+    /// given up until the peer is heard or a new session begins. Any message of the peer shows that
+    /// it still lags.
+    private static let attemptsLimit = 8
+
+    var isExhausted: Bool {
+        guard envelope.attempt >= Self.attemptsLimit else { return false }
+        return kind == .decided || kind == .hello || kind == .join
+    }
+}
+
+/// The time to wait for an answer before a request is sent again: RFC 6298, with other bounds.
+///
+/// Samples come from heartbeats. Each has its own time of sending, so an answer belongs to exactly
+/// one request (Karn's algorithm). The only others are from canvasses.
+package struct RoundTrip: Hashable, Sendable {
+    private(set) var smoothed: Span?
+    private(set) var variation = Span.zero
+    /// Falls to a shorter sample at once, and rises slowly.
+    private var fastest = Span.zero
+    private(set) var backoff = 0
+
+    static let shortest = Span.milliseconds(5)
+    package static let longest = Span.milliseconds(500)
+    package static let beforeAnySample = Span.milliseconds(10)
+    /// A longer round trip or sync counts as this one, because sums of them must not overflow. A
+    /// peer may send any time, and a disk may hang for hours.
+    static let longestSample = Span.milliseconds(60_000)
+
+    /// RFC 6298, 2.2 and 2.3.
+    mutating func sample(_ measured: Span) {
+        guard measured >= .zero else { return }
+        let time = min(measured, Self.longestSample)
+        guard let smoothed else {
+            (smoothed, fastest) = (time, time)
+            variation = time / 2
+            return
+        }
+        fastest = min(time, fastest + (time - fastest) / 32)
+        let error = Span(nanoseconds: abs((smoothed - time).nanoseconds))
+        variation = (variation * 3 + error) / 4
+        self.smoothed = (smoothed * 7 + time) / 8
+    }
+
+    var worst: Span { (smoothed ?? .zero) + variation * 4 }
+
+    /// The time to wait (RFC 6298, 2.3 and 5.5).
+    var timeout: Span {
+        let base = smoothed == nil ? Self.beforeAnySample : worst
+        let bounded = max(base, Self.shortest)
+        return min(bounded * (1 << min(backoff, 10)), Self.longest)
+    }
+
+    /// The time to wait for an Ack. It is longer than the round trip even if that never varies
+    /// (G in RFC 6298, 2.3).
+    ///
+    /// - Parameter isLate: Whether an Ack is overdue already. Then a few slow samples, as on a busy
+    ///   host, must not use up the time for retries.
+    func heartbeatTimeout(isLate: Bool) -> Span {
+        guard let smoothed else { return Self.beforeAnySample }
+        let patient = max(worst, smoothed + Self.shortest)
+        return isLate ? min(patient, fastest * 2 + Self.shortest) : patient
+    }
+
+    mutating func doubled() { backoff = min(backoff + 1, 10) }
+
+    mutating func heard() { backoff = 0 }
+}
