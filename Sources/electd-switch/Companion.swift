@@ -12,7 +12,6 @@ import Systemd
 struct Companion: ~Copyable {
     private let runtime: String
     private let socket: String
-    private let moveAfter: Duration
     /// Gates name the standard target's files, so a companion of another target writes none.
     private let writesGates: Bool
     private let files: SwitchDirectory
@@ -33,16 +32,13 @@ struct Companion: ~Copyable {
     private var statusLine = ""
     /// How many turns in a row could not reach systemd.
     private var failedTurns = 0
-    /// Since when units fail, and when one was last seen to fail; nil if all run.
-    private var failing: (since: Int64, last: Int64)?
+    private var readiness: HostReadiness
 
     /// The longest pause: if nothing happens, if a new leader must be noticed, and while waiting.
     private static let pause: (idle: Int64, following: Int64, polling: Int64) = (
         250_000_000, 100_000_000, 10_000_000
     )
     private static let second: Int64 = 1_000_000_000
-    /// Units that have run for this long no longer count as failing.
-    private static let steadyAfter = 5 * second
 
     init(_ configuration: Configuration, target: String) throws(SystemError) {
         let runtime = configuration.runtimeDirectory
@@ -52,7 +48,10 @@ struct Companion: ~Copyable {
         self.files = files
         self.signals = signals
         socket = "\(runtime)/electd.sock"
-        moveAfter = configuration.moveAfter
+        readiness = HostReadiness(
+            socket: "\(runtime)/electd.sock",
+            moveAfter: configuration.moveAfter.nanoseconds
+        )
         writesGates = target == Side.leader.target && runtime == SwitchFile.defaultRuntime
         supervisor = Supervisor(holdLimit: configuration.holdLimit.nanoseconds)
         units = UnitWatch(target: target, fence: configuration.fence)
@@ -77,7 +76,7 @@ struct Companion: ~Copyable {
                 _ = units.update(files.state)
                 return
             }
-            if seen.isCurrent { moveIfFailing(seen.failure) }
+            readiness.update(seen, isSystemdSilent: units.isMissed, at: BootClock.now())
             if seen.isEnding { watchdog.notifier.say("EXTEND_TIMEOUT_USEC=10000000") }
             watchdog.feed()
             if actions.isEmpty { wait() }
@@ -98,6 +97,7 @@ struct Companion: ~Copyable {
             say(4, "cannot read the state of the units: \(error)")
         }
         readHold()
+        seen.mayRun = unsafe access("\(runtime)/\(SetReady.blockedFile)", F_OK) != 0
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
         seen.lease = lease.holding()
         seen.environments = lease.environments(seen.lease)
@@ -148,9 +148,7 @@ struct Companion: ~Copyable {
         case .list(let names?): try files.write(.units, lines: names)
         case .list(nil): try files.remove(.units)
         case .setEnvironment(let side, let text): try files.write(side.environment, text)
-        case .open(let side, let epoch):
-            failing = nil
-            try files.open(side, epoch: epoch)
+        case .open(let side, let epoch): try files.open(side, epoch: epoch)
         case .close(let side): try files.remove(side.gate)
         case .start(let unit): units.start(unit)
         case .stop(let unit, let alone): units.stop(unit, alone: alone)
@@ -191,31 +189,6 @@ struct Companion: ~Copyable {
         if line != statusLine, watchdog.notifier.say("STATUS=\(line)") { statusLine = line }
     }
 
-    /// - Parameter line: the first unit that does not run, and why; nil if all run.
-    private mutating func moveIfFailing(_ line: String?) {
-        let now = BootClock.now()
-        if let line {
-            failing = (failing?.since ?? now, now)
-            guard moveAfter > .zero, let since = failing?.since,
-                now - since >= moveAfter.nanoseconds
-            else { return }
-            failing = nil
-            say(4, "\(line) for \(moveAfter): asking for another leader")
-            do throws(ClientError) {
-                // Do not wait: the hand-over itself waits for this companion.
-                var electd = try Electd(socket: socket)
-                _ = try electd.transfer(timeout: .milliseconds(20))
-            } catch .answered(.timedOut) {
-                return
-            } catch {
-                say(4, "cannot ask for another leader: \(error)")
-            }
-        } else if let last = failing?.last, now - last >= Self.steadyAfter {
-            // A service that crashes again and again runs in between, so wait a little.
-            failing = nil
-        }
-    }
-
     private mutating func wait() {
         var limit = seen.set.follower.units.isEmpty ? Self.pause.idle : Self.pause.following
         let lacksNames = seen.lease != nil && seen.environments.isEmpty
@@ -233,8 +206,11 @@ struct Companion: ~Copyable {
             if !isOpen, lease.stopAt <= now { limit = Self.pause.polling }
             limit = min(limit, (isOpen || now < lease.stopAt ? lease.stopAt : lease.killAt) - now)
         }
-        var watched = [signals.descriptor.rawValue, units.descriptor, hold?.descriptor?.rawValue]
-            .map { pollfd(fd: $0 ?? -1, events: Int16(POLLIN), revents: 0) }
+        var watched = [
+            signals.descriptor.rawValue, units.descriptor, readiness.descriptor,
+            hold?.descriptor?.rawValue,
+        ]
+        .map { pollfd(fd: $0 ?? -1, events: Int16(POLLIN), revents: 0) }
         _ = unsafe poll(&watched, nfds_t(watched.count), Int32(max(0, limit + 999_999) / 1_000_000))
     }
 }

@@ -118,6 +118,7 @@ def address_of_the_page():
         for number, machine in enumerate(fleet.machines, 1):
             machine.run("ip", "link", "add", "eth1", "type", "veth", "peer", "name", "eth2")
             machine.run("ip", "link", "set", "eth1", "up", check=True)
+            machine.run("ip", "link", "set", "eth2", "up", check=True)
             for address in (f"10.0.0.{number}/24", f"fd00::{number}/64"):
                 machine.run("ip", "address", "add", address, "dev", "eth0", check=True)
             machine.write(file, example("electd-address.8", "INTERFACE="))

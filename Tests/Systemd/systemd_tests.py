@@ -16,6 +16,7 @@ import job_cases
 import key_cases
 import leader_cases
 import package_cases
+import ready_cases
 import setup_cases
 import unit_cases
 from fleet import fleet
@@ -27,6 +28,7 @@ CASES = [
     *leader_cases.CASES,
     *address_cases.CASES,
     *setup_cases.CASES,
+    *ready_cases.CASES,
     *host_cases.CASES,
     *key_cases.CASES,
     *example_cases.CASES,

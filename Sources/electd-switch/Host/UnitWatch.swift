@@ -15,6 +15,9 @@ struct UnitWatch: ~Copyable {
     /// While the job runs, states are read no more often than this, so that systemd starts it first.
     private static let pause: Int64 = 100_000_000
 
+    /// A service manager that hangs sends no event, so it is asked after this time.
+    private static let probePause: Int64 = 5_000_000_000
+
     private(set) var set: UnitSet
     private(set) var states: [String: UnitState] = [:]
     /// Counts the changes of `set`.
@@ -34,6 +37,7 @@ struct UnitWatch: ~Copyable {
     private var isSetStale = true
     private var areStatesStale = true
     private var readAt: Int64 = 0
+    private var probeAt: Int64 = 0
     private var turnEnd: Int64 = 0
 
     init(target: String, fence: [String]) {
@@ -42,6 +46,9 @@ struct UnitWatch: ~Copyable {
     }
 
     var descriptor: Int32? { mutating get { bus?.descriptor } }
+
+    /// Whether systemd does not answer, and the leader may have units.
+    var isMissed: Bool { error != nil && (generation == 0 || !self.set.leader.units.isEmpty) }
 
     /// Whether `update` has something to read.
     var hasWork: Bool { isSetStale || areStatesStale || !newcomers.isEmpty }
@@ -81,6 +88,10 @@ struct UnitWatch: ~Copyable {
         if bus == nil {
             bus = try UnitBus(limit: Self.limit)
             forget()
+        }
+        if !hasWork, !set.leader.units.isEmpty, probeAt <= BootClock.now() {
+            probeAt = BootClock.now() + Self.probePause
+            _ = try bus?.text("ActiveState", of: set.leader.target)
         }
         try readEvents()
         guard hasWork else {

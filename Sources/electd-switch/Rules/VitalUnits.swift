@@ -24,7 +24,8 @@ struct VitalUnits {
         "ssh", "sshd", "dropbear", "getty", "serial-getty", "console-getty", "sssd",
         "networking", "ifup", "dhcpcd", "NetworkManager", "wpa_supplicant", "systemd-networkd",
         "systemd-networkd-wait-online", "systemd-resolved",
-        "electd", "electd-switch", "electd-guard", "electd-online", "electd-wait-leader",
+        "electd", "electd-switch", "electd-guard", "electd-check", "electd-online",
+        "electd-wait-leader",
     ]
 
     private static let tunnels: Set = [

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectClient
+import Linux
+import SystemPackage
+
+/// Tells electd while this host cannot run the units of the leader.
+struct HostReadiness: ~Copyable {
+    private let reporter: ReadyReporter
+    private var failures: UnitFailures
+    /// Only open while there are addresses.
+    private var links: InterfaceChanges?
+    /// The last known interface of each address unit. A network manager may remove the addresses of
+    /// an interface that has lost its carrier.
+    private var interfaces: [String: String] = [:]
+    private var searchAt: Int64 = 0
+    private var silentSince: Int64?
+
+    /// systemd does not answer during a reload, which can take seconds.
+    private static let patience: Int64 = 10_000_000_000
+    private static let searchPause: Int64 = 2_000_000_000
+
+    init(socket: String, moveAfter: Int64) {
+        reporter = ReadyReporter(socket: socket)
+        failures = UnitFailures(moveAfter: moveAfter)
+    }
+
+    /// Readable when a link has changed.
+    var descriptor: Int32? { mutating get { links?.descriptor.rawValue } }
+
+    mutating func update(_ seen: Observation, isSystemdSilent: Bool, at now: Int64) {
+        silentSince = isSystemdSilent ? silentSince ?? now : nil
+        let isLost = now - (silentSince ?? now) >= Self.patience
+        let addresses = seen.set.leader.members.filter { $0.floatingAddress != nil }.sorted()
+        let link = linkFailure(of: addresses, at: now)
+        let unit = failures.step(seen, at: now)
+        reporter.report(isLost ? "electd-switch cannot reach systemd" : link ?? unit, of: "switch")
+    }
+
+    private mutating func linkFailure(of units: [String], at now: Int64) -> String? {
+        if units.isEmpty {
+            links = nil
+            return nil
+        }
+        if links == nil { links = try? InterfaceChanges() }
+        _ = try? links?.concern(0)
+        let isDue = searchAt <= now
+        if isDue { searchAt = now + Self.searchPause }
+        for unit in units {
+            if isDue || interfaces[unit] == nil, let found = Self.interface(of: unit) {
+                interfaces[unit] = found
+            }
+            guard let name = interfaces[unit] else {
+                return "\(unit) has no interface; see INTERFACE= in electd-address(8)"
+            }
+            if let failure = InterfaceAddress.linkFailure(of: name) {
+                return "\(unit) needs \(name): \(failure)"
+            }
+        }
+        return nil
+    }
+
+    /// The interface that the unit would use.
+    private static func interface(of unit: String) -> String? {
+        let file = contents(of: "/etc/electd/address/\(unit.instance ?? "").conf") ?? ""
+        let lines = file.split(separator: "\n").map { $0.filter { !" \t\"'".contains($0) } }
+        let named = lines.last { $0.hasPrefix("INTERFACE=") }?.dropFirst("INTERFACE=".count)
+        if let named, !named.isEmpty { return String(named) }
+        guard let address = SocketAddress(numericHost: unit.floatingAddress ?? "", port: 0) else {
+            return nil
+        }
+        return (try? InterfaceAddress.all())?.first { $0.isInNetwork(of: address) }?.interface
+    }
+}

@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Readiness under systemd: the checker, the carrier of an address, failing units, and a systemd that hangs."""
+
+import contextlib
+import os
+import signal
+import time
+
+from address_cases import there_alone
+from fleet import expect, fleet, page, status
+from hosts import eventually
+from lab import command
+from network_watch import Holders
+
+ADDRESS = "10.0.0.100"
+UNIT = f"electd-address@{ADDRESS}-24.service"
+DROP_IN = "/etc/electd/electd.conf.d/ready.conf"
+
+
+def everywhere(script, machines=None):
+    for machine in machines or fleet.machines:
+        machine.run("sh", "-ec", script, check=True)
+
+
+def says(machine, text):
+    def look():
+        time.sleep(0.2)
+        return text in " ".join(status(machine).get("unready_reasons", []))
+
+    eventually(f"{machine.name} says '{text}'", look)
+
+
+def all_ready():
+    eventually("all hosts are ready", lambda: not any(status(m).get("unready") for m in fleet.machines))
+    return fleet.agreed()
+
+
+def afresh():
+    """Restarts electd, which then has forgotten the failures of its host."""
+    everywhere("systemctl restart electd-switch electd")
+    return all_ready()
+
+
+def cable(machine, state):
+    command("ip", "-n", machine.lab.switch, "link", "set", f"{machine.name}s", state)
+
+
+@contextlib.contextmanager
+def service_network():
+    """Gives all machines an eth1 in 10.0.0.0/24, on a second switch."""
+    link = ("ip", "-n", fleet.client.lab.switch, "link")
+    machines = (*fleet.machines, fleet.client)
+    command(*link, "add", "br1", "up", "type", "bridge")
+    try:
+        for number, machine in enumerate(machines, 1):
+            peer = ("peer", "name", "eth1", "netns", machine.namespace)
+            command(*link, "add", f"{machine.name}s", "master", "br1", "up", "type", "veth", *peer)
+            everywhere(f"ip address add 10.0.0.{number}/24 dev eth1; ip link set eth1 up", [machine])
+        for machine in machines:
+            eventually("a carrier", lambda m=machine: "state UP" in m.run("ip", "link", "show", "eth1").stdout)
+        yield
+    finally:
+        for name in ("br1", *(f"{machine.name}s" for machine in machines)):
+            command(*link, "del", name, check=False)
+
+
+@contextlib.contextmanager
+def configured(text):
+    try:
+        for machine in fleet.machines:
+            machine.write(DROP_IN, text)
+        everywhere("systemctl reload electd; systemctl restart electd-switch")
+        yield all_ready()
+    finally:
+        everywhere(f"rm {DROP_IN}")
+        afresh()
+
+
+def checks_need_no_second_service():
+    """a reload starts the checks, a restart keeps the job, and Strict=yes stops it when no host is ready"""
+    leader = fleet.ready()
+    expect(not leader.is_active("electd-check"), "a checker runs without [Ready]")
+    backend = "systemd-run --quiet --unit=backend sleep infinity"
+    everywhere(backend)
+    lines = fleet.job_lines(leader)
+    with configured("[Ready]\nUnit=backend\nLink=eth0\nCommand=[ $(id -un) = electd-check ]\nStrict=yes\n"):
+        everywhere("systemctl restart electd", [leader])
+        time.sleep(5)
+        fleet.job_went_on(leader, lines)
+        others = fleet.others(leader)
+        everywhere("systemctl stop backend", others)
+        for machine in others:
+            says(machine, "Unit=backend: not active")
+        everywhere("systemctl stop backend", [leader])
+        eventually("the job stops", lambda: not leader.is_active("job"))
+        expect(fleet.agreed() is leader, "the leader has changed although no host is ready")
+        everywhere(backend, others[1:])
+        eventually("the ready host leads", lambda: fleet.agreed() is others[1])
+        fleet.job_runs_on(others[1])
+    everywhere("systemctl stop backend", others[1:])
+
+
+def address_needs_a_carrier():
+    """without any configuration, an address leaves an interface without a carrier, and avoids another such one"""
+    leader = fleet.ready()
+    second, third = fleet.others(leader)
+    with service_network(), Holders(fleet.machines, ADDRESS):
+        try:
+            everywhere(f"systemctl enable --now {UNIT}")
+            there_alone(leader, address=ADDRESS)
+            epoch = page(leader).epoch
+            everywhere("ip link set eth1 down", [second])
+            says(second, "eth1: no carrier")
+            eventually("the leader knows it", lambda: status(leader).get("unready"))
+            expect(leader.run("electctl", "transfer", "--to", second.name).returncode == 5, "it is not refused")
+            cable(leader, "down")
+            there_alone(third, address=ADDRESS)
+            expect(page(third).epoch == epoch + 1, "there was more than one hand-over")
+        finally:
+            everywhere(f"systemctl disable --now {UNIT}")
+            afresh()
+
+
+def failing_job_reaches_the_third_host():
+    """with MoveAfter=, a job leaves a host where it restarts at once, and one where its start times out"""
+    fleet.ready()
+    with configured("[Switch]\nMoveAfter=1s\n") as leader:
+        second, third = fleet.others(leader)
+        epoch = page(leader).epoch
+        services = {
+            third: "ExecStart=sleep infinity",
+            second: "ExecStart=sleep infinity\nType=notify\nTimeoutStartSec=7",
+            leader: "ExecStart=timeout 2 sleep 9\nRestart=always\nRestartSec=0",
+        }
+        path = "/etc/systemd/system/shaky.service"
+        try:
+            for machine, lines in services.items():
+                machine.write(path, f"[Service]\n{lines}\n[Install]\nWantedBy=electd-leader.target\n")
+                everywhere("systemctl enable --now shaky", [machine])
+            says(leader, "shaky.service kept failing")
+            eventually("the job runs on the third host", lambda: time.sleep(0.5) or third.is_active("shaky"), within=60)
+            expect(page(third).epoch <= epoch + 2, "a host has had a second turn")
+        finally:
+            everywhere(f"systemctl disable --now shaky; rm {path}; systemctl daemon-reload")
+
+
+def unready_without_systemd():
+    """a follower whose systemd hangs is not ready"""
+    follower = fleet.others(fleet.ready())[0]
+    os.kill(follower.pid(), signal.SIGSTOP)
+    try:
+        says(follower, "cannot reach systemd")
+    finally:
+        os.kill(follower.pid(), signal.SIGCONT)
+    all_ready()
+
+
+CASES = [
+    checks_need_no_second_service,
+    address_needs_a_carrier,
+    failing_job_reaches_the_third_host,
+    unready_without_systemd,
+]
