@@ -112,4 +112,27 @@ def commands_during_an_upgrade():
             does(leader, "wait-leader", "--self", "--timeout", "20s")
 
 
-CASES = [back_to_each_earlier_release, voters_of_an_earlier_release, commands_during_an_upgrade]
+def readiness_among_old_hosts():
+    """an old leader ignores that a host is not ready, and an unready leader hands over to an old host"""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+        unpack("d4ef23d", pathlib.Path(name))
+        with Cluster(name, election="Lease=2s") as cluster:
+            *old, new = cluster.hosts
+            new.programs = pathlib.Path(PROGRAMS)
+            new.configuration.write_text(new.configuration.read_text() + "[Ready]\nProgram=missing\n")
+            cluster.start()
+            eventually("an old host leads", lambda: cluster.agreed() in old)
+            epoch = new.page().epoch
+            eventually("the transfer", lambda: old[0].electctl("transfer", "--to", new.name)[0] == 0)
+            if cluster.agreed(above=epoch + 1) is new:
+                raise Failed("the host that is not ready leads")
+            if any("cannot read a message" in host.journal for host in cluster.hosts):
+                raise Failed("a host cannot read the messages of the other release")
+
+
+CASES = [
+    back_to_each_earlier_release,
+    voters_of_an_earlier_release,
+    commands_during_an_upgrade,
+    readiness_among_old_hosts,
+]

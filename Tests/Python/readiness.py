@@ -148,6 +148,22 @@ def strict_stops_the_job():
         expect(cluster.agreed() is leader and leader.page().epoch == epoch, "the leader has changed")
 
 
+def readers_use_only_listed_names():
+    """a user without rights can speak for a listed program, but not for a check or for electd-switch"""
+    if os.geteuid() != 0:
+        raise cases.Skipped("needs root")
+    with Checked("Program=app\nLink=lo") as cluster:
+        host = cluster.start()
+        host.socket.chmod(0o666)
+        os.seteuid(65534)
+        try:
+            replies = [call(host, "SetReady", name=name, ready=False) for name in ("app", "Link=lo", "electd:switch")]
+        finally:
+            os.seteuid(0)
+        denied = "io.electd.PermissionDenied"
+        expect([reply.get("error") for reply in replies] == [None, denied, denied], f"{replies}")
+
+
 def flapping_for_ten_minutes():
     """checks that pass for 1 to 10 s and fail for 1 to 5 s, on all hosts, cause few hand-overs"""
     dice = random.Random(1)
@@ -170,7 +186,7 @@ def flapping_for_ten_minutes():
         expect(moves <= 12, f"{moves} hand-overs")
 
 
-CASES = [checks_move_the_leader, strict_stops_the_job]
+CASES = [readers_use_only_listed_names, checks_move_the_leader, strict_stops_the_job]
 
 if __name__ == "__main__":
     sys.exit(cases.run([*CASES, flapping_for_ten_minutes] if sys.argv[1:] else CASES))
