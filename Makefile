@@ -74,6 +74,7 @@ test-host: build release-electbench ## tests that need root or systemd; skips wh
 .PHONY: test-services
 test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
 	SERVICES=1 Tests/Systemd/run.sh
+	RECIPES=1 Tests/Systemd/run.sh
 
 long-run: build ## random faults on three machines with systemd: the job must never run twice; MINUTES=10 SEED=
 	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh

@@ -65,7 +65,7 @@ install -D -m 644 %{top}/Packaging/systemd/electd.sysusers %{buildroot}/usr/lib/
 install -D -m 644 %{top}/Packaging/systemd/electd.catalog %{buildroot}/usr/lib/systemd/catalog/electd.catalog
 install -D -m 644 %{top}/Packaging/systemd/electd.rules %{buildroot}/usr/share/polkit-1/rules.d/electd.rules
 for page in electctl.1 electd.8 electd-address.8 electd-switch.8 electd.conf.5 electd-status.5 \
-    electd.7 electd-protocol.7; do
+    electd.7 electd-protocol.7 electd-recipes.7; do
     install -D -m 644 "%{top}/man/$page" "%{buildroot}/usr/share/man/man${page##*.}/$page"
 done
 install -d -m 755 %{buildroot}/usr/share/bash-completion/completions \

@@ -42,10 +42,10 @@ while True:
 class Answers:
     """The answers that a client gets from an address, which it asks all the time until the block ends."""
 
-    def __init__(self, client, address):
+    def __init__(self, client, address, program=ECHO):
         # The machines have no Python, so the client runs outside, in the network namespace of the machine.
         inside = ["ip", "netns", "exec", client.namespace]
-        self._words = [*inside, sys.executable, "-c", ECHO, address]
+        self._words = [*inside, sys.executable, "-c", program, address]
         self._file = tempfile.TemporaryFile("w+")
 
     def __enter__(self):

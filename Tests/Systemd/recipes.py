@@ -1,0 +1,225 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Follows each recipe of electd-recipes(7) as it is written, with Debian's programs.
+
+The case `checks_beside_keepalived` runs only if it is named. ROUNDS= is how often it repeats each fault.
+"""
+
+import contextlib
+import os
+import pathlib
+import random
+import re
+import shutil
+import statistics
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Examples"))
+
+import cases
+import pages
+from address_cases import has, there_alone
+from example_cases import example
+from fleet import expect, fleet, page
+from hosts import ROOT, eventually
+from network_watch import Answers, Holders
+from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, everywhere, service_network
+
+# Asks HAProxy every 20 ms, and prints the time of each answer.
+GET = r"""
+import socket, sys, time
+while True:
+    try:
+        with socket.create_connection((sys.argv[1], 80), 0.05) as link:
+            link.sendall(b"GET /up HTTP/1.0\r\n\r\n")
+            if b" 200 " in link.recv(100):
+                print(time.time(), flush=True)
+    except OSError:
+        pass
+    time.sleep(0.02)
+"""
+
+VRRP_ADDRESS = "10.0.0.101"
+VRRP = """vrrp_script haproxy {{
+    script "/usr/bin/curl -fs http://127.0.0.1/up"
+    user nobody
+    interval 1
+    fall 2
+}}
+vrrp_instance web {{
+    interface eth1
+    virtual_router_id 1
+    priority {priority}
+    advert_int 1
+    virtual_ipaddress {{
+        {address}
+    }}
+    track_script {{
+        haproxy
+    }}
+}}
+"""
+
+FAULTS = {
+    "HAProxy is killed": lambda machine: machine.run("systemctl", "kill", "-s", "KILL", "haproxy"),
+    "HAProxy hangs": lambda machine: machine.run("systemctl", "kill", "-s", "STOP", "haproxy"),
+    "the cable is pulled": lambda machine: cable(machine, "down"),
+}
+
+
+def follow(title, machines):
+    """Writes the files of a recipe, and runs its commands."""
+    section = (ROOT / "man/electd-recipes.7").read_text().split(f'.SS "{title}')[1].split("\n.S")[0]
+    for machine in machines:
+        for block in map(pages.plain, re.findall(r"(?ms)^\.EX\n(.*?)^\.EE$", section)):
+            if block.startswith("# /"):
+                script = 'mkdir -p "${0%/*}"; cat >>"$0"'
+                machine.run("sh", "-ec", script, block.split()[1], given=block, check=True)
+            else:
+                everywhere(block, [machine])
+
+
+@contextlib.contextmanager
+def removed_afterwards(units, machines=None):
+    fleet.ready()
+    try:
+        yield
+    finally:
+        everywhere(f"systemctl disable --now {units}; rm -rf /etc/electd/electd.conf.d", machines)
+        afresh()
+
+
+@contextlib.contextmanager
+def haproxy_pair():
+    pair = fleet.machines[:2]
+    with removed_afterwards(f"{UNIT} haproxy", pair), Holders(fleet.machines, ADDRESS):
+        for machine in pair:
+            # Otherwise systemd repairs the fault before a check has noticed it.
+            machine.write("/etc/systemd/system/haproxy.service.d/test.conf", "[Service]\nRestart=no\n")
+        try:
+            follow("HAProxy", pair)
+            yield pair
+        finally:
+            everywhere("sed -i '/^frontend web/,$d' /etc/haproxy/haproxy.cfg; electctl set h3 role=voter", pair)
+
+
+def outages(fault, leader, addresses):
+    """Causes a fault and repairs it. Returns the seconds without an answer at each address."""
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(Answers(fleet.client, address, GET)) for address in addresses]
+        for address in addresses:
+            there_alone(leader, address=address)
+        eventually("the clients get answers", lambda: all(client.times() for client in clients))
+        time.sleep(random.random())
+        since = time.time()
+        FAULTS[fault](leader)
+        broken = time.time() + 0.1
+        eventually(f"answers after {fault}", lambda: time.sleep(0.2) or all(c.times()[-1] > broken for c in clients))
+        expect(not has(leader, ADDRESS), f"{leader.name} still has the address")
+        spans = [client.longest_silence(since) for client in clients]
+    cable(leader, "up")
+    everywhere("systemctl reset-failed haproxy; systemctl restart haproxy", [leader])
+    return spans
+
+
+def haproxy_on_an_address():
+    """clients get answers again after HAProxy is killed, hangs or loses its cable; the address is on one host"""
+    with haproxy_pair():
+        for fault in FAULTS:
+            print(f"  {fault}: no answer for {outages(fault, all_ready(), [ADDRESS])[0]:.2f} s")
+
+
+def checks_beside_keepalived():
+    """electd and keepalived follow the same check in the same faults, and the gaps are printed"""
+    with haproxy_pair() as pair:
+        for fault in FAULTS:
+            rounds = []
+            for _ in range(int(os.environ.get("ROUNDS", "5"))):
+                leader = afresh()
+                # The two programs must not check in the same phase each time.
+                time.sleep(random.random())
+                for machine in pair:
+                    text = VRRP.format(priority=150 if machine is leader else 100, address=VRRP_ADDRESS)
+                    machine.write("/etc/keepalived/keepalived.conf", text)
+                everywhere("systemctl start keepalived", pair)
+                time.sleep(8)
+                rounds.append(outages(fault, leader, [ADDRESS, VRRP_ADDRESS]))
+                everywhere("systemctl stop keepalived", pair)
+            for name, spans in zip(("electd", "keepalived"), zip(*rounds, strict=True), strict=True):
+                print(f"  {fault:20} {name:10} {statistics.median(spans):.2f} s ({min(spans):.2f} to {max(spans):.2f})")
+
+
+def redis(machine, *words):
+    time.sleep(0.1)
+    return machine.run("timeout", "2", "redis-cli", *words).stdout.strip()
+
+
+def redis_with_promotion():
+    """when Redis hangs or is stopped on the leader, another host has the data, and only that one accepts writes"""
+
+    def is_replicated(leader, replicas, value):
+        eventually("the leader accepts a write", lambda: redis(leader, "set", "key", value) == "OK")
+        eventually("it is replicated", lambda: all(redis(m, "get", "key") == value for m in replicas))
+        expect(all("READONLY" in redis(m, "set", "key", "wrong") for m in replicas), "a follower accepts writes")
+
+    with removed_afterwards("redis-primary redis-replica"):
+        for machine in fleet.machines:
+            for unit in ("redis-primary", "redis-replica"):
+                machine.write(f"/etc/systemd/system/{unit}.service", example("electd-switch.8", f"# {unit}"))
+        follow("Redis", fleet.machines)
+        for fault in ("kill -s STOP", "stop"):
+            old = all_ready()
+            is_replicated(old, fleet.others(old), fault)
+            epoch = page(old).epoch
+            everywhere(f"systemctl {fault} redis-server", [old])
+            new = fleet.agreed(above=epoch)
+            expect(redis(new, "get", "key") == fault, "the data is lost")
+            is_replicated(new, fleet.others(old, new), "next")
+
+
+def worker_with_a_fence():
+    """the worker moves to the only host where its service is left, and a write with the old epoch is rejected"""
+    with removed_afterwards("worker"):
+        redis(fleet.client, "config", "set", "bind", "*", "protected-mode", "no")
+        follow("A worker", fleet.machines)
+        leader = all_ready()
+        epoch = page(leader).epoch
+        eventually("the worker writes", lambda: redis(fleet.client, "get", "fence") == str(epoch))
+        second, third = fleet.others(leader)
+        everywhere("systemctl stop worker", [second, leader])
+        eventually("the last host leads", lambda: fleet.agreed() is third)
+        eventually("its worker writes", lambda: redis(fleet.client, "get", "fence") == str(page(third).epoch))
+        late = leader.run("env", f"ELECTD_EPOCH={epoch}", "timeout", "10", "sh", "/usr/local/lib/worker.sh")
+        expect(late.returncode == 1 and "fenced" in late.stdout + late.stderr, f"a late worker writes: {late}")
+
+
+def second_job():
+    """the job of a second cluster runs on one host, and moves without the job of the first one"""
+
+    def hosts():
+        time.sleep(0.2)
+        return [m for m in fleet.machines if m.run("flock", "-n", "/run/reports.lock", "true").returncode]
+
+    with removed_afterwards("reports reports-election"):
+        leader, first, key = fleet.agreed(), fleet.machines[0], "etc/electd/reports.key"
+        lines = fleet.job_lines(leader)
+        for machine in fleet.machines:
+            machine.write("/usr/local/bin/reports", "#!/bin/sh\nexec flock /run/reports.lock sleep inf\n", mode=0o755)
+            if machine is not first:
+                shutil.copy(first.root / key, machine.root / key)
+            follow("A second", [machine])
+        for _ in range(2):
+            running = eventually("the second job runs", hosts)
+            expect(len(running) == 1, "it runs on two hosts")
+            everywhere("systemctl stop reports", running)
+        eventually("it runs on the last host", hosts)
+        fleet.job_went_on(leader, lines)
+
+
+CASES = [haproxy_on_an_address, redis_with_promotion, worker_with_a_fence, second_job]
+
+if __name__ == "__main__":
+    fleet.packages = ("haproxy", "keepalived", "redis-server", "curl")
+    with fleet, service_network():
+        sys.exit(cases.run([*CASES, checks_beside_keepalived] if sys.argv[1:] else CASES))
