@@ -44,7 +44,7 @@ struct HoldAddressCommand: ParsableCommand {
             let place = try address.place(on: interface, among: InterfaceAddress.all())
             if remove { return try place.removeLeftover() }
             try place.refuseIfConfigured()
-            var holder = try AddressHolder(place, page: LeasePageReader.path(beside: socket.path))
+            var holder = try AddressHolder(place, socket: socket.path)
             try holder.run()
         } catch let error as SystemError {
             throw Failure(.failure, error.description)
@@ -135,6 +135,8 @@ extension InterfaceAddress {
 struct AddressHolder: ~Copyable {
     private let place: InterfaceAddress
     private let pagePath: String
+    /// For hosts without systemd. Otherwise electd-switch watches the carrier.
+    private let readiness: ReadyReporter
     private var page: LeasePageReader?
     private let signals: SignalSource
     private let changes: InterfaceChanges
@@ -148,7 +150,7 @@ struct AddressHolder: ~Copyable {
     private static let pauses: [Int64] = [0, 100, 100, 100, 100, 5_000].map { $0 * 1_000_000 }
     private static let pauseWithoutLease: Int64 = 100_000_000
 
-    init(_ place: InterfaceAddress, page: String) throws(SystemError) {
+    init(_ place: InterfaceAddress, socket: String) throws(SystemError) {
         let signals = try SignalSource([SIGTERM, SIGINT])
         let changes = try InterfaceChanges()
         let timer = try BootTimer()
@@ -157,7 +159,8 @@ struct AddressHolder: ~Copyable {
         try poller.add(changes.descriptor, .readable, token: 1)
         try poller.add(timer.descriptor, .readable, token: 2)
         self.place = place
-        pagePath = page
+        pagePath = LeasePageReader.path(beside: socket)
+        readiness = ReadyReporter(socket: socket)
         self.signals = signals
         self.changes = changes
         self.timer = timer
@@ -187,6 +190,8 @@ struct AddressHolder: ~Copyable {
 
     private mutating func look(_ now: Int64) throws -> Int64 {
         let host = place.address.host
+        let failure = InterfaceAddress.linkFailure(of: place.interface)
+        readiness.report(failure.map { "\(host) needs \(place.interface): \($0)" }, of: "address")
         if let removeAt = removalTime(now) {
             if !isHeld {
                 try place.refuseIfConfigured()

@@ -36,6 +36,19 @@ extension ProcessTests {
             #expect(page.validUntil > UInt64(BootClock.now()))
         }
 
+        @Test("leadership comes to the host whose program states that it is ready")
+        func ready() throws {
+            let cluster = try Cluster(election: "Lease=2s\n[Ready]\nProgram=app")
+            let first = try cluster.startAll()
+            let host = try #require(cluster.hosts.last { $0.name != first.leader })
+            var electd = try Electd(socket: host.socket)
+            let counts = [try electd.setReady("other"), try electd.setReady("app")]
+            #expect(counts == [false, true])
+            try host.wait("it leads") { $0.answer.role == .leader }
+            try electd.setReady("app", false, reason: "no disk", for: .seconds(60))
+            try host.wait("it says why") { $0.unreadyReasons == ["Program=app: no disk"] }
+        }
+
         @Test(
             "a hand-over waits until the program has let go",
             arguments: [

@@ -164,6 +164,26 @@ def readers_use_only_listed_names():
         expect([reply.get("error") for reply in replies] == [None, denied, denied], f"{replies}")
 
 
+def run_attracts_the_leader():
+    """with Program=, a command runs where it waits, outlasts a restart of electd, and moves on when it fails"""
+    with Checked("Program=job") as cluster:
+        leader = cluster.start()
+        second, third = cluster.others(leader)
+        fail, mark = third.directory / "fail", second.directory / "started"
+        cluster.run(leader, "exec sleep 60")
+        job = cluster.run(third, f"until [ -e {fail} ]; do sleep 0.1; done; exit 9", "--as", "job")
+        cluster.led_by(third)
+        cluster.run(second, f"touch {mark}; exec sleep 60", "--as", "job")
+        cluster.shows_unready(leader)
+        restart(second)
+        restart(third)
+        time.sleep(3.5)
+        expect(job.poll() is None and not mark.exists(), "the restart has moved the job")
+        fail.touch()
+        expect(job.wait(30) == 9, "the command was ended")
+        eventually("the job starts on the other host", mark.exists)
+
+
 def flapping_for_ten_minutes():
     """checks that pass for 1 to 10 s and fail for 1 to 5 s, on all hosts, cause few hand-overs"""
     dice = random.Random(1)
@@ -186,7 +206,7 @@ def flapping_for_ten_minutes():
         expect(moves <= 12, f"{moves} hand-overs")
 
 
-CASES = [readers_use_only_listed_names, checks_move_the_leader, strict_stops_the_job]
+CASES = [readers_use_only_listed_names, checks_move_the_leader, strict_stops_the_job, run_attracts_the_leader]
 
 if __name__ == "__main__":
     sys.exit(cases.run([*CASES, flapping_for_ten_minutes] if sys.argv[1:] else CASES))

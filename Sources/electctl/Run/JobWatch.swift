@@ -54,6 +54,7 @@ struct JobWatch: ~Copyable {
     private var tenure: Tenure
     private var page: LeasePageReader
     private var hold: Hold?
+    var readiness: ReadyReporter?
     /// When to claim leadership again after electd refused it.
     private var claimAt: Int64 = 0
     private let signals: SignalSource
@@ -117,6 +118,8 @@ struct JobWatch: ~Copyable {
         case nil, .leftBehind: return record.status ?? Control.ExitCode.failure.rawValue
         case .notRenewed:
             throw Failure(.lost, "the lease was not renewed, so the command was ended")
+        case .handOver where isBlocked(beside: socket):
+            throw Failure(.lost, "this host is not ready, so the command was ended")
         case .handOver:
             throw Failure(.lost, "leadership is handed over, so the command was ended")
         case .lost: throw Failure(.lost, "this host no longer leads, so the command was killed")
@@ -131,6 +134,7 @@ struct JobWatch: ~Copyable {
         // The fork shares these with electctl.
         timer = try BootTimer()
         hold = nil
+        readiness = nil
         // The lease may have ended since electctl saw it.
         look()
         if case .end = tenure.order(at: BootClock.now()) {
@@ -250,6 +254,7 @@ struct JobWatch: ~Copyable {
     }
 
     private mutating func look() {
+        readiness?.renew()
         let now = BootClock.now()
         if hold == nil, now >= claimAt {
             claimAt = now + 1_000_000_000
@@ -274,6 +279,7 @@ struct JobWatch: ~Copyable {
 
     private mutating func wait(until instant: Int64, _ forSignals: Bool = true) throws(SystemError)
     {
+        let instant = min(instant, readiness?.due ?? .max)
         // Without a connection only the page shows that a lease was given up.
         let daemon = hold?.descriptor
         let isBlind = daemon == nil

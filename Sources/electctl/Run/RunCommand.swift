@@ -28,11 +28,19 @@ struct RunCommand: ParsableCommand {
         transform: timeSpan
     )
     var grace: Duration?
+    @Option(
+        name: .customLong("as"),
+        help: ArgumentHelp("The name of this job for Program= in electd.conf.", valueName: "name")
+    )
+    var program = "run"
     @Argument(parsing: .postTerminator, help: "The command and its arguments, after '--'.")
     var command: [String]
 
     func validate() throws {
         if wait, noWait { throw ValidationError("--wait and --no-wait exclude each other") }
+        do { _ = try OperatorValue.name(program) } catch {
+            throw ValidationError("--as: \(error)")
+        }
     }
 
     func run() throws {
@@ -78,11 +86,14 @@ struct RunCommand: ParsableCommand {
     }
 
     private func runAsLeader() throws(Failure) -> Int32 {
+        let readiness = ReadyReporter(socket: socket.path)
+        // A command that does not wait must not attract leadership.
+        readiness.state(noWait ? [] : [SetReady(name: program, isReady: true)])
         while true {
             if noWait {
                 try demandLeadership()
             } else {
-                try waitForLeadership()
+                try waitForLeadership(readiness)
             }
             var hold: Hold?
             var epoch: UInt64?
@@ -97,26 +108,33 @@ struct RunCommand: ParsableCommand {
             }
             if let epoch, let hold = hold.take() {
                 var page = try openPage()
-                if page.lease()?.epoch == epoch { return try run(epoch, page, hold) }
+                if page.lease()?.epoch == epoch { return try run(epoch, page, hold, readiness) }
             }
             if noWait {
-                throw Failure(.no, "this host is giving up leadership, so the command was not run")
+                let state = isBlocked(beside: socket.path) ? "not ready" : "giving up leadership"
+                throw Failure(.no, "this host is \(state), so the command was not run")
             }
             usleep(100_000)
         }
     }
 
-    private func waitForLeadership() throws(Failure) {
-        let wait = WaitLeader(.thisHost)
-        do throws(ClientError) {
+    private func waitForLeadership(_ readiness: ReadyReporter) throws(Failure) {
+        var waited = Duration.zero
+        while true {
+            readiness.renew()
             do throws(ClientError) {
-                _ = try Electd.waitLeader(wait, socket: socket.path, timeout: silence)
+                _ = try Electd.waitLeader(
+                    WaitLeader(.thisHost),
+                    socket: socket.path,
+                    timeout: .seconds(1)
+                )
+                return
             } catch .answered(.timedOut) {
-                reportWait(for: "this host to lead", at: socket.path)
-                _ = try Electd.waitLeader(wait, socket: socket.path)
+                waited += .seconds(1)
+                if waited == silence { reportWait(for: "this host to lead", at: socket.path) }
+            } catch {
+                throw Failure(error)
             }
-        } catch {
-            throw Failure(error)
         }
     }
 
@@ -141,7 +159,8 @@ struct RunCommand: ParsableCommand {
     private func run(
         _ epoch: UInt64,
         _ page: consuming LeasePageReader,
-        _ hold: consuming Hold
+        _ hold: consuming Hold,
+        _ readiness: ReadyReporter
     ) throws(Failure) -> Int32 {
         var electd = try socket.connect()
         let status: Status
@@ -156,6 +175,13 @@ struct RunCommand: ParsableCommand {
         do { watch = try JobWatch(exactCommand, socket: socket.path, tenure, page, hold) } catch {
             throw Failure(.failure, error.description)
         }
+        watch.readiness = readiness
         return try watch.run()
     }
+}
+
+/// Whether `Strict=yes` forbids jobs on this host now.
+func isBlocked(beside socket: String) -> Bool {
+    let directory = socket.lastIndex(of: "/").map { socket[...$0] } ?? ""
+    return unsafe access("\(directory)\(SetReady.blockedFile)", F_OK) == 0
 }
