@@ -6,9 +6,12 @@
 """
 
 import os
+import pathlib
 import re
+import shutil
 import sqlite3
 import struct
+import subprocess
 import sys
 import tempfile
 import threading
@@ -123,7 +126,6 @@ def the_example_fences():
     text = (ROOT / "Clients" / "Python" / "README.md").read_text()
     example = re.findall(r"```python\n(.*?)```", text, re.S)[1]
     os.environ["ELECTD_SOCKET"] = str(leader.socket)
-    usual, electd.PAGE = electd.PAGE, leader.runtime / "lease"
     try:
         names = {}
         exec(example, names)
@@ -144,8 +146,21 @@ def the_example_fences():
             pass
         expect(len(database.execute("SELECT * FROM results").fetchall()) == 1, "a late write")
     finally:
-        electd.PAGE = usual
         del os.environ["ELECTD_SOCKET"]
+
+
+def installs_with_pip():
+    """the line of the README installs a package that works"""
+    line = "pip install ./Clients/Python"
+    expect(line in (ROOT / "Clients/Python/README.md").read_text(), "the README has another line")
+    with tempfile.TemporaryDirectory() as directory:
+        shutil.copytree(ROOT / "Clients", pathlib.Path(directory, "Clients"))
+        command = [sys.executable, "-m", *line.split(), "--target", "installed"]
+        done = subprocess.run(command, cwd=directory, capture_output=True, text=True)
+        expect(done.returncode == 0, done.stderr)
+        ask = f"import asyncio, electd.aio; print(asyncio.run(electd.aio.status(socket='{leader.socket}'))['self'])"
+        said = subprocess.check_output([sys.executable, "-c", ask], cwd=f"{directory}/installed", text=True)
+        expect(said.strip() == leader.name, said)
 
 
 if __name__ == "__main__":
@@ -160,6 +175,7 @@ if __name__ == "__main__":
                 reads_a_page_in_a_container,
                 watches_and_holds,
                 the_example_fences,
+                installs_with_pip,
             ]
         )
     sys.exit(status)

@@ -10,49 +10,34 @@
 
 A program that acts as the leader sends the epoch along with each write, and the store rejects an epoch
 lower than one that it has seen: see FENCING in electd(7). Times are nanoseconds on CLOCK_BOOTTIME.
+`electd.aio` has the same calls for asyncio.
 """
 
 from __future__ import annotations
 
-import contextlib
-import ctypes
-import json
-import mmap
+import math
 import os
-import socket as sockets
-import struct
 import time
+import warnings
 from dataclasses import dataclass
-from typing import Any, Dict, Iterator, List, Optional, Union
+from typing import Any, Dict, Iterator, NoReturn, Optional, Tuple, Union
+
+from . import _page
+from ._calls import Call, Error, Steps, Unreachable, ask, deadline, is_temporary, run
+from ._page import now
 
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
-__all__ += ["leader", "now", "status", "wait_leader", "watch"]
+__all__ += ["leader", "now", "set_ready", "status", "wait_leader", "watch"]
 
 __version__ = "0.2.0"
 
 SOCKET = "/run/electd/electd.sock"
 PAGE = "/run/electd/lease"
 
-# The longest message, in bytes. Those of electd are far shorter.
-_LONGEST = 16 << 20
+_Path = Union[str, "os.PathLike[str]", None]
 
-
-class Error(Exception):
-    """An error reply of electd. `name` is its name, such as `TimedOut` or `PermissionDenied`."""
-
-    def __init__(self, name: str, message: str, parameters: Optional[Dict[str, Any]] = None):
-        super().__init__(message or name)
-        self.name = name
-        self.parameters = parameters or {}
-
-
-class Unreachable(Error):
-    """electd does not reply: it is not running, it hangs, or this user may not open its socket."""
-
-
-def now() -> int:
-    """Returns CLOCK_BOOTTIME in nanoseconds, the clock of all leases."""
-    return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+# Seconds between two tries to connect, and between two looks at the lease page while electd is silent.
+_PAUSE = 0.05
 
 
 @dataclass(frozen=True)
@@ -70,7 +55,7 @@ class Leader:
 
     @property
     def leads(self) -> bool:
-        """Whether this host leads at this moment."""
+        """Whether this answer says `leader` and has not expired. Only a `Lease` also notices a hand-over."""
         return self.role == "leader" and now() < self.valid_until
 
 
@@ -95,67 +80,12 @@ class Notice:
     let_go_by: Optional[int]
 
 
-class _Call:
-    """A Varlink call with its own connection."""
-
-    def __init__(
-        self,
-        path: Optional[str],
-        method: str,
-        parameters: Dict[str, Any],
-        timeout: Optional[float],
-        more: bool = False,
-    ):
-        self.path = path or os.environ.get("ELECTD_SOCKET") or SOCKET
-        self._rest = b""
-        self._messages: List[bytes] = []
-        self._socket = sockets.socket(sockets.AF_UNIX, sockets.SOCK_STREAM)
-        call: Dict[str, Any] = {"method": f"io.electd.{method}"}
-        call["parameters"] = {name: value for name, value in parameters.items() if value is not None}
-        if more:
-            call["more"] = True
-        try:
-            self._socket.settimeout(timeout)
-            self._socket.connect(self.path)
-            self._socket.sendall(json.dumps(call).encode() + b"\0")
-        except OSError as error:
-            self.close()
-            raise Unreachable("Unreachable", f"cannot ask electd at {self.path}: {error}") from None
-
-    def close(self) -> None:
-        self._socket.close()
-
-    def reply(self, timeout: Optional[float]) -> Dict[str, Any]:
-        """Returns the parameters of the next reply. Raises `TimeoutError` after `timeout` seconds."""
-        end = None if timeout is None else time.monotonic() + timeout
-        while not self._messages:
-            if end is not None:
-                self._socket.settimeout(max(0.001, end - time.monotonic()))
-            else:
-                self._socket.settimeout(None)
-            try:
-                data = self._socket.recv(65536)
-            except sockets.timeout:
-                raise TimeoutError(f"no reply from electd at {self.path} in time") from None
-            except OSError as error:
-                raise Unreachable("Unreachable", f"electd at {self.path}: {error}") from None
-            if not data or len(self._rest) > _LONGEST:
-                raise Unreachable("Unreachable", f"electd at {self.path} has closed the connection")
-            *self._messages, self._rest = (self._rest + data).split(b"\0")
-        answer = json.loads(self._messages.pop(0))
-        parameters = answer.get("parameters") or {}
-        if "error" in answer:
-            name = answer["error"].rpartition(".")[2]
-            raise Error(name, parameters.get("message", ""), parameters)
-        return parameters
+def _socket_path(path: _Path) -> str:
+    return os.fspath(path or os.environ.get("ELECTD_SOCKET") or SOCKET)
 
 
-def _ask(path: Optional[str], method: str, timeout: Optional[float], **parameters: Any) -> Dict[str, Any]:
-    with contextlib.closing(_Call(path, method, parameters, timeout)) as call:
-        try:
-            return call.reply(timeout)
-        except TimeoutError as error:
-            raise Unreachable("Unreachable", str(error)) from None
+def _page_beside(socket: str) -> _page.Page:
+    return _page.Page(os.path.join(os.path.dirname(socket), "lease"))
 
 
 def _leader(reply: Dict[str, Any]) -> Leader:
@@ -171,15 +101,37 @@ def _leader(reply: Dict[str, Any]) -> Leader:
     )
 
 
-def leader(*, socket: Optional[str] = None, timeout: float = 5) -> Leader:
+def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
     """Returns the current leader. Raises `Unreachable` if electd does not reply."""
-    return _leader(_ask(socket, "GetLeader", timeout))
+    return _leader(run(ask(_socket_path(socket), "GetLeader", timeout)))
 
 
-def status(*, socket: Optional[str] = None, timeout: float = 5) -> Dict[str, Any]:
+def status(*, socket: _Path = None, timeout: float = 5) -> Dict[str, Any]:
     """Returns everything that this host knows, with the keys of `electctl status --json`."""
-    answer: Dict[str, Any] = _ask(socket, "GetStatus", timeout)["status"]
+    answer: Dict[str, Any] = run(ask(_socket_path(socket), "GetStatus", timeout))["status"]
     return answer
+
+
+def set_ready(
+    name: str,
+    ready: bool = True,
+    *,
+    reason: Optional[str] = None,
+    duration: float = 3,
+    socket: _Path = None,
+    timeout: float = 5,
+) -> bool:
+    """States whether the program `name` can do the leader's work, for the next `duration` seconds.
+
+    Call it every second: a program that has stopped calling is not ready, and electd forgets the statement at a
+    restart. Returns whether it counts, that is, whether `Program=` in electd.conf(5) lists the name.
+    """
+    return run(_set_ready(socket, timeout, duration, name=name, ready=ready, reason=reason))
+
+
+def _set_ready(socket: _Path, timeout: float, duration: float, **statement: Any) -> Steps[bool]:
+    reply = yield from ask(_socket_path(socket), "SetReady", timeout, for_ms=math.ceil(duration * 1000), **statement)
+    return bool(reply["counts"])
 
 
 def wait_leader(
@@ -189,66 +141,219 @@ def wait_leader(
     after_epoch: Optional[int] = None,
     min_validity: float = 0,
     timeout: Optional[float] = None,
-    socket: Optional[str] = None,
+    socket: _Path = None,
 ) -> Leader:
     """Waits until there is a leader.
 
     `kind` is `any`, `self`, `not_self`, or `host` together with a name in `host`. The wait continues if
     electd is not running yet or restarts. Raises `Error` with the name `TimedOut` after `timeout` seconds;
-    without a timeout it waits forever.
+    without a timeout it waits forever. Raises `Unreachable` if this user may not open the socket.
     """
-    end = None if timeout is None else time.monotonic() + timeout
-    pause = 0.002
+    return run(_wait_leader(socket, timeout, min_validity, kind=kind, host=host, after_epoch=after_epoch))
+
+
+def _wait_leader(socket: _Path, timeout: Optional[float], min_validity: float, **wanted: Any) -> Steps[Leader]:
+    end = deadline(timeout)
     while True:
-        left = None if end is None else max(0.001, end - time.monotonic())
+        left = max(0.001, end - time.monotonic())
         try:
-            reply = _ask(
-                socket,
+            reply = yield from ask(
+                _socket_path(socket),
                 "WaitLeader",
-                None if left is None else left + 1,
-                kind=kind,
-                host=host,
-                after_epoch=after_epoch,
+                left + 1,
                 min_validity_ms=round(min_validity * 1000) or None,
-                timeout_ms=None if left is None else max(1, round(left * 1000)),
+                timeout_ms=None if left == math.inf else round(left * 1000),
+                **wanted,
             )
             return _leader(reply)
-        except Unreachable as error:
-            if end is not None and time.monotonic() >= end:
+        except Error as error:
+            if not is_temporary(error):
+                raise
+            if time.monotonic() >= end:
                 raise Error("TimedOut", f"there was no matching leader in time: {error}") from None
-        time.sleep(pause)
-        pause = min(2 * pause, 0.1)
+        yield None, min(left, _PAUSE)
 
 
-def watch(*, socket: Optional[str] = None) -> Iterator[Event]:
+def watch(*, socket: _Path = None) -> Iterator[Event]:
     """Yields a snapshot, then every change.
 
     If electd restarts, or closes the connection because this program reads too slowly, changes may be
-    missed, and the next event is a `snapshot` again. Raises `Unreachable` only if electd is not running at
-    the beginning.
+    missed, and the next event is a `snapshot` again. If electd is dead or hangs, a `snapshot` with the role
+    `unsure` and the cause `no_answer` comes 0.1 s after its last answer has expired. Raises `Unreachable` if
+    electd is not running at the beginning, or if this user may not open the socket.
     """
-    call = _Call(socket, "Watch", {}, 5, more=True)
-    pause = 0.002
+    events = _Watch(_socket_path(socket))
     try:
         while True:
-            try:
-                reply = call.reply(None)
-            except Unreachable:
-                call.close()
-                while True:
-                    time.sleep(pause)
-                    pause = min(2 * pause, 0.1)
-                    with contextlib.suppress(Unreachable):
-                        call = _Call(socket, "Watch", {}, 5, more=True)
-                        break
-                continue
-            pause = 0.002
-            yield Event(**{name: reply[name] for name in Event.__dataclass_fields__})
+            yield run(events.next())
     finally:
-        call.close()
+        events.end()
 
 
-class Hold:
+class _Watch:
+    # A running electd has this many seconds to report the end of its answer itself.
+    _PATIENCE = 0.1
+
+    def __init__(self, path: str):
+        self._path = path
+        self._call: Optional[Call] = Call(path, "Watch", more=True)
+        self._page = _page_beside(path)
+        self._status: Dict[str, Any] = {"role": "unsure"}
+
+    def next(self) -> Steps[Event]:
+        while True:
+            try:
+                self._call = self._call or Call(self._path, "Watch", more=True)
+                if reply := (yield from self._call.reply(deadline(min(self._time_left(), 1)))):
+                    self._status = dict(reply["status"])
+                    return Event(**{name: reply[name] for name in Event.__dataclass_fields__})
+            except Error as error:
+                if not is_temporary(error):
+                    raise
+                self.end()
+                yield None, _PAUSE
+            if self._time_left() <= 0:
+                cause, text = "no_answer", "electd is silent, and its last answer has expired"
+                self._status.update(role="unsure", cause=cause, text=text, valid_until_boottime_ns=0)
+                self._status.update(leader=None, leader_address=None, leader_labels={})
+                return Event(self._status["seq"], "snapshot", cause, text, dict(self._status))
+
+    def _time_left(self) -> float:
+        answer = None if self._status["role"] == "unsure" else self._page.read()
+        if answer is None:
+            return math.inf
+        return (max(answer.valid_until, answer.written_at) - now()) / 1e9 + self._PATIENCE
+
+    def end(self) -> None:
+        if self._call:
+            self._call.end()
+        self._call = None
+
+
+class _Claim:
+    """A hold from its first call until `lost` or `let_go`. It outlasts a restart of electd that keeps the lease."""
+
+    def __init__(self, path: str, page: _page.Page):
+        self._path = path
+        self._page = page
+        self._call: Optional[Call] = Call(path, "Hold", more=True)
+        self._told: Optional[Notice] = None
+        self._answer: Optional[_page.Answer] = None
+        # Whether electd has replied on the present connection.
+        self._is_confirmed = False
+        self.has_ended = False
+
+    def end(self) -> None:
+        self.has_ended = True
+        if call := self._call:
+            call.end()
+
+    def next(self, end: float) -> Steps[Optional[Notice]]:
+        """Returns None at the time `end`, and when the claim has ended without news for the program."""
+        while not self.has_ended:
+            told = self._told
+            look_at = min(end, deadline(min(self._time_left(told), _PAUSE))) if told else end
+            notice = yield from self._receive(look_at)
+            if self.has_ended:
+                self.end()  # also a connection that was made while another thread let go
+                break
+            if told and self._time_left(told) <= 0:
+                notice = Notice("lost", told.epoch, 0, None)
+            if notice and notice.state == "lost":
+                self.end()
+                return notice
+            if notice and not told and self._time_left(notice) <= 0:
+                # The notice has waited in the socket for longer than its lease.
+                self.end()
+                yield None, _PAUSE
+            elif notice and not (told and told.state == notice.state):
+                if self._answer is None:
+                    _warn(self._page, "the hold will not notice if electd hangs")
+                self._told = notice
+                return notice
+            elif time.monotonic() >= end:
+                break
+        return None
+
+    def _receive(self, end: float) -> Steps[Optional[Notice]]:
+        try:
+            if self._call is None or self._call.socket.fileno() < 0:  # closed by a fork
+                self._call = Call(self._path, "Hold", more=True)
+            reply = yield from self._call.reply(end)
+        except Error as error:
+            self._call, self._is_confirmed = None, False
+            if self._told and self._answer:
+                yield None, end - time.monotonic()
+                return None
+            if isinstance(error, Unreachable):
+                return Notice("lost", 0, 0, None)
+            raise
+        if reply is None:
+            return None
+        self._is_confirmed = True
+        return Notice(
+            reply["state"],
+            reply["epoch"],
+            reply["valid_until_boottime_ns"],
+            reply.get("let_go_by_boottime_ns"),
+        )
+
+    def _time_left(self, notice: Notice) -> float:
+        """Returns the seconds for which the lease page supports the notice."""
+        answer = self._answer = self._page.read() or self._answer
+        if answer is None:
+            return math.inf
+        if (answer.role, answer.epoch) != (_page.LEADER, notice.epoch):
+            return 0
+        # Without electd no renewal is under way, so the job gets the same time to stop as that of `electctl run`.
+        warning = 0 if self._is_confirmed else (answer.valid_until - answer.written_at) // 3
+        return (answer.valid_until - warning - now()) / 1e9
+
+
+class _Holder:
+    """The part of `Hold` that is the same for threads and for asyncio."""
+
+    def __init__(self, *, socket: _Path = None):
+        self._path = _socket_path(socket)
+        self._page = _page_beside(self._path)
+        self._claim = _Claim(self._path, self._page)
+        self._is_closed = False
+
+    def let_go(self) -> None:
+        """Allows the hand-over. Call it when the job has stopped. `next` claims leadership again."""
+        self._claim.end()
+
+    def close(self) -> None:
+        """Lets go, and ends the loop over this hold, also in another thread or task. `with` calls it."""
+        self._is_closed = True
+        self.let_go()
+
+    def __reduce__(self) -> NoReturn:
+        raise TypeError("a Hold cannot be copied: create one in each process")
+
+    def _next(self, timeout: Optional[float]) -> Steps[Optional[Notice]]:
+        end = deadline(timeout)
+        while not self._is_closed:
+            if self._claim.has_ended:
+                self._claim = _Claim(self._path, self._page)
+                continue  # another thread may have closed the hold meanwhile
+            notice = yield from self._claim.next(end)
+            if notice or time.monotonic() >= end:
+                return notice
+        self.let_go()
+        return None
+
+    def _next_in_loop(self) -> Steps[Optional[Notice]]:
+        while True:
+            try:
+                return (yield from self._next(None))
+            except Error as error:
+                if not is_temporary(error):
+                    raise
+            yield None, _PAUSE
+
+
+class Hold(_Holder):
     """A claim on this host's leadership: electd waits for this program before a planned hand-over.
 
     with electd.Hold() as hold:
@@ -259,125 +364,61 @@ class Hold:
                 stop()
                 hold.let_go()
 
-    The claim does not extend the lease: check a `Lease` right before each action of the leader.
+    `lost` comes at the end of the lease at the latest, even if electd is dead or hangs. A restart of electd
+    that keeps the lease causes no notice. The claim does not extend the lease, and `stop` takes time: check a
+    `Lease` right before each action of the leader.
+
+    One thread reads the notices; any thread may call `let_go` and `close`. A forked child neither keeps nor ends
+    the claim of its parent. electd elects a host, so all holds on that host get `held`.
     """
 
-    def __init__(self, *, socket: Optional[str] = None):
-        self._path = socket
-        self._call: Optional[_Call] = _Call(socket, "Hold", {}, 5, more=True)
-
     def next(self, timeout: Optional[float] = None) -> Optional[Notice]:
-        """Returns the next notice, or None after `timeout` seconds.
-
-        If the connection is lost, the notice is `lost`, even if this host still leads: check the lease."""
-        if self._call is None:
-            self._call = _Call(self._path, "Hold", {}, timeout, more=True)
-        try:
-            reply = self._call.reply(timeout)
-        except TimeoutError:
-            return None
-        except Unreachable:
-            self.let_go()
-            return Notice("lost", 0, 0, None)
-        if reply["state"] == "lost":
-            self.let_go()
-        return Notice(
-            reply["state"],
-            reply["epoch"],
-            reply["valid_until_boottime_ns"],
-            reply.get("let_go_by_boottime_ns"),
-        )
-
-    def let_go(self) -> None:
-        """Allows the hand-over. Call it when the job has stopped. `next` claims leadership again."""
-        if self._call is not None:
-            self._call.close()
-        self._call = None
+        """Returns the next notice, or None after `timeout` seconds or when another thread closes the hold."""
+        self._is_closed = False
+        return run(self._next(timeout))
 
     def __iter__(self) -> Iterator[Notice]:
-        pause = 0.002
-        while True:
-            try:
-                notice = self.next()
-            except Unreachable:
-                time.sleep(pause)
-                pause = min(2 * pause, 0.1)
-                continue
-            pause = 0.002
-            if notice is not None:
-                yield notice
+        while notice := run(self._next_in_loop()):
+            yield notice
 
     def __enter__(self) -> Hold:
+        self._is_closed = False
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.let_go()
+        self.close()
 
 
 class Lease:
     """The lease page: shared memory that says whether this host leads, without a call to electd.
 
-    Use one object in each thread. A page that does not exist yet is opened by a later call of `epoch`.
+    The default is the page beside `$ELECTD_SOCKET`, otherwise `PAGE`. A page that does not exist yet is opened
+    by a later call of `epoch`. Threads, tasks and processes may share a `Lease`, also through pickle.
     """
 
-    _LEADER = 2
-    # tmpfs and ramfs (linux/magic.h).
-    _IN_MEMORY = (0x01021994, 0x858458F6)
-
-    def __init__(self, path: Union[str, os.PathLike[str], None] = None):
-        self._path = path or PAGE
-        self._page: Optional[mmap.mmap] = None
-        self._is_in_memory = False
-        self._opened_at = 0
-        self._reopen()
+    def __init__(self, path: _Path = None):
+        socket = os.environ.get("ELECTD_SOCKET")
+        is_beside = not path and PAGE == "/run/electd/lease"
+        self._page = _page_beside(socket) if socket and is_beside else _page.Page(os.fspath(path or PAGE))
 
     def epoch(self, guard: float = 0) -> Optional[int]:
-        """Returns the epoch if this host leads for at least `guard` seconds from now, otherwise None."""
+        """Returns the epoch if this host leads and its lease has more than `guard` seconds left, otherwise None.
+
+        A hand-over ends the lease early, but waits for a `Hold`."""
         if guard < 0:
             raise ValueError(f"a guard of {guard} s would lengthen the lease")
-        page = self._page
-        give_up_at = 0
-        while page is not None:
-            before = page[8:12]
-            fields = page[12:56]
-            # The clock is read after the page. In the other order an expired lease could look valid.
-            at = now()
-            if before == page[8:12] and not before[0] & 1:
-                answer, boot, epoch, _, until = struct.unpack("<I16sQQQ", fields)
-                is_ours = self._is_in_memory or boot == self._boot
-                if answer == self._LEADER and is_ours and at + round(guard * 1e9) < until:
-                    return int(epoch)
-                break
-            # The daemon may be suspended in the middle of a write: wait 10 ms at most.
-            give_up_at = give_up_at or at + 10_000_000
-            if at > give_up_at:
-                break
-        if now() - self._opened_at > 10_000_000:
-            self._reopen()
+        answer = self._page.read()
+        if answer is None and self._page.obstacle:
+            _warn(self._page, "this process will never see a lease")
+        # The clock is read after the page. In the other order an expired lease could look valid.
+        if answer and answer.role == _page.LEADER and now() + round(guard * 1e9) < answer.valid_until:
+            return answer.epoch
         return None
 
-    def _reopen(self) -> None:
-        """Maps the file again, because electd may have replaced it. Keeps the old page if there is none."""
-        self._opened_at = now()
-        try:
-            with open(self._path, "rb") as file:
-                page = mmap.mmap(file.fileno(), 4096, prot=mmap.PROT_READ)
-                is_in_memory = self._file_system(file.fileno()) in self._IN_MEMORY
-            with open("/proc/sys/kernel/random/boot_id") as file:
-                self._boot = bytes.fromhex(file.read().strip().replace("-", ""))
-            clock = os.stat("/proc/self/ns/time").st_ino
-        except (OSError, ValueError):
-            return
-        # Times of another time namespace cannot be compared with ours.
-        if page[:8] == b"ELECTLP1" and struct.unpack_from("<Q", page, 208)[0] == clock:
-            self._page = page
-            # Such a page is from this boot, even if a container shows another boot id.
-            self._is_in_memory = is_in_memory
+    def __reduce__(self) -> Tuple[Any, ...]:
+        return type(self), (self._page.path,)
 
-    @staticmethod
-    def _file_system(descriptor: int) -> int:
-        """Returns the type of the file system, as fstatfs(2) has it in the first word, or 0."""
-        answer = ctypes.create_string_buffer(256)
-        if ctypes.CDLL(None).fstatfs(descriptor, answer) != 0:
-            return 0
-        return int.from_bytes(answer.raw[:4], "little")
+
+def _warn(page: _page.Page, effect: str) -> None:
+    reason = page.obstacle or "there is no such page"
+    warnings.warn(f"cannot use the lease page {page.path}, so {effect}: {reason}", RuntimeWarning, stacklevel=3)

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Varlink calls that never block.
+
+Each operation of this package is written once, as a generator that yields what it waits for. `run` does the
+waiting for threads, and `electd.aio` for asyncio.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import json
+import math
+import os
+import select
+import socket
+import time
+import weakref
+from typing import Any, Generator, Optional, TypeVar
+
+T = TypeVar("T")
+# Each step waits until the call is readable, at most for this many seconds.
+Steps = Generator[tuple[Optional["Call"], float], None, T]
+
+# The longest message, in bytes. Those of electd are far shorter.
+_LONGEST = 16 << 20
+
+
+class Error(Exception):
+    """An error reply of electd. `name` is its name, such as `TimedOut` or `PermissionDenied`."""
+
+    __module__ = "electd"
+
+    def __init__(self, name: str, message: str, parameters: dict[str, Any] | None = None):
+        super().__init__(message or name)
+        self.name = name
+        self.parameters = parameters or {}
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.name, str(self)), self.__dict__
+
+
+class Unreachable(Error):
+    """electd does not reply: it is not running, it hangs, or this user may not open its socket."""
+
+    __module__ = "electd"
+
+
+def is_temporary(error: Error) -> bool:
+    """Whether a later try can succeed without an operator's help."""
+    is_denied = error.parameters.get("errno") in (errno.EACCES, errno.EPERM)
+    return error.name in ("Unreachable", "Busy") and not is_denied
+
+
+class Call:
+    """A call with its own connection. A forked child does not inherit the connection."""
+
+    def __init__(self, path: str, method: str, more: bool = False, **parameters: Any):
+        self._path = path
+        self._rest = b""
+        self._messages: list[bytes] = []
+        self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
+        _open_calls.add(self)
+        call: dict[str, Any] = {"method": f"io.electd.{method}"}
+        call["parameters"] = {name: value for name, value in parameters.items() if value is not None}
+        if more:
+            call["more"] = True
+        try:
+            self.socket.connect(path)
+            self.socket.sendall(json.dumps(call).encode() + b"\0", socket.MSG_NOSIGNAL)
+        except OSError as error:
+            self.socket.close()
+            raise Unreachable("Unreachable", f"cannot ask electd at {path}: {error}", {"errno": error.errno}) from None
+
+    def __del__(self) -> None:
+        if hasattr(self, "socket"):
+            self.socket.close()
+
+    def end(self) -> None:
+        """Ends the connection, and wakes a thread that waits for it.
+
+        The descriptor is closed with the last reference, so that such a thread never uses a recycled number.
+        """
+        with contextlib.suppress(OSError):
+            self.socket.shutdown(socket.SHUT_RDWR)
+
+    def reply(self, end: float) -> Steps[dict[str, Any] | None]:
+        """Returns the parameters of the next reply, or None at the time `end` of `time.monotonic`."""
+        while not self._messages:
+            if not self._receive():
+                left = end - time.monotonic()
+                if left <= 0:
+                    return None
+                yield self, min(left, 3600)
+        answer = json.loads(self._messages.pop(0))
+        parameters: dict[str, Any] = answer.get("parameters") or {}
+        if "error" in answer:
+            raise Error(answer["error"].rpartition(".")[2], parameters.get("message", ""), parameters)
+        return parameters
+
+    def expected_reply(self, timeout: float | None) -> Steps[dict[str, Any]]:
+        reply = yield from self.reply(deadline(timeout))
+        if reply is None:
+            raise Unreachable("Unreachable", f"no reply from electd at {self._path} in time")
+        return reply
+
+    def _receive(self) -> bool:
+        try:
+            data = self.socket.recv(65536)
+        except BlockingIOError:
+            return False
+        except OSError as error:
+            raise Unreachable("Unreachable", f"electd at {self._path}: {error}") from None
+        if not data or len(self._rest) > _LONGEST:
+            raise Unreachable("Unreachable", f"electd at {self._path} has closed the connection")
+        *self._messages, self._rest = (self._rest + data).split(b"\0")
+        return True
+
+
+_open_calls: weakref.WeakSet[Call] = weakref.WeakSet()
+
+
+def _close_inherited() -> None:
+    for call in _open_calls:
+        call.socket.close()
+
+
+os.register_at_fork(after_in_child=_close_inherited)
+
+
+def deadline(timeout: float | None) -> float:
+    return math.inf if timeout is None else time.monotonic() + timeout
+
+
+def ask(path: str, method: str, timeout: float | None, **parameters: Any) -> Steps[dict[str, Any]]:
+    call = Call(path, method, **parameters)
+    with call.socket:
+        return (yield from call.expected_reply(timeout))
+
+
+def run(steps: Steps[T]) -> T:
+    """Blocks this thread until the operation has its result."""
+    with contextlib.closing(steps):
+        while True:
+            try:
+                call, seconds = next(steps)
+            except StopIteration as done:
+                result: T = done.value
+                return result
+            waiting = select.poll()
+            if call:
+                waiting.register(call.socket, select.POLLIN)
+            waiting.poll(max(0, seconds) * 1000)

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Reads the lease page as electd-status(5) describes it."""
+
+from __future__ import annotations
+
+import ctypes
+import mmap
+import os
+import threading
+import time
+from typing import NamedTuple
+
+UNSURE, FOLLOWER, LEADER, CLOSED = range(4)
+
+# tmpfs and ramfs (linux/magic.h).
+_IN_MEMORY = (0x01021994, 0x858458F6)
+_TEN_MILLISECONDS = 10_000_000
+
+
+def now() -> int:
+    """Returns CLOCK_BOOTTIME in nanoseconds, the clock of all leases."""
+    return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+
+
+class Answer(NamedTuple):
+    role: int
+    epoch: int
+    valid_until: int
+    written_at: int
+
+
+class Page:
+    """The page with this path. Threads may share it."""
+
+    def __init__(self, path: str):
+        self.path = path
+        # Why a page that exists cannot be used, if a later try will not help.
+        self.obstacle: str | None = None
+        self._mapping: _Mapping | None = None
+        self._open()
+
+    def read(self) -> Answer | None:
+        """Returns the answer, which may have expired, or None if there is no usable one."""
+        answer = self._read()
+        if (answer is None or answer.valid_until <= now()) and now() - self._opened_at > _TEN_MILLISECONDS:
+            # electd may have replaced the file.
+            self._open()
+            return self._read()
+        return answer
+
+    def _read(self) -> Answer | None:
+        try:
+            return self._mapping.read() if self._mapping else None
+        except _OtherClock:
+            self.obstacle = "the time namespace of this process has another clock than that of electd"
+            return None
+
+    def _open(self) -> None:
+        """Keeps the old mapping if there is no new one."""
+        self._opened_at = now()
+        try:
+            self._mapping = _Mapping(self.path)
+            self.obstacle = None
+        except OSError as error:
+            if not isinstance(error, FileNotFoundError) or error.filename != self.path:
+                self.obstacle = str(error)
+        except ValueError:
+            pass  # electd has not filled the file yet
+
+
+class _OtherClock(Exception):
+    pass
+
+
+class _Mapping:
+    def __init__(self, path: str):
+        with open(path, "rb") as file:
+            page = memoryview(mmap.mmap(file.fileno(), 4096, prot=mmap.PROT_READ))
+            # Such a page is from this boot, even if a container shows another boot id.
+            self._is_in_memory = _file_system(file.fileno()) in _IN_MEMORY
+        if bytes(page[:8]) != b"ELECTLP1":
+            raise ValueError(f"{path} is not a lease page")
+        # An item of these views is read by one aligned load, and so atomically.
+        self._halves = page.cast("I")
+        self._words = page.cast("Q")
+        with open("/proc/sys/kernel/random/boot_id") as text:
+            self._boot = memoryview(bytes.fromhex(text.read().replace("-", ""))).cast("Q").tolist()
+        self._namespace, self._offset = _own_clock()
+
+    def read(self) -> Answer | None:
+        give_up_at = 0
+        while True:
+            sequence = self._halves[2]
+            _fence()
+            role = self._halves[3]
+            *boot, epoch, _, valid_until, written_at = self._words[2:8]
+            namespace, offset, offset_of = self._words[26:29]
+            _fence()
+            if sequence == self._halves[2] and not sequence & 1:
+                break
+            # The daemon may be suspended in the middle of a write.
+            give_up_at = give_up_at or now() + _TEN_MILLISECONDS
+            if now() > give_up_at:
+                return None
+            os.sched_yield()
+        if not self._is_in_memory and boot != self._boot:
+            return None
+        knows_offsets = offset_of == namespace and self._offset is not None
+        if offset != self._offset if knows_offsets else namespace != self._namespace:
+            raise _OtherClock
+        return Answer(role, epoch, valid_until, written_at)
+
+
+def _fence() -> None:
+    """Keeps earlier loads before later ones. Python has no fence, but releasing and then taking a lock is one."""
+    lock = threading.Lock()
+    lock.acquire()
+    lock.release()
+    lock.acquire()
+
+
+def _own_clock() -> tuple[int, int | None]:
+    """Returns the inode of the time namespace and, if it is known, its offset as a word of the page."""
+    try:
+        namespace = os.stat("/proc/self/ns/time").st_ino
+    except FileNotFoundError:
+        return 0, 0
+    # The file shows the namespace of this process's children.
+    if os.stat("/proc/self/ns/time_for_children").st_ino == namespace:
+        with open("/proc/self/timens_offsets") as lines:
+            for clock, seconds, nanoseconds in map(str.split, lines):
+                if clock in ("boottime", "7"):
+                    return namespace, (int(seconds) * 10**9 + int(nanoseconds)) % 2**64
+    return namespace, None
+
+
+def _file_system(descriptor: int) -> int:
+    """Returns the type of the file system, as fstatfs(2) has it in the first word, or 0."""
+    answer = ctypes.create_string_buffer(256)
+    if ctypes.CDLL(None).fstatfs(descriptor, answer) != 0:
+        return 0
+    return int.from_bytes(answer.raw[:4], "little")

@@ -1,0 +1,107 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The calls of `electd` for asyncio. They use no threads, and each wait can be cancelled.
+
+`electd.Lease` does not wait, so a coroutine uses it as it is.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from typing import Any, AsyncGenerator
+
+from . import Event, Leader, Notice, _Holder, _leader, _Path, _set_ready, _socket_path, _wait_leader, _Watch
+from ._calls import Steps, T, ask
+
+__all__ = ["Hold", "leader", "set_ready", "status", "wait_leader", "watch"]
+
+
+async def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
+    """See `electd.leader`."""
+    return _leader(await _run(ask(_socket_path(socket), "GetLeader", timeout)))
+
+
+async def status(*, socket: _Path = None, timeout: float = 5) -> dict[str, Any]:
+    """See `electd.status`."""
+    answer: dict[str, Any] = (await _run(ask(_socket_path(socket), "GetStatus", timeout)))["status"]
+    return answer
+
+
+async def set_ready(
+    name: str,
+    ready: bool = True,
+    *,
+    reason: str | None = None,
+    duration: float = 3,
+    socket: _Path = None,
+    timeout: float = 5,
+) -> bool:
+    """See `electd.set_ready`."""
+    return await _run(_set_ready(socket, timeout, duration, name=name, ready=ready, reason=reason))
+
+
+async def wait_leader(
+    kind: str = "any",
+    *,
+    host: str | None = None,
+    after_epoch: int | None = None,
+    min_validity: float = 0,
+    timeout: float | None = None,
+    socket: _Path = None,
+) -> Leader:
+    """See `electd.wait_leader`."""
+    return await _run(_wait_leader(socket, timeout, min_validity, kind=kind, host=host, after_epoch=after_epoch))
+
+
+async def watch(*, socket: _Path = None) -> AsyncGenerator[Event, None]:
+    """`electd.watch` for `async for`."""
+    events = _Watch(_socket_path(socket))
+    try:
+        while True:
+            yield await _run(events.next())
+    finally:
+        events.end()
+
+
+class Hold(_Holder):
+    """`electd.Hold` for `async with` and `async for`. A cancelled wait loses no notice, and keeps the claim."""
+
+    async def next(self, timeout: float | None = None) -> Notice | None:
+        """Returns the next notice, or None after `timeout` seconds or if the hold is closed."""
+        return await _run(self._next(timeout))
+
+    def __aiter__(self) -> Hold:
+        return self
+
+    async def __anext__(self) -> Notice:
+        if notice := await _run(self._next_in_loop()):
+            return notice
+        raise StopAsyncIteration
+
+    async def __aenter__(self) -> Hold:
+        self._is_closed = False
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
+
+async def _run(steps: Steps[T]) -> T:
+    loop = asyncio.get_running_loop()
+    with contextlib.closing(steps):
+        while True:
+            try:
+                call, seconds = next(steps)
+            except StopIteration as done:
+                result: T = done.value
+                return result
+            woken = asyncio.Event()
+            timer = loop.call_later(seconds, woken.set)
+            if call:
+                loop.add_reader(call.socket, woken.set)
+            try:
+                await woken.wait()
+            finally:
+                timer.cancel()
+                if call:
+                    loop.remove_reader(call.socket)
