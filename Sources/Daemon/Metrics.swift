@@ -202,6 +202,12 @@ extension Node {
             "Voters that a majority needs.",
             .init(status.quorum.needed)
         )
+        page.add(
+            "electd_members_without_new_key",
+            .gauge,
+            "Members that lack the new cluster key while it is being changed.",
+            .init(status.withoutNewKey.count)
+        )
     }
 
     private func addNetwork(to page: inout Exposition, at now: Instant) {

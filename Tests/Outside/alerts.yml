@@ -29,19 +29,22 @@ tests:
       - { series: 'electd_clock_seconds{job="db",instance="b"}', values: 900+10.005x120 }
       - { series: 'electd_fsync_duration_seconds_bucket{job="db",instance="a",le="0.1"}', values: 0+1x120 }
       - { series: 'electd_fsync_duration_seconds_bucket{job="db",instance="a",le="+Inf"}', values: 0+1x120 }
-    alert_rule_test:
-      - { eval_time: 19m, alertname: ElectdNoLeader }
-      - { eval_time: 19m, alertname: ElectdHostDown }
-      - { eval_time: 19m, alertname: ElectdQuorumAtMinimum }
-      - { eval_time: 19m, alertname: ElectdLinkOneWay }
-      - { eval_time: 19m, alertname: ElectdLeaderChangesOften }
-      - { eval_time: 19m, alertname: ElectdSlowDisk }
-      - { eval_time: 19m, alertname: ElectdClockRate }
-      - { eval_time: 19m, alertname: ElectdJobNotRunning }
+      - { series: 'electd_units{job="db",instance="b",state="stray"}', values: 0x120 }
+      - { series: 'electd_ready{job="db",instance="b"}', values: 1x120 }
+      - { series: 'electd_members_without_new_key{job="db",instance="b"}', values: 0x120 }
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 19m, exp_samples: [] }
 
   - name: everything is wrong
     interval: 10s
     input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x120 }
+      - { series: 'electd_build_info{job="db",instance="a",node="a"}', values: 1x120 }
+      - { series: 'up{job="db",instance="b"}', values: 1x120 }
+      - { series: 'electd_build_info{job="db",instance="b",node="b"}', values: 1x120 }
+      - { series: 'electd_units{job="db",instance="a",state="missing"}', values: 1x120 }
+      - { series: 'electd_units{job="db",instance="b",state="stray"}', values: 1x120 }
+      - { series: 'electd_ready{job="db",instance="b"}', values: 0x120 }
       - { series: 'up{job="db",instance="c"}', values: 1x60 0x60 }
       - { series: 'electd_build_info{job="db",instance="c",node="c"}', values: 1x60 _x60 }
       - { series: 'electd_has_leader{job="db",instance="a"}', values: 0x120 }
@@ -73,8 +76,172 @@ tests:
           - { labels: '{alertname="ElectdSlowDisk"}', value: 1 }
           - { labels: '{alertname="ElectdClockRate"}', value: 1 }
           - { labels: '{alertname="ElectdJobNotRunning"}', value: 1 }
+          - { labels: '{alertname="ElectdStrayUnit"}', value: 1 }
+          - { labels: '{alertname="ElectdHostNotReady"}', value: 1 }
       - expr: ALERTS{alertstate="firing",alertname="ElectdLinkOneWay"}
         eval_time: 19m
         exp_samples:
-          - labels: 'ALERTS{alertstate="firing",alertname="ElectdLinkOneWay",from="a",to="b",severity="warning"}'
+          - labels: 'ALERTS{alertstate="firing",alertname="ElectdLinkOneWay",job="db",from="a",to="b",severity="warning"}'
             value: 1
+
+  - name: all daemons are dead, also hours later
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x5 0x200 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x5 stale }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x5 stale }
+      - { series: 'up{job="db",instance="b"}', values: 1x5 0x200 }
+      - { series: 'electd_build_info{job="db",instance="b",cluster="one"}', values: 1x5 stale }
+      - { series: 'electd_has_leader{job="db",instance="b"}', values: 1x5 stale }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="ElectdNoLeader"}', value: 1 }
+          - { labels: '{alertname="ElectdHostDown"}', value: 2 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - { labels: '{alertname="ElectdNoLeader"}', value: 1 }
+          - { labels: '{alertname="ElectdHostDown"}', value: 2 }
+
+  - name: a cluster is no longer scraped
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x5 stale }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x5 stale }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x5 stale }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="ElectdNoLeader"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples: []
+
+  - name: the textfile of a dead leader stays
+    interval: 15s
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_clock_seconds{job="db",instance="a"}', values: 0+15x60 900x60 }
+      - { series: 'up{job="db",instance="b"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="b",cluster="one"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="b"}', values: 1x60 0x60 }
+      - { series: 'electd_clock_seconds{job="db",instance="b"}', values: 0+15x120 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 17m30s
+        exp_samples:
+          - { labels: '{alertname="ElectdNoLeader"}', value: 1 }
+          - { labels: '{alertname="ElectdHostDown"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 25m
+        exp_samples:
+          - { labels: '{alertname="ElectdNoLeader"}', value: 1 }
+          - { labels: '{alertname="ElectdHostDown"}', value: 1 }
+
+  - name: a textfile is written every 15.05 seconds
+    interval: 15s
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x200 }
+      - { series: 'node_textfile_scrape_error{job="db",instance="a"}', values: 0x120 }
+      - { series: 'electd_clock_seconds{job="db",instance="a"}', values: 0+15x120 }
+      - { series: 'up{job="db",instance="b"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="b",cluster="one"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="b"}', values: 1x200 }
+      - { series: 'node_textfile_scrape_error{job="db",instance="b"}', values: 0x120 }
+      - { series: 'electd_clock_seconds{job="db",instance="b"}', values: 0+15.05x120 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples: []
+
+  - name: scrapes are two minutes apart
+    interval: 2m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_clock_seconds{job="db",instance="a"}', values: 0+120x10 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m50s
+        exp_samples: []
+
+  - name: a healthy cluster in the same job, with the same host names, hides nothing
+    interval: 10s
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x200 }
+      - { series: 'up{job="db",instance="b"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="b",cluster="one"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 0x30 }
+      - { series: 'electd_messages_sent_total{job="db",instance="a",from="a",to="b"}', values: 0+100x30 }
+      - { series: 'electd_messages_received_total{job="db",instance="b",from="a",to="b"}', values: 7x30 }
+      - { series: 'electd_messages_received_total{job="db",instance="a",from="b",to="a"}', values: 0+100x30 }
+      - { series: 'up{job="db",instance="c"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="c",cluster="two"}', values: 1x200 }
+      - { series: 'up{job="db",instance="d"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="d",cluster="two"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="c"}', values: 1x200 }
+      - { series: 'electd_messages_sent_total{job="db",instance="c",from="a",to="b"}', values: 0+100x30 }
+      - { series: 'electd_messages_received_total{job="db",instance="d",from="a",to="b"}', values: 0+100x30 }
+      - { series: 'electd_messages_received_total{job="db",instance="c",from="b",to="a"}', values: 0+100x30 }
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="ElectdNoLeader",cluster="one"}', value: 1 }
+          - { labels: '{alertname="ElectdLinkOneWay",cluster="one"}', value: 1 }
+
+  - name: the job does not follow the leader; another cluster never had a job
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_job_running{job="db",instance="a"}', values: 1x5 0x20 }
+      - { series: 'up{job="db",instance="b"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="b",cluster="one"}', values: 1x200 }
+      - { series: 'electd_is_leader{job="db",instance="b"}', values: 0x5 1x20 }
+      - { series: 'electd_job_running{job="db",instance="b"}', values: 0x25 }
+      - { series: 'up{job="db",instance="c"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="c",cluster="two"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="c"}', values: 1x200 }
+      - { series: 'electd_is_leader{job="db",instance="c"}', values: 1x25 }
+      - { series: 'electd_job_running{job="db",instance="c"}', values: 0x25 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="ElectdJobNotRunning",instance="b"}', value: 1 }
+
+  - name: a change of the key is never finished
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="one"}', values: 1x200 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x200 }
+      - { series: 'electd_members_without_new_key{job="db",instance="a"}', values: 1x70 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{alertname="ElectdKeyChangeUnfinished"}', value: 1 }
