@@ -25,9 +25,17 @@ let package = Package(
             swiftSettings: [
                 .enableUpcomingFeature("ExistentialAny"),
                 .enableUpcomingFeature("InternalImportsByDefault"),
+                .enableExperimentalFeature("Extern"),
                 .treatAllWarnings(as: .error),
-            ]
-        )
+            ],
+            // See Connections.swift.
+            linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=accept"])]
+        ),
+        .executableTarget(
+            name: "swift-reader",
+            dependencies: [.product(name: "ElectClient", package: "electd")],
+            path: "Tests/swift-reader"
+        ),
     ],
     swiftLanguageModes: [.v6]
 )

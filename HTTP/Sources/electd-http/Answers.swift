@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Dispatch
 import ElectClient
+import Foundation
 
 /// A question to electd that an HTTP client can ask.
 enum Question: Hashable {
@@ -30,34 +30,43 @@ actor Answers {
 
     private struct Entry {
         var task: Task<Answer, Never>
+        /// The lease page before the question. The answer is void when the page says something else.
+        var standing: LeaseView.Standing
         /// Nil while electd has not answered.
         var answeredAt: ContinuousClock.Instant?
     }
 
     private let socket: String
+    private let lease: LeaseView
     private var entries: [Question: Entry] = [:]
 
-    init(socket: String) { self.socket = socket }
+    init(socket: String, lease: LeaseView) {
+        self.socket = socket
+        self.lease = lease
+    }
 
     func answer(to question: Question) async -> Answer {
-        if let entry = entries[question],
+        let standing = lease.look().standing
+        if let entry = entries[question], entry.standing == standing,
             entry.answeredAt.map({ $0.duration(to: .now) < question.life }) ?? true
         {
             return await entry.task.value
         }
-        let task = Task { [socket] in
-            let answer = await Self.ask(question, socket)
-            entries[question]?.answeredAt = .now
-            return answer
-        }
-        entries[question] = Entry(task: task)
-        return await task.value
+        let task = Task { [socket] in await Self.ask(question, socket) }
+        entries[question] = Entry(task: task, standing: standing)
+        let answer = await task.value
+        if entries[question]?.task == task { entries[question]?.answeredAt = .now }
+        return answer
     }
 
-    /// Asks on a thread that may block.
+    /// Must be called before an event is passed on, so that no later status is older than the event.
+    func forgetStatus() { entries[.status] = nil }
+
+    /// Asks on a new thread. Dispatch shares its few threads with all tasks, so an electd that
+    /// hangs would delay the health checks.
     private static func ask(_ question: Question, _ socket: String) async -> Answer {
         await withCheckedContinuation { continuation in
-            DispatchQueue.global().async {
+            Thread.detachNewThread {
                 do throws(ClientError) {
                     var electd = try Electd(socket: socket)
                     continuation.resume(returning: .success(try question.ask(&electd)))

@@ -6,6 +6,8 @@ import FlyingFox
 import FlyingSocks
 import Foundation
 
+import func Linux.endOnSignalsAsProcessOne
+
 /// Serves the answers of the local electd over HTTP. It only reads from the socket.
 @main
 struct ElectdHTTP: AsyncParsableCommand {
@@ -32,8 +34,17 @@ struct ElectdHTTP: AsyncParsableCommand {
     )
     var socket = Electd.socket
 
+    @Option(
+        help: ArgumentHelp(
+            "A DNS name under which browsers may read. Can be repeated.",
+            valueName: "name"
+        )
+    )
+    var host: [String] = []
+
     static func main() async {
         signal(SIGPIPE, SIG_IGN)
+        endOnSignalsAsProcessOne()
         do {
             try await parse().run()
         } catch {
@@ -48,15 +59,22 @@ struct ElectdHTTP: AsyncParsableCommand {
 
     func run() async throws {
         let directory = socket.lastIndex(of: "/").map { socket[..<$0] } ?? "."
+        let lease = LeaseView(path: "\(directory)/lease")
+        let answers = Answers(socket: socket, lease: lease)
+        let (address, port) = try address()
+        // On other addresses, clients use names that this program cannot know.
+        let isLocal = ["127.", "[::1]:", "localhost:"].contains { listen.hasPrefix($0) }
+        let allowed = isLocal || !host.isEmpty ? host.map { $0.lowercased() } : nil
         let site = Site(
-            lease: LeaseView(path: "\(directory)/lease"),
-            answers: Answers(socket: socket),
-            events: Events()
+            lease: lease,
+            answers: answers,
+            events: Events(lease: lease, answers: answers),
+            names: HostNames(port: port, allowed: allowed)
         )
         Task { [socket] in await site.events.follow(socket: socket) }
-        Task { await site.events.sample(site.lease) }
+        Task { await site.events.sample() }
         let configuration = HTTPServer.Configuration(
-            address: try address(),
+            address: address,
             pool: PatientPool(pool: HTTPServer.defaultPool()),
             logger: .disabled
         )
@@ -68,15 +86,17 @@ struct ElectdHTTP: AsyncParsableCommand {
         }
     }
 
-    private func address() throws -> any SocketAddress {
-        let colon = listen.lastIndex(of: ":") ?? listen.startIndex
-        let host = listen[..<colon]
+    private func address() throws -> (any SocketAddress, port: UInt16) {
+        let colon = listen.lastIndex(of: ":") ?? listen.endIndex
+        let name = String(listen[..<colon])
+        let host = ["": "0.0.0.0", "localhost": "127.0.0.1"][name] ?? name
         do {
             guard let port = UInt16(listen[colon...].dropFirst()) else { throw ExitCode.failure }
             guard host.hasPrefix("["), host.hasSuffix("]") else {
-                return try sockaddr_in.inet(ip4: String(host), port: port)
+                return (try sockaddr_in.inet(ip4: host, port: port), port)
             }
-            return try sockaddr_in6.inet6(ip6: String(host.dropFirst().dropLast()), port: port)
+            let digits = String(host.dropFirst().dropLast())
+            return (try sockaddr_in6.inet6(ip6: digits, port: port), port)
         } catch {
             throw ValidationError(
                 "--listen \(listen) is not an address and a port: write 127.0.0.1:7378 or [::1]:7378"

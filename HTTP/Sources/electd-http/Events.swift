@@ -2,23 +2,39 @@
 
 import ElectClient
 import FlyingSocks
+import Foundation
 import Synchronization
 
 /// The events of electd as server-sent events. One `Watch` serves all readers.
 final class Events: Sendable {
     private struct Reader {
+        let number: Int
         let chunks: AsyncStream<[UInt8]>.Continuation
         let wantsLease: Bool
+        var last: Notice?
+
+        /// Returns what this reader must get for a notice: a snapshot first and after each gap, and
+        /// nothing twice.
+        func news(in notice: Notice) -> Notice? {
+            switch (notice, last?.status) {
+            case (.gap, nil): last == nil ? notice : nil
+            case (.gap, _): notice
+            case (_, nil): notice.status.map(Notice.snapshot)
+            case (_, let known?): (notice.status?.sequence ?? 0) > known.sequence ? notice : nil
+            }
+        }
     }
 
     private struct State {
         var readers: [Int: Reader] = [:]
         var next = 0
-        /// The newest notice: a new reader gets the state after it.
-        var last: Notice?
+        var member: Member?
+        var isCatchingUp = false
     }
 
     private let state = Mutex(State())
+    private let lease: LeaseView
+    private let answers: Answers
 
     /// A reader that is this many events behind is dropped, reconnects, and gets the current state.
     private static let backlog = 64
@@ -26,69 +42,112 @@ final class Events: Sendable {
     /// Readers without samples get an empty comment every 15 seconds.
     private static let samplesPerSign = 60
 
+    init(lease: LeaseView, answers: Answers) {
+        self.lease = lease
+        self.answers = answers
+    }
+
+    /// The entry of this host in the newest decree.
+    var member: Member? { state.withLock { $0.member } }
+
     /// Reads the events of electd, for as long as the process lives.
     func follow(socket: String) async {
         while true {
             do {
-                for try await notice in Electd.changes(socket: socket) { tell(notice) }
+                for try await notice in Electd.changes(socket: socket) {
+                    if let status = notice.status {
+                        let member = status.members.first { $0.name == status.selfName }
+                        state.withLock { $0.member = member }
+                    }
+                    await answers.forgetStatus()
+                    tell(notice)
+                }
             } catch {
                 tell(.gap(reason: "\(error)"))
             }
-            try? await Task.sleep(for: .seconds(1))
+            try? await Task.sleep(for: Self.samplePause)
         }
     }
 
-    /// Sends the rest of the lease to the readers that asked for it, and keeps the other
-    /// connections alive.
-    func sample(_ lease: LeaseView) async {
-        var count = 0
-        while true {
+    /// Sends the rest of the lease to the readers that asked for it, keeps the other connections
+    /// alive, and reports an electd that hangs.
+    func sample() async {
+        for count in 1... {
             try? await Task.sleep(for: Self.samplePause)
-            count += 1
-            let sample = Array("event: lease\ndata: \(lease.look().millisecondsLeft)\n\n".utf8)
-            send(sample) { $0.wantsLease }
-            if count.isMultiple(of: Self.samplesPerSign) {
-                send(Array(":\n\n".utf8)) { !$0.wantsLease }
+            let look = lease.look()
+            let sample = Array("event: lease\ndata: \(look.millisecondsLeft)\n\n".utf8)
+            let sign = count.isMultiple(of: Self.samplesPerSign) ? Array(":\n\n".utf8) : nil
+            send { $0.wantsLease ? sample : sign }
+            if look.isAbandoned {
+                tell(.gap(reason: "electd is silent, and its last answer has expired"))
+            } else {
+                catchUp()
             }
         }
     }
 
-    /// Returns the stream for a new reader, starting with the current state.
-    func stream(withLease: Bool) -> EventBody {
+    /// Returns the stream for a new reader, starting with the current state. Returns nil if the
+    /// reader would leave too few connections for health checks.
+    func stream(withLease: Bool) -> EventBody? {
         let (stream, chunks) = AsyncStream<[UInt8]>.makeStream(
             bufferingPolicy: .bufferingOldest(Self.backlog)
         )
-        state.withLock { state in
+        defer { catchUp() }
+        return state.withLock { state in
+            guard state.readers.count < Connections.limit / 2 else { return nil }
             let number = state.next
             state.next += 1
-            state.readers[number] = Reader(chunks: chunks, wantsLease: withLease)
+            state.readers[number] = Reader(number: number, chunks: chunks, wantsLease: withLease)
             chunks.onTermination = { [weak self] _ in
                 self?.state.withLock { _ = $0.readers.removeValue(forKey: number) }
             }
-            switch state.last {
-            case .event(let reply): chunks.yield(Self.chunk(.snapshot(reply.status)))
-            case let last?: chunks.yield(Self.chunk(last))
-            case nil: break
+            return EventBody(stream: stream)
+        }
+    }
+
+    /// Asks electd for the readers that have no status. The status of the last event would not do,
+    /// because hosts fall silent without an event.
+    private func catchUp() {
+        let firstLater = state.withLock { state -> Int? in
+            guard !state.isCatchingUp else { return nil }
+            state.isCatchingUp = state.readers.values.contains { $0.last?.status == nil }
+            return state.isCatchingUp ? state.next : nil
+        }
+        guard let firstLater else { return }
+        Task {
+            let notice: Notice
+            do {
+                let json = try await answers.answer(to: .status).get()
+                notice = .snapshot(try JSONDecoder().decode(Status.self, from: Data(json)))
+            } catch {
+                notice = .gap(reason: "\(error)")
             }
+            tell(notice) { $0.number < firstLater && $0.last?.status == nil }
+            state.withLock { $0.isCatchingUp = false }
         }
-        return EventBody(stream: stream)
     }
 
-    private func tell(_ notice: Notice) {
-        // While electd is not running, there is a gap each second.
-        let isNew = state.withLock { state in
-            defer { state.last = notice }
-            return state.last != notice
+    private func tell(_ notice: Notice, to isWanted: (Reader) -> Bool = { _ in true }) {
+        let chunk = Self.chunk(notice)
+        send { reader in
+            guard isWanted(reader), let news = reader.news(in: notice) else { return nil }
+            reader.last = news
+            return news == notice ? chunk : Self.chunk(news)
         }
-        if isNew { send(Self.chunk(notice)) { _ in true } }
     }
 
-    private func send(_ chunk: [UInt8], to isWanted: (Reader) -> Bool) {
-        let readers = state.withLock { $0.readers.values.filter(isWanted) }
-        for reader in readers {
-            // Ending a stream removes its reader, which needs the lock.
-            if case .dropped = reader.chunks.yield(chunk) { reader.chunks.finish() }
+    private func send(_ chunkFor: (inout Reader) -> [UInt8]?) {
+        let slow = state.withLock { state in
+            var slow: [Reader] = []
+            for (number, var reader) in state.readers {
+                guard let chunk = chunkFor(&reader) else { continue }
+                state.readers[number] = reader
+                if case .dropped = reader.chunks.yield(chunk) { slow.append(reader) }
+            }
+            return slow
         }
+        // Ending a stream removes its reader, which needs the lock.
+        for reader in slow { reader.chunks.finish() }
     }
 
     private static func chunk(_ notice: Notice) -> [UInt8] {
@@ -96,7 +155,17 @@ final class Events: Sendable {
     }
 }
 
-/// The events for one reader as the body of a response.
+extension Notice {
+    fileprivate var status: Status? {
+        switch self {
+        case .snapshot(let status): status
+        case .event(let reply): reply.status
+        case .gap: nil
+        }
+    }
+}
+
+/// The events for one reader as the body of a response. Their end closes the connection.
 struct EventBody: AsyncBufferedSequence {
     typealias Element = UInt8
     let stream: AsyncStream<[UInt8]>
@@ -107,7 +176,8 @@ struct EventBody: AsyncBufferedSequence {
         var chunks: AsyncStream<[UInt8]>.Iterator
 
         mutating func nextBuffer(suggested count: Int) async throws -> [UInt8]? {
-            await chunks.next()
+            guard let chunk = await chunks.next() else { throw SocketError.disconnected }
+            return chunk
         }
 
         mutating func next() async throws -> UInt8? { try await nextBuffer(suggested: 1)?.first }

@@ -3,41 +3,45 @@
 import ElectClient
 import FlyingFox
 import Foundation
-import Glibc
-import Synchronization
 
 struct Site: HTTPHandler {
     let lease: LeaseView
     let answers: Answers
     let events: Events
+    let names: HostNames
 
     func handleRequest(_ request: HTTPRequest) async -> HTTPResponse {
+        var response = await response(to: request)
+        response.headers[.date] = date()
+        if request.method == .HEAD, case .httpBody(let body) = response.payload,
+            let count = body.count
+        {
+            response.headers[.contentLength] = String(count)
+            response.payload = .httpBody(.init())
+        }
+        return response
+    }
+
+    private func response(to request: HTTPRequest) async -> HTTPResponse {
         guard [.GET, .HEAD, .OPTIONS].contains(request.method) else {
             return HTTPResponse(
                 statusCode: .methodNotAllowed,
                 headers: [HTTPHeader("Allow"): "GET, HEAD, OPTIONS"] as HTTPHeaders
             )
         }
-        // HAProxy sends this for `option httpchk` without arguments.
-        let isPlainCheck = request.method == .OPTIONS && ["/", "*", ""].contains(request.path)
-        let path = isPlainCheck ? "/leader" : request.path
-        // Only GET waits for events.
-        if path == "/events", request.method != .GET { return HTTPResponse(statusCode: .ok) }
-        var response = await response(to: path, request)
-        guard request.method == .HEAD, case .httpBody(let body) = response.payload else {
-            return response
+        let path = ["*", ""].contains(request.path) ? "/" : request.path
+        let wantsPage =
+            path == "/" && request.method != .OPTIONS
+            && request.headers[HTTPHeader("Accept")]?.contains("text/html") == true
+        if !wantsPage, let check = Check(path: path) { return answer(check, request) }
+        guard names.admit(request) else {
+            return failure(
+                .misdirectedRequest,
+                "unknown name in Host: see --host in electd-http(8)"
+            )
         }
-        response.headers[.contentLength] = String(body.count ?? 0)
-        response.payload = .httpBody(.init())
-        return response
-    }
-
-    private func response(to path: String, _ request: HTTPRequest) async -> HTTPResponse {
-        switch path {
+        return switch path {
         case "/": page()
-        case "/leader", "/primary": check(.leader)
-        case "/replica", "/follower": check(.follower)
-        case "/readiness", "/readyz": check(.leader, .follower)
         case "/health", "/liveness", "/livez": await answer(.leader, "application/json")
         case "/metrics": await answer(.metrics, "text/plain; version=0.0.4; charset=utf-8")
         case "/api/status": await answer(.status, "application/json")
@@ -45,33 +49,40 @@ struct Site: HTTPHandler {
         case "/api/history": await answer(.history, "application/x-ndjson")
         case "/api/timing": await answer(.timing, "application/json")
         case "/api/links": await answer(.links, "application/json")
-        case "/events":
-            HTTPResponse(
-                statusCode: .ok,
-                headers: headers("text/event-stream"),
-                body: .init(
-                    from: events.stream(
-                        withLease: request.query.contains { $0.name == "lease" }
-                    )
-                )
-            )
-        default:
-            HTTPResponse(
-                statusCode: .notFound,
-                headers: headers("text/plain; charset=utf-8"),
-                body: Data("there is no such path: see electd-http(8)\n".utf8)
-            )
+        case "/events": stream(for: request)
+        default: failure(.notFound, "there is no such path: see electd-http(8)")
         }
     }
 
-    /// Returns 200 if this host has one of these roles now, otherwise 503. The role comes from the
-    /// lease page, so the response is right even if electd hangs.
-    private func check(_ wanted: Role...) -> HTTPResponse {
-        let answer = lease.look()
+    /// The role comes from the lease page, so the response is right even if electd hangs.
+    private func answer(_ check: Check, _ request: HTTPRequest) -> HTTPResponse {
+        let standing = lease.look().standing
+        let isUp = check.succeeds(for: standing.role, member: events.member, query: request.query)
         return HTTPResponse(
-            statusCode: wanted.contains(answer.role) ? .ok : .serviceUnavailable,
+            statusCode: isUp ? .ok : .serviceUnavailable,
             headers: headers("application/json"),
-            body: Data(answer.json + [0x0A])
+            body: Data(standing.json + [0x0A])
+        )
+    }
+
+    private func stream(for request: HTTPRequest) -> HTTPResponse {
+        guard request.method != .OPTIONS else { return HTTPResponse(statusCode: .ok) }
+        let body =
+            request.method == .GET
+            ? events.stream(withLease: request.query.contains { $0.name == "lease" })
+            : EventBody(stream: AsyncStream { $0.finish() })
+        guard let body else {
+            return failure(.serviceUnavailable, "too many readers: raise the limit of open files")
+        }
+        var headers = headers("text/event-stream")
+        headers[.connection] = "close"
+        // Otherwise nginx collects events until its buffer is full.
+        headers[HTTPHeader("X-Accel-Buffering")] = "no"
+        // HTTP/1.0 has no chunks, and FlyingFox then needs a length: one that is never reached.
+        return HTTPResponse(
+            statusCode: .ok,
+            headers: headers,
+            body: request.version == .http11 ? .init(from: body) : .init(from: body, count: 1 << 50)
         )
     }
 
@@ -83,13 +94,16 @@ struct Site: HTTPHandler {
                 headers: headers(type),
                 body: Data(bytes + [0x0A])
             )
-        case .failure(let error):
-            return HTTPResponse(
-                statusCode: .serviceUnavailable,
-                headers: headers("text/plain; charset=utf-8"),
-                body: Data("\(error)\n".utf8)
-            )
+        case .failure(let error): return failure(.serviceUnavailable, "\(error)")
         }
+    }
+
+    private func failure(_ status: HTTPStatusCode, _ text: String) -> HTTPResponse {
+        HTTPResponse(
+            statusCode: status,
+            headers: headers("text/plain; charset=utf-8"),
+            body: Data("\(text)\n".utf8)
+        )
     }
 
     /// Returns the page. Its security policy allows only its own script, by a new nonce each time,
@@ -109,54 +123,19 @@ struct Site: HTTPHandler {
         )
     }
 
+    /// The program never sets a locale, so the names are English.
+    private func date() -> String {
+        var (now, parts) = (time(nil), tm())
+        var text = [UInt8](repeating: 0, count: 32)
+        gmtime_r(&now, &parts)
+        let length = strftime(&text, 32, "%a, %d %b %Y %T GMT", &parts)
+        return String(decoding: text[..<length], as: UTF8.self)
+    }
+
     private func headers(_ type: String) -> HTTPHeaders {
         [
             .contentType: type, .cacheControl: "no-store",
             HTTPHeader("X-Content-Type-Options"): "nosniff",
         ]
-    }
-}
-
-/// Reads the lease page.
-final class LeaseView: Sendable {
-    /// The role of this host, and the leader if it is known.
-    struct Answer: JSONWritable {
-        var role = Role.unsure
-        var leader: String?
-        var epoch: UInt64 = 0
-        var millisecondsLeft: UInt64 = 0
-
-        func write(to writer: inout JSONWriter) {
-            writer.object { writer in
-                writer.field("role", role.rawValue)
-                writer.field("leader", leader)
-                writer.field("epoch", epoch)
-            }
-        }
-    }
-
-    private let path: String
-    private let page = Mutex<LeasePageReader?>(nil)
-
-    init(path: String) { self.path = path }
-
-    func look() -> Answer {
-        page.withLock { page in
-            if page == nil { page = try? LeasePageReader(path: path) }
-            // This also maps the page again after electd has replaced it.
-            let own = page?.lease()
-            guard let fields = page?.read() else { return Answer() }
-            var time = timespec()
-            clock_gettime(CLOCK_BOOTTIME, &time)
-            let now = UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
-            guard fields.validUntil > now else { return Answer(epoch: fields.epoch) }
-            let follows = own == nil && fields.answer == .follower
-            return Answer(
-                role: own != nil ? .leader : follows ? .follower : .unsure,
-                leader: own != nil || follows ? fields.leader : nil,
-                epoch: fields.epoch,
-                millisecondsLeft: own != nil || follows ? (fields.validUntil - now) / 1_000_000 : 0
-            )
-        }
     }
 }

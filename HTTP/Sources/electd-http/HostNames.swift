@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import FlyingFox
+import Foundation
+
+/// Refuses DNS rebinding: a foreign web page whose name suddenly resolves to this server.
+///
+/// Such a request comes straight from a browser, with a public name and our own port in `Host`. A
+/// proxy that passes its client's `Host` on has another port there, or shows itself in a way that a
+/// script cannot imitate.
+struct HostNames {
+    let port: UInt16
+    /// In lower case. Nil allows every name.
+    let allowed: [String]?
+
+    func admit(_ request: HTTPRequest) -> Bool {
+        guard let allowed, let host = request.headers[.host]?.lowercased(),
+            host.hasSuffix(":\(port)"), request.version == .http11,
+            request.headers[HTTPHeader("Via")] == nil
+        else { return true }
+        let name = host.dropLast(":\(port)".count)
+        let isAddress = name.hasPrefix("[") || name.allSatisfy { "0123456789.".contains($0) }
+        let isLocal = !name.contains(".") || name.hasSuffix(".localhost")
+        return isAddress || isLocal || allowed.contains(String(name))
+    }
+}
