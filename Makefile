@@ -96,6 +96,7 @@ steady: $(DAEMON) ## hand-overs, requests and restarts: memory and descriptors m
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/steady.py $(or $(MINUTES),60)
 
 test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; CASES=
+	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product swift-reader
 	Tests/Outside/run.sh $(CASES)
 
 bench: $(DAEMON) release-electbench ## measure times, memory and traffic of electd on this machine
@@ -133,7 +134,7 @@ model: model-small ## take each rule out of the model in turn, then search large
 lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
 	@Packaging/need.sh $(BUILD_NEEDS)
 	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests \
-		HTTP/Package.swift HTTP/Sources
+		HTTP/Package.swift HTTP/Sources HTTP/Tests
 	@Tests/Tidy/scripts.sh
 	@Tests/Tidy/man.sh
 	@python3 -B Tests/Tidy/modules.py
@@ -141,7 +142,7 @@ lint: $(VENV)/ready ## check the format of the code, and pages, documents and mu
 
 format: ## format the code
 	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests \
-		HTTP/Package.swift HTTP/Sources
+		HTTP/Package.swift HTTP/Sources HTTP/Tests
 
 clean: ## remove what was built
 	rm -rf .build .build-* HTTP/.build $(VENV) dist

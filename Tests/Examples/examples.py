@@ -36,6 +36,7 @@ ELSEWHERE = {
     ("electd-protocol.7", "01 08 "): ("Tests/Tidy/man.sh", '"example heartbeat"'),
     ("electd-status.5", "var page = "): ("Tests/ElectClientTests/LeasePageReaderTests.swift", None),
     ("electd-http.8", "backend leader"): ("Tests/Outside/balancing.py", '"backend leader"'),
+    ("electd-http.8", "location "): ("Tests/Outside/browsing.py", '"location "'),
     ("electd-http.8", "scrape_configs:"): ("Tests/Outside/watching.py", '"scrape_configs:"'),
     ("electsim.1", "$ electsim run "): ("Tests/ElectsimTests/PageTests.swift", 'onThePage("run")'),
     ("electsim.1", "$ electsim shrink "): ("Tests/ElectsimTests/PageTests.swift", 'onThePage("shrink")'),

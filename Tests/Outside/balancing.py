@@ -8,7 +8,7 @@ import time
 
 import electd
 from lease_page import boottime
-from servers import SERVERS, Site, eventually, example, expect, free_port, running
+from servers import SERVERS, Site, ask, eventually, example, expect, free_port, running
 
 
 class Backend(http.server.ThreadingHTTPServer):
@@ -126,4 +126,28 @@ def get(port):
         connection.close()
 
 
-CASES = [haproxy_follows_the_leader]
+def haproxy_with_checks_for_patroni():
+    """with each usual check for Patroni, HAProxy takes only the right hosts for up"""
+    with Site() as site:
+        leader, replicas = {site.leader.name}, {host.name for host in site.cluster.others(site.leader)}
+        checks = {"": leader, "GET /": leader, "OPTIONS /master": leader, "HEAD /read-write": leader}
+        checks |= {"GET /replica": replicas, "GET /read-only": leader | replicas}
+        port = free_port()
+        text = "defaults\n mode http\n timeout connect 5s\n timeout client 5s\n timeout server 5s\n"
+        text += f"listen stats\n bind 127.0.0.1:{port}\n stats uri /\n"
+        for number, check in enumerate(checks):
+            text += f"backend b{number}\n option httpchk {check}\n"
+            text += "".join(f" server {name} 127.0.0.1:{at} check inter 500ms\n" for name, at in site.ports.items())
+        file = site.cluster.directory / "haproxy.cfg"
+        file.write_text(text)
+
+        def hosts_with(code):
+            rows = [line.split(",") for line in (ask(port, "/;csv") or [""])[-1].splitlines()]
+            return [{row[1] for row in rows if row[0] == f"b{n}" and row[37] == code} for n in range(len(checks))]
+
+        with running(SERVERS / "usr/sbin/haproxy", "-db", "-f", file, log=file.with_suffix(".log")):
+            eventually("the hosts that are up", lambda: hosts_with("200") == list(checks.values()))
+            eventually("the others", lambda: hosts_with("503") == [set(site.ports) - up for up in checks.values()])
+
+
+CASES = [haproxy_follows_the_leader, haproxy_with_checks_for_patroni]

@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """The page in a real browser, driven by WebDriver."""
 
+import asyncio
 import base64
 import contextlib
 import http.client
 import json
 import os
 import pathlib
+import signal
+import subprocess
 
-from servers import Site, ask, eventually, expect, free_port, running
+import electd.aio
+from servers import SERVERS, Site, ask, eventually, example, expect, free_port, running
 
 
 class Browser:
@@ -17,7 +21,11 @@ class Browser:
     def __init__(self, port):
         self.port = port
         arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"]
+        # Without a GPU, the moving bar would keep a processor busy.
+        arguments.append("--force-prefers-reduced-motion")
+        arguments.append("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
         options = {"goog:chromeOptions": {"args": arguments, "binary": "/usr/bin/chromium"}}
+        options["acceptInsecureCerts"] = True
         self._path = ""
         session = self._call("session", capabilities={"alwaysMatch": options})
         self._path = f"/{session['sessionId']}"
@@ -94,7 +102,6 @@ def the_page_follows_by_itself():
         eventually("the links", lambda: one.run("return document.querySelectorAll('.trip').length") == 3)
         eventually("round trips", lambda: "both ways" in one.text("#map-text"))
         eventually("the lease", lambda: "ms left" in one.text("#left"))
-        pictures(one, "calm")
         old, epoch = site.leader, site.leader.page().epoch
         old.kill()
         site.leader = site.cluster.agreed(site.cluster.others(old), above=epoch)
@@ -102,7 +109,6 @@ def the_page_follows_by_itself():
         expect(one.run("return window.isTheSame"), "the page was loaded again")
         eventually("the change in the history", lambda: f"epoch {epoch + 1}" in one.text("#past"))
         eventually("the host that is down", lambda: "down" in one.text("#hosts"))
-        pictures(one, "lost")
         one.show(390)
         wide = one.run("return document.documentElement.scrollWidth")
         expect(wide <= 390, f"the page is {wide} pixels wide on a phone")
@@ -129,4 +135,92 @@ def the_page_shows_names_as_text():
         expect(wide <= 390, f"the page is {wide} pixels wide on a phone")
 
 
-CASES = [the_page_follows_by_itself, the_page_shows_names_as_text]
+def the_page_shows_each_outage():
+    """healthy, one host down, no quorum and a hung electd each look different, and nothing old is shown as true"""
+    with Site(election="Lease=3s", names=["db1", "db2", "db3"]) as site, browser(site) as one:
+        host, (second, third) = site.leader, site.cluster.others(site.leader)
+        address = f"http://127.0.0.1:{site.port(host)}/"
+
+        def shows(name, headline, verdict, states, links):
+            def look():
+                seen = one.run("return [...document.querySelectorAll('#hosts li')].map(card => card.className)")
+                words = one.text("#leader") == headline and verdict in one.text("#verdict")
+                return words and sorted(seen) == states and one.text("#map-text").startswith(links)
+
+            eventually(name, look, within=60)
+            pictures(one, name)
+            return one.run("return getComputedStyle(document.querySelector('#top')).backgroundColor")
+
+        one.open(address)
+        colours = {shows("healthy", f"{host.name} leads", "can lose 1", ["leads", "up", "up"], "Every link")}
+        expect("does not run" not in one.text("#hosts"), "a cluster without a job has a warning")
+        third.kill()
+        eventually("since when", lambda: "Down for" in one.text("#hosts"))
+        colours.add(shows("down", f"{host.name} leads", "next failure stops", ["down", "leads", "up"], "Dotted"))
+        second.kill()
+        colours.add(shows("no-quorum", "No leader", "1 of 3", ["down", "silent", "up"], "Dotted"))
+        expect(len(colours) == 3, f"the head has the colours {colours}")
+        second.start()
+        third.start()
+        eventually("the transfer", lambda: host.electctl("transfer", "--to", host.name)[0] == 0)
+        eventually("health", lambda: f"{host.name} leadsHealthy" in one.text("#top"))
+        host.send(signal.SIGSTOP)
+        shows("hung", "Leader unknown", "electd does not answer", ["unknown"] * 3, "Dotted")
+        expect("leads" not in one.text("main") + one.text("title"), one.text("main"))
+        one.open(address)
+        eventually("the same after a reload", lambda: one.text("#leader") == "Leader unknown")
+
+
+def the_page_shows_readiness():
+    """a statement from Python reaches the page and the metric of the alert"""
+    with Site(election="Lease=3s\n[Ready]\nProgram=app") as site, browser(site) as one:
+        host = site.cluster.others(site.leader)[0]
+        for other in site.cluster.others(host):
+            expect(electd.set_ready("app", duration=600, socket=other.socket), "a listed name does not count")
+        expect(not electd.set_ready("other", socket=host.socket), "any name counts")
+        asyncio.run(electd.aio.set_ready("app", False, reason="the cache is cold", duration=600, socket=host.socket))
+        one.open(f"http://127.0.0.1:{site.port(host)}/")
+        eventually("the verdict", lambda: one.text("#verdict") == f"Not ready: {host.name}.")
+        eventually("the reason", lambda: "the cache is cold" in one.text("#hosts"))
+        expect("\nelectd_ready 0\n" in site.ask(host, "/metrics")[2], "no metric")
+        pictures(one, "unready")
+        electd.set_ready("app", duration=600, socket=host.socket)
+        eventually("health", lambda: "Healthy" in one.text("#verdict"))
+
+
+def the_page_works_behind_nginx():
+    """behind nginx with TLS the page gets its events, and connects again after electd-http was away"""
+    with Site(election="Lease=3s") as site, browser(site) as one:
+        host, port, place = site.leader, free_port(), site.cluster.directory
+        make = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=t -keyout key -out cert"
+        subprocess.run(make.split(), cwd=place, check=True, capture_output=True)
+        paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (place / "nginx.conf").write_text(
+            f"daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {paths}"
+            f"server {{ listen 127.0.0.1:{port} ssl; ssl_certificate cert; ssl_certificate_key key;"
+            + example("location ").replace("7378", str(site.port(host)))
+            + "}}"
+        )
+        with running(SERVERS / "usr/sbin/nginx", "-p", place, "-c", "nginx.conf", "-e", "stderr", log=place / "log"):
+            eventually("nginx", lambda: ask(port, "/"))
+            one.open(f"https://127.0.0.1:{port}/electd/")
+            eventually("the lease", lambda: "ms left" in one.text("#left"))
+            site.stop_serving(host)
+            eventually("the warning", lambda: one.text("#verdict") == "No connection to electd-http")
+            eventually("an error for the stream", lambda: "GET /electd/events" in refusals(place / "log"))
+            site.serve(host)
+            eventually("the lease again", lambda: "ms left" in one.text("#left"))
+            expect(one.text("#leader") == f"{host.name} leads", one.text("#top"))
+
+
+def refusals(log):
+    return "".join(line for line in log.read_text().splitlines() if "Connection refused" in line)
+
+
+CASES = [
+    the_page_follows_by_itself,
+    the_page_shows_names_as_text,
+    the_page_shows_each_outage,
+    the_page_shows_readiness,
+    the_page_works_behind_nginx,
+]

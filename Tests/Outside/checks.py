@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The responses of electd-http for each path, and what promtool says about the metrics."""
 
+import base64
 import json
 import re
 import shutil
@@ -20,14 +21,15 @@ def table(name):
     """The rows of a table in electd-http(8), each with its paths."""
     page = (ROOT / "man" / "electd-http.8").read_text()
     rows = re.search(rf'begin {name}\n(.*)\.\\" end {name}', page, re.S).group(1)
-    return [(row.split("@")[0].split(), row) for row in rows.splitlines() if row.startswith("/")]
+    return [(row.split("@")[0].replace("\\", "").split(), row) for row in rows.splitlines() if row.startswith("/")]
 
 
 def every_path_answers():
     """each path of electd-http(8) answers GET, HEAD and OPTIONS as the page says"""
     with Site() as site:
         follower = site.cluster.others(site.leader)[0]
-        wanted = {"another": (503, 200), "leads": (200, 503), "knows": (200, 200), "runs": (200, 200)}
+        wanted = {"leads or": (200, 200), "a replica": (503, 200), "never": (503, 503)}
+        wanted |= {"another": (503, 200), "leads": (200, 503), "knows": (200, 200), "runs": (200, 200)}
         for paths, row in table("checks"):
             statuses = next(value for word, value in wanted.items() if word in row)
             for path in paths:
@@ -37,7 +39,7 @@ def every_path_answers():
         expect(site.ask(site.leader, "/", "OPTIONS")[0] == 200, "OPTIONS / on the leader")
         expect(site.ask(follower, "/", "OPTIONS")[0] == 503, "OPTIONS / on a follower")
         for host in site.cluster.hosts:
-            status, headers, body = site.ask(host, "/")
+            status, headers, body = site.ask(host, "/", Accept="text/html,*/*")
             expect(status == 200 and body.startswith("<!DOCTYPE html>"), f"GET /: {status}")
         for paths, row in table("facts"):
             for path in paths:
@@ -99,6 +101,18 @@ def promtool_is_silent():
             expect(host.electctl("metrics")[1].count("\n") == text.count("\n") - 1, "other metrics")
 
 
+def a_key_change_is_counted():
+    """a metric counts the members that lack a new key"""
+    with Site() as site:
+        expect("\nelectd_members_without_new_key 0\n" in site.ask(site.leader, "/metrics")[2], "before")
+        key = base64.b64encode(bytes(range(32))).decode()
+        with socket.socket(socket.AF_UNIX) as one:
+            one.connect(str(site.leader.socket))
+            one.sendall(json.dumps({"method": "io.electd.RotateKey", "parameters": {"key": key}}).encode() + b"\0")
+            expect(b"error" not in (reply := one.recv(4096)), reply)
+        eventually("two", lambda: "\nelectd_members_without_new_key 2\n" in site.ask(site.leader, "/metrics")[2])
+
+
 def each_alert_fires():
     """the alert rules are valid, each alert fires on its fault, and none fires in a calm cluster"""
     with tempfile.TemporaryDirectory() as directory:
@@ -154,7 +168,7 @@ def many_clients_delay_no_heartbeat():
         for one in watchers:
             with one:
                 one.settimeout(10)
-                heard += b"snapshot" in one.recv(1 << 16)
+                heard += any(b"snapshot" in line for line in one.makefile("rb"))
         print(f"   woke, median, 99th percentile in s: idle {idle}, busy {busy}", flush=True)
         print(f"   {len(scrapes) / 20:.0f} scrapes a second, {heard} watchers were told", flush=True)
         expect(set(scrapes) == {200}, f"scrapes end with {set(scrapes)}")
@@ -174,6 +188,7 @@ CASES = [
     answers_without_electd,
     slow_clients_delay_nobody,
     promtool_is_silent,
+    a_key_change_is_counted,
     each_alert_fires,
     many_clients_delay_no_heartbeat,
 ]

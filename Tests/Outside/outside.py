@@ -9,8 +9,10 @@ import browsing
 import cases
 import checks
 import fencing
+import serving
+import table
 import watching
 
 if __name__ == "__main__":
-    parts = [checks, watching, balancing, browsing, fencing]
+    parts = [checks, serving, watching, balancing, browsing, table, fencing]
     sys.exit(cases.run([case for part in parts for case in part.CASES]))

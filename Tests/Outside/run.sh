@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Tests electd with Prometheus, HAProxy, Chromium and PostgreSQL from Debian's packages. The servers are
+# Tests electd with Prometheus, HAProxy, nginx, Chromium and PostgreSQL from Debian's packages. The servers are
 # unpacked, not installed, and run on loopback with their own files.
 #
 #   Tests/Outside/run.sh [CASE...]
@@ -26,11 +26,11 @@ unpack() { # PROGRAM PACKAGE...: unpacks the packages, if the program is missing
     rm -r "$SERVERS/packages"
 }
 
-wanted() { # CASE...: whether one of these cases will run
+wanted() { # BEGINNING...: whether a case with such a name will run
     [ ${#cases[@]} -eq 0 ] && return
     local case
     for case in "$@"; do
-        [[ " ${cases[*]} " == *" $case "* ]] && return
+        [[ " ${cases[*]} " == *" $case"* ]] && return
     done
     return 1
 }
@@ -38,12 +38,16 @@ wanted() { # CASE...: whether one of these cases will run
 cases=("$@")
 Packaging/need.sh python3
 unpack bin/prometheus prometheus
-if wanted haproxy_follows_the_leader; then
+if wanted haproxy_; then
     Packaging/need.sh liblua5.3-0 libopentracing-c-wrapper0 libpcre2-posix3 libssl3
     unpack sbin/haproxy haproxy
 fi
-if wanted the_page_follows_by_itself the_page_shows_names_as_text; then
-    Packaging/need.sh chromium chromium-driver
+if wanted the_page_ every_answer_is_true; then
+    Packaging/need.sh chromium chromium-driver gcc iproute2 nftables openssl util-linux
+    unpack sbin/nginx nginx
+fi
+if wanted a_textfile_; then
+    unpack bin/prometheus-node-exporter prometheus-node-exporter
 fi
 if wanted a_store_refuses_late_writes; then
     Packaging/need.sh iproute2 libicu72 libldap-2.5-0 libpq5 libxslt1.1 util-linux

@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import os
 import pathlib
+import resource
 import socket
 import subprocess
 import sys
@@ -18,6 +19,10 @@ import pages  # noqa: E402
 from hosts import Cluster, Failed, eventually  # noqa: E402
 
 SERVERS = pathlib.Path(os.environ["SERVERS"])
+# Runs a program as a container does: as process 1, and in a time namespace with the host's offsets.
+CONTAINER = ["unshare", *(["-r"] if os.geteuid() else []), "--time", "--pid", "--mount-proc", "--kill-child"]
+
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 
 
 def expect(is_so, what):
@@ -53,11 +58,11 @@ def running(*command, log, **options):
             process.wait()
 
 
-def ask(port, path, method="GET", timeout=10):
+def ask(port, path, method="GET", timeout=10, headers=None):
     """Status, headers and body of a response; None if no server answers."""
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
     try:
-        connection.request(method, path)
+        connection.request(method, path, headers=headers or {})
         response = connection.getresponse()
         return response.status, response.headers, response.read().decode()
     except (ConnectionError, http.client.HTTPException, socket.timeout):
@@ -78,6 +83,7 @@ class Site:
         programs = os.environ["ELECTD_PROGRAMS"]
         self.cluster = Cluster(programs, election=election, names=names)
         self.ports = {host.name: free_port() for host in self.cluster.hosts}
+        self.servers = {}
         self._stack = contextlib.ExitStack()
 
     def __enter__(self):
@@ -94,16 +100,23 @@ class Site:
     def __exit__(self, *_):
         self._stack.close()
 
-    def serve(self, host):
+    def serve(self, host, *options, inside=()):
+        """Starts the electd-http of a host, in place of the one that runs."""
+        self.stop_serving(host)
         address = f"127.0.0.1:{self.port(host)}"
-        command = [os.environ["ELECTD_HTTP"], "--listen", address, "--socket", host.socket]
+        command = [*inside, os.environ["ELECTD_HTTP"], "--listen", address, "--socket", host.socket, *options]
         log = host.directory / "http.log"
-        self._stack.enter_context(running(*command, log=log))
+        self.servers[host] = self._stack.enter_context(running(*command, log=log))
         eventually(f"electd-http of {host.name}", lambda: ask(self.port(host), "/livez"))
+
+    def stop_serving(self, host):
+        if server := self.servers.pop(host, None):
+            server.kill()
+            server.wait()
+            eventually("the end of electd-http", lambda: not self.ask(host, "/"))
 
     def port(self, host):
         return self.ports[host.name]
 
-    def ask(self, host, path, method="GET"):
-        return ask(self.port(host), path, method)
-
+    def ask(self, host, path, method="GET", **headers):
+        return ask(self.port(host), path, method, headers=headers)

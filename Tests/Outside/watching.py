@@ -3,11 +3,13 @@
 
 import contextlib
 import json
+import subprocess
 import threading
 import time
 import urllib.parse
 
 import electd
+import pages
 from servers import ROOT, SERVERS, Site, ask, eventually, example, expect, free_port, running
 
 MONITORING = ROOT / "Packaging" / "monitoring"
@@ -114,4 +116,33 @@ def board_is_answered(prometheus):
     expect(set(empty) <= quiet, f"without data: {empty}")
 
 
-CASES = [prometheus_fires_an_alert]
+def a_textfile_of_a_dead_cluster_alerts():
+    """with node_exporter and the line of electctl(1), a dead cluster names no leader and fires a critical alert"""
+    line = next(text for _, text in pages.examples() if text.startswith("electctl metrics "))
+    with Site() as site, contextlib.ExitStack() as stack:
+
+        def write_files():
+            for host in site.cluster.hosts:
+                names = {"ELECTD_SOCKET": host.socket, "PATH": f"{host.programs}:/usr/bin:/bin"}
+                subprocess.run(line, shell=True, cwd=host.directory, env=names, stderr=subprocess.DEVNULL)
+
+        write_files()
+        for host in site.cluster.hosts:
+            site.stop_serving(host)
+            command = [SERVERS / "usr/bin/prometheus-node-exporter", "--collector.disable-defaults"]
+            command += ["--collector.textfile", f"--collector.textfile.directory={host.directory}"]
+            command += [f"--web.listen-address=127.0.0.1:{site.port(host)}"]
+            stack.enter_context(running(*command, log=host.directory / "exporter.log"))
+        prometheus = Prometheus(site)
+        stack.enter_context(prometheus.running())
+        eventually("three targets", lambda: len(all_up(prometheus)) == 3)
+        expect(len(prometheus.value("node_textfile_scrape_error")) == 3, "the rules cannot recognise a textfile")
+        expect(len(prometheus.value("electd_is_leader == 1")) == 1 and not prometheus.alerts(), "not calm")
+        for host in site.cluster.hosts:
+            host.kill()
+        write_files()
+        eventually("the alert", lambda: ("ElectdNoLeader", None) in prometheus.alerts())
+        expect(not prometheus.value("electd_is_leader"), "a dead host has a role")
+
+
+CASES = [prometheus_fires_an_alert, a_textfile_of_a_dead_cluster_alerts]

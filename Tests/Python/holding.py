@@ -35,7 +35,7 @@ forks = multiprocessing.get_context("fork")
 @contextlib.contextmanager
 def leading():
     """A new cluster and its leader, which `ELECTD_SOCKET` names."""
-    with Cluster(PROGRAMS, election="Lease=2s\nRestartGrace=10s") as cluster:
+    with Cluster(PROGRAMS, election="Lease=2s\nRestartGrace=30s") as cluster:
         host = cluster.start()
         with unittest.mock.patch.dict(os.environ, ELECTD_SOCKET=str(host.socket)):
             yield cluster, host

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: Apache-2.0
+"""electd-http as a server: its headers, its stream of events, its limits and its end."""
+
+import contextlib
+import email.utils
+import json
+import os
+import pathlib
+import signal
+import socket
+import time
+
+from servers import CONTAINER, Site, eventually, expect
+
+
+@contextlib.contextmanager
+def response(port, request):
+    """Sends a request line. Gives the head of the response in lower case, and a file with the rest."""
+    with socket.create_connection(("127.0.0.1", port), 30) as one, one.makefile("rb") as lines:
+        one.sendall(f"{request}\r\n\r\n".encode())
+        head = b""
+        while (line := lines.readline()).strip():
+            head += line
+        yield head.decode().lower(), lines
+
+
+def next_event(lines):
+    return next(json.loads(line[5:]) for line in lines if line.startswith(b"data:"))
+
+
+def a_replica_is_what_patroni_calls_one():
+    """a witness and a host with `noloadbalance` are not replicas, and tags are labels"""
+    with Site() as site:
+        host, witness = site.cluster.others(site.leader)
+
+        def change(member, setting):
+            eventually(setting, lambda: site.leader.electctl("set", member.name, setting, "--force", "--yes")[0] == 0)
+
+        change(witness, "role=witness")
+        eventually("503 of the witness", lambda: site.ask(witness, "/replica")[0] == 503)
+        expect([site.ask(witness, path)[0] for path in ("/read-only", "/follower")] == [503, 200], "the witness")
+        change(host, "label=zone=b")
+        eventually("the tag", lambda: site.ask(host, "/replica?tag_zone=b&lag=1MB")[0] == 200)
+        for path in ("/replica?tag_zone=a", "/read-only?tag_zone=b&tag_rack=1"):
+            expect(site.ask(host, path)[0] == 503, path)
+        expect(site.ask(site.leader, "/primary?tag_zone=a")[0] == 200, "a tag counts for the primary")
+        change(host, "label=noloadbalance=true")
+        eventually("noloadbalance", lambda: site.ask(host, "/replica")[0] == 503)
+
+
+def headers_are_right():
+    """responses have a date, events suit HEAD and HTTP/1.0, and only a browser under a foreign name is refused"""
+    with Site() as site:
+        host, port = site.leader, site.port(site.leader)
+        for path in ("/leader", "/none"):
+            date = email.utils.parsedate_to_datetime(site.ask(host, path)[1]["Date"])
+            expect(abs(date.timestamp() - time.time()) < 60, f"{path}: {date}")
+        with response(port, "HEAD /events HTTP/1.1") as (head, rest):
+            expect("event-stream" in head and "content-length" not in head and not rest.read(), head)
+        with response(port, "GET /events HTTP/1.0") as (head, rest):
+            expect("chunked" not in head and rest.readline().startswith(b"data: {"), head)
+
+        foreign = f"page.example:{port}"
+        for path in ("/api/status", "/metrics", "/events", "/health"):
+            expect(site.ask(host, path, Host=foreign, Forwarded="for=a")[0] == 421, path)
+        for name in (f"localhost:{port}", f"[::1]:{port}", f"db1:{port}", "proxy.example", "proxy.example:443"):
+            expect(site.ask(host, "/api/status", Host=name)[0] == 200, name)
+        expect(site.ask(host, "/api/status", Host=foreign, Via="1.1 proxy")[0] == 200, "a proxy")
+        expect(site.ask(host, "/leader", Host=foreign)[0] == 200, "a check")
+        site.serve(host, "--host", "Page.Example", "--listen", f"localhost:{port}")
+        expect(site.ask(host, "/api/status", Host=foreign)[0] == 200, "--host")
+
+
+def events_begin_with_the_present():
+    """a new reader gets the present status, and a gap while electd hangs"""
+    with Site() as site:
+        host = site.cluster.others(site.leader)[0]
+        with response(site.port(host), "GET /events HTTP/1.0") as (_, lines):
+            expect(next_event(lines)["kind"] == "snapshot", "no snapshot")
+            host.send(signal.SIGSTOP)
+            eventually("a gap", lambda: next_event(lines)["kind"] == "gap")
+            with response(site.port(host), "GET /events HTTP/1.0") as (_, later):
+                expect(next_event(later)["kind"] == "gap", "a new reader gets an old status")
+            host.send(signal.SIGCONT)
+            expect(next_event(lines)["kind"] == "snapshot", "no snapshot after the gap")
+        for other in site.cluster.others(host):
+            other.kill()
+        eventually("no quorum", lambda: time.sleep(0.2) or host.status()["quorum"]["reachable"] == 1)
+        with response(site.port(host), "GET /events HTTP/1.0") as (_, lines):
+            status = next_event(lines)["status"]
+            expect((status["role"], status["quorum"]["reachable"]) == ("unsure", 1), f"{status}")
+
+
+def checks_do_not_wait_for_electd():
+    """while requests for all other paths wait for an electd that hangs, a check is answered before the lease ends"""
+    with Site(election="Lease=4s") as site, contextlib.ExitStack() as stack:
+        time.sleep(0.1)  # no answer is cached
+        site.leader.send(signal.SIGSTOP)
+        for path in ("livez", "metrics", "api/status", "api/members", "api/history", "api/timing", "api/links"):
+            one = stack.enter_context(socket.create_connection(("127.0.0.1", site.port(site.leader))))
+            one.sendall(f"GET /{path} HTTP/1.1\r\n\r\n".encode())
+        time.sleep(0.2)
+        expect(site.ask(site.leader, "/leader")[0] == 200, "the check has waited for the others")
+
+
+def survives_its_file_limit():
+    """with 64 files and 300 clients that stay, checks and metrics are still answered"""
+    with Site() as site, contextlib.ExitStack() as clients:
+        site.serve(site.leader, inside=["prlimit", "--nofile=64"])
+        for request in (b"", b"GET /leader HTTP/1.1\r\n", b"GET /events HTTP/1.1\r\n\r\n"):
+            for _ in range(100):
+                clients.enter_context(socket.create_connection(("127.0.0.1", site.port(site.leader)))).sendall(request)
+            for path in ("/leader", "/metrics"):
+                answer = site.ask(site.leader, path)
+                expect(answer and answer[0] == 200, f"{path} beside {request}: {answer}")
+
+
+def ends_as_process_one():
+    """SIGTERM ends electd-http in a container"""
+    with Site() as site:
+        site.serve(site.leader, inside=CONTAINER)
+        outer = site.servers[site.leader]
+        os.kill(int(pathlib.Path(f"/proc/{outer.pid}/task/{outer.pid}/children").read_text()), signal.SIGTERM)
+        expect(outer.wait(30) == 128 + signal.SIGTERM, f"the status is {outer.returncode}")
+
+
+CASES = [
+    a_replica_is_what_patroni_calls_one,
+    headers_are_right,
+    events_begin_with_the_present,
+    checks_do_not_wait_for_electd,
+    survives_its_file_limit,
+    ends_as_process_one,
+]
