@@ -23,6 +23,7 @@ from leases import PROGRAMS, job_on_three_hosts, lease_of, lose, silence
 from machine import need
 
 SILENCES = 20
+SET_UP = 2.0
 
 
 @dataclasses.dataclass(frozen=True)
@@ -50,15 +51,17 @@ ROWS = [
 ]
 
 
-def play(row: Row, programs: str, begin: float, seconds: float) -> tuple[int, str]:
+def play(row: Row, programs: str, seconds: float) -> tuple[int, str]:
     """Returns how often the job was ended, and the text of the cell."""
+    # The rows are set up one after another, and that load does not count.
+    begin = time.monotonic() + SET_UP * (len(ROWS) + 2)
+    time.sleep(SET_UP * ROWS.index(row))
     election = f"Lease={row.lease}ms\nHeartbeat={row.heartbeat}ms"
     with job_on_three_hosts(election, programs) as (network, cluster, job):
         leader = cluster.agreed()
         if row.is_one_down:
             cluster.others(leader)[0].kill()
         lose(network, row.loss)
-        # The set-up of the other cells is a load that should not count.
         time.sleep(max(0, begin - time.monotonic()))
         before = len(job.starts())
         for _ in range(SILENCES if row.silence else 0):
@@ -73,11 +76,10 @@ def play(row: Row, programs: str, begin: float, seconds: float) -> tuple[int, st
 def main() -> int:
     minutes, columns = float(sys.argv[1]), [PROGRAMS, *sys.argv[2:]]
     need("ip", "nft")
-    begin = time.monotonic() + 20
     print(f"{f'jobs ended (changes of leader) in {minutes:g} minutes':48}{'this build':28}", *columns[1:], flush=True)
     # Processes, because the names of network namespaces contain the process ID.
     with concurrent.futures.ProcessPoolExecutor(len(ROWS) * len(columns)) as pool:
-        table = {row: [pool.submit(play, row, programs, begin, 60 * minutes) for programs in columns] for row in ROWS}
+        table = {row: [pool.submit(play, row, programs, 60 * minutes) for programs in columns] for row in ROWS}
         for row, cells in table.items():
             print(f"{row!s:48}" + " ".join(f"{cell.result()[1]:28}" for cell in cells).rstrip(), flush=True)
     return int(any(row.must_survive and cells[0].result()[0] for row, cells in table.items()))
