@@ -113,6 +113,16 @@ struct SupervisorTests {
         #expect(seen.failure == nil)
     }
 
+    @Test("a unit that was stopped before it joined starts once, but a finished task does not")
+    func joined() {
+        var supervisor = Supervisor(holdLimit: 90 * second)
+        #expect(supervisor.step(leading([:]), at: 0) == [])
+        var seen = leading(["a.service": UnitFacts(), "task.service": UnitFacts(isOneshot: true)])
+        for unit in seen.set.leader.units { seen.units[unit]?.active = "inactive" }
+        #expect(supervisor.step(seen, at: second) == [.start("a.service")])
+        #expect(supervisor.step(seen, at: 9 * second) == [])
+    }
+
     @Test("a follower stops a stray unit, unless it ran before an upgrade")
     func strays() {
         var seen = leading(["a.service": UnitFacts()])

@@ -122,7 +122,7 @@ def named_services():
         printf '%s\n' 'replicaof 127.0.0.1 1' 'bind *' 'protected-mode no' 'unixsocket /run/redis/redis.sock' \
             >>/etc/redis/redis.conf
         printf '[Switch]\nFence=redis-server.service\n' >>/etc/electd/electd.conf
-        systemctl restart redis-server electd-switch
+        systemctl restart cron redis-server electd-switch
     """)
     own = f"electd-address@{ADDRESS}-24 timed.timer redis-primary redis-replica"
     everywhere(f"systemctl enable --now {own}")

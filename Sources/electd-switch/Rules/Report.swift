@@ -29,8 +29,7 @@ extension Observation {
         }
         if state.awaitsRestart { return .init(.missing, unit, "restarting \(state.result)") }
         if !state.isDown {
-            let isAtWork =
-                state.active != "activating" || (facts.isOneshot && !facts.remainsAfterExit)
+            let isAtWork = state.active != "activating" || facts.isTask
             return .init(isAtWork ? .running : .starting, unit)
         }
         if !state.job.isEmpty { return .init(.starting, unit) }
@@ -41,8 +40,7 @@ extension Observation {
         if state.active == "failed" {
             return .init(.missing, unit, "failed \(unit.isService ? state.result : "start-failed")")
         }
-        let isDone = facts.isOneshot && !facts.remainsAfterExit
-        return isDone ? .init(.idle, unit) : .init(.missing, unit, Self.stopped)
+        return facts.isTask ? .init(.idle, unit) : .init(.missing, unit, Self.stopped)
     }
 
     private func line(ofClosed unit: String, _ side: Side) -> UnitReport.Line {

@@ -65,6 +65,7 @@ struct Supervisor {
     /// These units start again if the hand-over is called off.
     private var ranBefore: [String] = []
     private var knownStrays: [String] = []
+    private var knownMembers: [Side: Set<String>] = [:]
     /// Whether the last step waits for something that causes no event.
     private(set) var isPolling = false
 
@@ -85,6 +86,9 @@ struct Supervisor {
             stepStopping(seen, at: now)
         } else {
             stepDown(seen, at: now)
+        }
+        for side in Side.allCases where seen.isCurrent {
+            knownMembers[side] = seen.set[side].members
         }
         return actions
     }
@@ -283,6 +287,12 @@ struct Supervisor {
 
     private mutating func startMissing(_ side: Side, _ seen: Observation, at now: Int64) {
         let group = seen.set[side]
+        // A stop by hand from before a unit joined does not count. A task that `enable --now` has
+        // just run must not run twice.
+        for unit in group.members.subtracting(knownMembers[side] ?? group.members).sorted()
+        where seen[unit].hasEnded && !seen.set[unit].isTask {
+            actions.append(.start(unit))
+        }
         let missing = ([group.target] + group.units).filter { seen.needsStart($0, side) }
         if !missing.isEmpty, !seen.isShuttingDown, isDue(.start(side), at: now) {
             actions += missing.map { .start($0) }

@@ -38,6 +38,9 @@ struct UnitFacts: Equatable {
     /// The setting by which a timer runs again on each new leader.
     var repetition: String?
 
+    /// It is inactive again when its work is done.
+    var isTask: Bool { isOneshot && !remainsAfterExit }
+
     /// Its start changes something outside the unit, and only its stop command undoes that.
     var isPromotion: Bool { isOneshot && remainsAfterExit && hasStopCommand }
 
