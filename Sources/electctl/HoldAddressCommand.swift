@@ -218,10 +218,10 @@ struct AddressHolder: ~Copyable {
         guard page?.lease() != nil, let fields = page?.read(), fields.answer == .leader else {
             return nil
         }
-        let end = Int64(clamping: fields.validUntil)
-        // Shortly before electd-guard would kill this process.
-        let left = end - min(end, Int64(clamping: fields.writtenAt))
-        let removeAt = end - min(left / 8, 250_000_000)
+        let removeAt = JobEnd(
+            writtenAt: Int64(clamping: fields.writtenAt),
+            validUntil: Int64(clamping: fields.validUntil)
+        ).killAt
         return removeAt > now ? removeAt : nil
     }
 

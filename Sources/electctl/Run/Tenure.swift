@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import ElectTypes
 
-/// How long the command may run under one epoch, and how it ends:
-///
-///      renewed                          SIGTERM          SIGKILL   end of the lease
-///         |────────────────────────────────|──── grace ─────|─────────|
+/// How long the command may run under one epoch, and how it ends. `JobEnd` has the times for a
+/// lease that is not renewed.
 ///
 /// This type reads no clock and no lease page, so tests can play any history. Times are of
 /// `BootClock`.
@@ -35,7 +34,7 @@ struct Tenure {
     private(set) var endingSince: Int64 = 0
     private var lostAt: Int64?
     private var validUntil: Int64 = 0
-    private var validity: Int64 = 0
+    private var writtenAt: Int64 = 0
 
     init(epoch: UInt64, grace: Int64?) {
         self.epoch = epoch
@@ -43,22 +42,23 @@ struct Tenure {
     }
 
     /// How late one of the two processes may be before the other one acts.
-    var tolerance: Int64 { validity / 24 }
+    var tolerance: Int64 { killAhead / 3 }
 
-    private var killAhead: Int64 { validity / 8 }
+    private var killAhead: Int64 { validUntil - jobEnd.killAt }
+
+    private var jobEnd: JobEnd {
+        JobEnd(writtenAt: writtenAt, validUntil: validUntil, grace.map { .grace($0) } ?? .standard)
+    }
 
     /// From SIGTERM to SIGKILL if only one process still watches: it may be killed too.
     private static let loneWatch: Int64 = 100_000_000
     /// From SIGTERM to SIGKILL while the lease is renewed.
     private static let timeToStop: Int64 = 10_000_000_000
 
-    /// At most half of the lease, because heartbeats may be lost.
-    private var graceSpan: Int64 { min(grace ?? validity / 3 - killAhead, validity / 2) }
-
     mutating func see(_ page: LeaseFields, at now: Int64) {
         guard page.answer == .leader, page.epoch == epoch else { return lose(at: now) }
         validUntil = Int64(clamping: page.validUntil)
-        validity = max(0, validUntil - Int64(clamping: page.writtenAt))
+        writtenAt = Int64(clamping: page.writtenAt)
     }
 
     mutating func lose(at now: Int64) { lostAt = lostAt ?? now }
@@ -72,8 +72,7 @@ struct Tenure {
             end(.lost, at: now)
             return .end(killAt: lostAt)
         }
-        let killBy = validUntil - killAhead
-        let endBy = killBy - graceSpan
+        let (endBy, killBy) = (jobEnd.stopAt, jobEnd.killAt)
         if letGoBy != nil { end(.handOver, at: now) }
         if now >= endBy { end(.notRenewed, at: now) }
         guard cause != nil else { return .run(until: endBy) }
