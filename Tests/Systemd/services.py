@@ -46,6 +46,15 @@ def is_on(leader, watch):
         raise Failed(f"{failed}: {watch.places}\n{findings(leader)}{leader.journal('-n', '40')}") from None
 
 
+def longest_start(machine, since):
+    """The seconds of the slowest start of a service since then. After a crash, a database recovers first."""
+    soon("all starts have finished", lambda: not machine.run("systemctl", "list-jobs", "--no-legend").stdout, 60)
+    times = "InactiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic"
+    seconds = [int(word) / 1e6 for word in machine.run("systemctl", "show", "-P", times, "*.service").stdout.split()]
+    starts = zip(seconds[::2], seconds[1::2], strict=True)
+    return max([0, *(end - begin for begin, end in starts if begin >= since)])
+
+
 def survive(units, packages, probes):
     """Causes each event in turn. Nothing may be on two hosts, or be away for longer than it must."""
 
@@ -71,10 +80,13 @@ def survive(units, packages, probes):
     def reboot_of_a_follower(leader):
         fleet.others(leader)[0].reboot()
 
+    def install_packages(machine):
+        files = " ".join(f"/root/packages/{name}_*" for name in packages.split())
+        machine.run("sh", "-c", f"DEBIAN_FRONTEND=noninteractive dpkg -i {files}", check=True)
+
     def reinstall(leader):
         follower = fleet.others(leader)[0]
-        files = " ".join(f"/root/packages/{name}_*" for name in packages.split())
-        follower.run("sh", "-c", f"DEBIAN_FRONTEND=noninteractive dpkg -i {files}", check=True)
+        install_packages(follower)
         for machine in (follower, leader):
             fleet.install(machine)
             fleet.agreed()
@@ -85,19 +97,24 @@ def survive(units, packages, probes):
         is_on(fleet.agreed(), watch)
         # Before the set-up, the packages ran on every host.
         watch.overlaps.clear()
-        gaps = []
+        lease = page(fleet.agreed())
+        failover = 1.5 * (lease.valid_until - lease.written_at) / 1e9
+        by_hand = None
         for event in events:
-            watch.gaps = {}
+            watch.gaps, began = {}, time.monotonic()
             event(fleet.agreed())
             is_on(fleet.agreed(), watch)
             gap, name = max((gap, name) for name, gap in watch.gaps.items())
-            print(f"  {event.__name__.replace('_', ' ')}: longest gap {gap:.1f} s ({name})", flush=True)
+            by_hand = by_hand or gap
+            # The first event bounds the time to stop. A leftover process has another second.
+            limit = failover + by_hand + 1 + longest_start(fleet.agreed(), began)
+            print(f"  {event.__name__.replace('_', ' ')}: longest gap {gap:.1f} s ({name}), limit {limit:.1f} s")
             expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
-            gaps.append(gap)
-    lease = page(fleet.agreed())
-    # Both parts are doubled, because the machines share their processors. A leftover process has a second.
-    limit = 2 * ((lease.valid_until - lease.written_at) / 1e9 + gaps[0] + 1)
-    expect(max(gaps) <= limit, f"a gap is longer than {limit:.1f} s")
+            expect(gap <= limit, "the gap is too long")
+        # On the leader, the scripts of the packages decide for how long their services are down.
+        install_packages(fleet.agreed())
+        is_on(fleet.agreed(), watch)
+        expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
 
 
 def named_services():
