@@ -327,6 +327,16 @@ columns man/electctl.1 kinds 1 >"$work/page"
 } >"$work/code"
 same "man/electctl.1: kinds of event"
 
+between man/electd.8 units | tags | xargs -n 1 >"$work/page"
+basename -a Packaging/systemd/*.service Packaging/systemd/*.socket Packaging/systemd/*.target HTTP/*.service >"$work/code"
+same "man/electd.8: units"
+
+# The code makes four of the names in loops.
+between man/electctl.1 metrics | tags | xargs -n 1 |
+    sed -E 's/^(peer|messages)_(heartbeats|acks|sent|resent)_/\1_\\(name)_/' >"$work/page"
+code Daemon | sed -n 's/.*"electd_\([a-z_\\()]*\)".*/\1/p' >"$work/code"
+same "man/electctl.1: metrics"
+
 # --- electd.conf.
 
 section man/electd.conf.5 OPTIONS | awk '
