@@ -250,7 +250,7 @@ def leads_in_swift():
     # electctl is linked with everything that the library needs.
     objects = [o for o in linked.read_text().split() if "/electctl.build/" not in o]
     system = ROOT / ".build/checkouts/swift-system/Sources/CSystem/include"
-    words = ["-I", str(build / "Modules"), "-o", program, str(source)]
+    words = ["-I", str(build / "Modules"), "-lstdc++", "-o", program, str(source)]
     for directory in (build / "CLinux.build", system):
         words += ["-Xcc", f"-fmodule-map-file={directory}/module.modulemap"]
     swift = subprocess.run([ROOT / "Packaging/swift.sh"], capture_output=True, text=True).stdout.strip()
