@@ -8,6 +8,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# A container or a CI service may set it, and the daemons of the tests would report there.
+unset NOTIFY_SOCKET
 tests=".build/debug/electdPackageTests.xctest --testing-library swift-testing"
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
