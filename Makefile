@@ -35,7 +35,7 @@ test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl elects
 	@Tests/run.sh
 
 test-all: lint test explore simulate model-small test-outside test-packages old-release ## every suite in full; needs root (hours)
-	ALL=1 $(MAKE) test-host
+	ALL=1 $(MAKE) test-host test-services
 	$(MAKE) chaos fuzz
 
 build: $(DAEMON) release-electd-switch release-electsim ## electd, electctl, electd-switch and electsim into .build/release
@@ -71,7 +71,6 @@ test-host: build release-electbench ## tests that need root or systemd; skips wh
 	Tests/Host/run.sh
 	Tests/Systemd/run.sh
 
-.PHONY: test-services
 test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
 	SERVICES=1 Tests/Systemd/run.sh
 	RECIPES=1 Tests/Systemd/run.sh
@@ -84,7 +83,6 @@ chaos: $(DAEMON) ## random faults on five daemons, and programs that check the p
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/chaos.py $(or $(MINUTES),10) $(SEED)
 
-.PHONY: loss crowd
 loss: $(DAEMON) ## how often lost datagrams and silent links end a job; MINUTES=10 BESIDE=directory of other programs
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/loss.py $(or $(MINUTES),10) $(BESIDE)

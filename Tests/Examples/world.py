@@ -16,7 +16,7 @@ import sys
 import tempfile
 
 from cases import Skipped
-from hosts import PATIENCE, Failed, eventually
+from hosts import PATIENCE, ROOT, Failed, eventually
 
 VIEW = """
 for pair in etc:/etc/electd run:/run/electd lib:/var/lib/electd; do
@@ -68,8 +68,13 @@ class World:
         # The files that an ordinary user cannot read are not needed.
         subprocess.run(["cp", "-a", "/etc", str(etc)], capture_output=True)
         command("mount", "--bind", str(etc), "/etc")
+        sources = os.open(ROOT, os.O_PATH)
         for place in ("/run", "/srv", "/var/lib"):
             command("mount", "-t", "tmpfs", "tmpfs", place)
+        # The sources may be below one of these places.
+        if not ROOT.exists():
+            ROOT.mkdir(parents=True)
+            command("mount", "--no-canonicalize", "--rbind", f"/proc/{os.getpid()}/fd/{sources}", str(ROOT))
         for place in ("/etc/electd", "/run/electd", "/var/lib/electd"):
             pathlib.Path(place).mkdir(exist_ok=True)
         self.bin = self.directory / "bin"
