@@ -33,6 +33,19 @@ import Wire
         #expect(world.violation?.property == "leadershipIsStable")
     }
 
+    @Test("a leader that stays although only other hosts are ready is reported")
+    mutating func unreadyLeader() {
+        world.run()
+        world.readyAtAgreement = world.hosts.map(\.node)
+        world.readyHostLeads()
+        #expect(world.violation == nil)
+        for host in world.hosts.indices where world.leads(host) {
+            world.hosts[host].isReady = false
+        }
+        world.readyHostLeads()
+        #expect(world.violation?.property == "readyHostLeads")
+    }
+
     @Test("hosts do not agree while a member's process is dead, whatever its page says")
     mutating func deadMember() {
         let decree = world.decree(slot: 1, epoch: 1, leader: 0)

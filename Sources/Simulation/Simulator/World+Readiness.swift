@@ -23,12 +23,13 @@ extension World {
         step(host, .asked(.ready(process.isReady)))
     }
 
-    /// Plans the check, and returns the time until then. After hand-overs that other faults have
-    /// spoiled, a leader waits up to 15 leases before the next one.
+    /// Plans the check, and returns the time until then. After other faults the leader may need as
+    /// long as an election to reach a host again, and it waits up to 15 leases after hand-overs
+    /// that failed.
     mutating func expectReadyLeader() -> Int64 {
         guard plan.has(.readiness) else { return 0 }
         let lease = max(plan.lease, history.newest?.state.settings.lease.nanoseconds ?? 0)
-        let limit = lease * (plan.faults == [.readiness] ? 2 : 20)
+        let limit = plan.faults == [.readiness] ? lease * 2 : bound + lease * 20
         readyAtAgreement = readyCandidates
         queue.plan(.readyDue, at: now + limit)
         return limit
