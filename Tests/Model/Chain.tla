@@ -228,9 +228,10 @@ Promisers(b, s) ==
 
 (* R14 (i): those of them that had accepted no value for slot s. A value of *)
 (* b may hide an older one.                                                 *)
+NoValue(b) == IF Mut = "ownReport" THEN {0, b} ELSE {0}
 Unbound(b, s) ==
     { m.from : m \in { n \in msgs.promise :
-        n.b = b /\ (n.slot < s \/ (n.slot = s /\ n.acc.b = 0)) } }
+        n.b = b /\ (n.slot < s \/ (n.slot = s /\ n.acc.b \in NoValue(b))) } }
 
 (* The accepted values that Q reports for slot s.                           *)
 Reported(Q, b, s) ==

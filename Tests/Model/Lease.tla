@@ -17,7 +17,8 @@ CONSTANTS
     Leavers,    (* the nodes that may release a lease                       *)
     Reigning    (* "no", or what node 1 begins with: "promised": all nodes
                    have promised ballot 1; "granted": nodes 1 and 2 have also
-                   granted a lease, longer than all later ones              *)
+                   granted a lease, longer than all later ones; "deposed":
+                   see InitDeposed                                          *)
 
 VARIABLES
     grant,      (* the node that the voter is bound to, and for how long    *)
@@ -62,8 +63,26 @@ InitReigning ==
     /\ up = 1..Names
     /\ crashes = 0
 
+(* Another later start: nodes 2 and 3 have chosen node 2 as the only voter, *)
+(* and only node 2 knows it. Old and new majorities need not meet (R14).    *)
+InitDeposed ==
+    LET c == Append(Root, [leader |-> 2, epoch |-> 2, voters |-> {2}])
+        sent == {[t |-> "promise", b |-> 2, slot |-> 2, from |-> 2, acc |-> Nothing],
+                 [t |-> "accept", b |-> 2, c |-> c]}
+                \cup { [t |-> "accepted", b |-> 2, c |-> c, from |-> x] : x \in {2, 3} }
+    IN  /\ rec = << [Empty EXCEPT !.decided = Root],
+                    [Empty EXCEPT !.decided = c, !.promised = 2],
+                    [Empty EXCEPT !.decided = Root, !.promised = 2,
+                                  !.accepted = [b |-> 2, c |-> c]] >>
+        /\ disk = rec
+        /\ mine = << {}, {2}, {} >>
+        /\ out = [x \in Node |-> {}]
+        /\ msgs = [k \in Kinds |-> { m \in sent : m.t = k }]
+        /\ up = 1..Names
+        /\ crashes = 0
+
 LeaseInit ==
-    /\ IF Reigning = "no" THEN Init ELSE InitReigning
+    /\ CASE Reigning = "no" -> Init [] Reigning = "deposed" -> InitDeposed [] OTHER -> InitReigning
     /\ grant = [x \in Node |-> IF x \in Granters THEN [to |-> 1, left |-> Old] ELSE Free]
     /\ holdoff = [x \in Node |-> 0]
     /\ released = [x \in Node |-> 0]
@@ -272,14 +291,15 @@ Withdraw(x) ==
 
 (* R7: a start. Grants are forgotten, and `promised` tells who can hold     *)
 (* one. R5 (b, d): the page shows only what is on disk, and stays valid     *)
-(* until its own end.                                                       *)
+(* until its own end. Its lease may rest on a newer decree of that epoch.   *)
 Restart(x) ==
     /\ Crash(x)
     /\ grant' = [grant EXCEPT ![x] = Free]
     /\ released' = [released EXCEPT ![x] = 0]
     /\ holdoff' = [holdoff EXCEPT ![x] = IF Mut = "noHoldoff" THEN 0 ELSE disk[x].longest]
     /\ page' = [page EXCEPT ![x] =
-           IF disk[x].decided = rec[x].decided THEN More(@, Worth(x)) ELSE 0]
+           IF disk[x].decided # Blank /\ Last(disk[x].decided).epoch = Last(rec[x].decided).epoch
+           THEN More(@, Worth(x)) ELSE 0]
     /\ CountsNoMore(x, [b \in Ballots |-> [owed[b] EXCEPT ![x] = 0]])
 
 LeaseSync(x) ==

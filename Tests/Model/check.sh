@@ -4,15 +4,15 @@
 # Checks the model with TLC, and prints a line for each check.
 #
 #   Tests/Model/check.sh small        Small/*.cfg: searched completely, without a violation
-#   Tests/Model/check.sh large        Large/*.cfg: no violation within the time limit
 #   Tests/Model/check.sh mutations    mutations.txt: a rule is switched off, TLC must find a violation
 #   Tests/Model/check.sh mutations quick    the same, without those that take long
+#   Tests/Model/check.sh controls     the worlds of the mutations with all rules: no violation within the limit
 #   Tests/Model/check.sh traces       runs of the simulator fit the model, and damaged ones do not
 #   Tests/Model/check.sh FILE.cfg     this one, with TLC's own output
 #   Tests/Model/check.sh FILE.tla     this trace, with TLC's own output
 #
-# LIMIT=SECONDS is the time limit of each check (300; large: 3600). BESIDE=N is how many run at the same time
-# (one for each processor; large: one after another, each on all processors). ONLY=NAME runs one mutation.
+# LIMIT=SECONDS is the time limit of each check (300; controls: 900). BESIDE=N is how many run at the same time
+# (one for each processor). ONLY=NAME runs one mutation.
 # SEEDS=N is the number of seeds from which traces are chosen (200). EVERY=1 checks the traces of all
 # seeds.
 set -euo pipefail
@@ -105,7 +105,6 @@ configuration() { # FILE LIMIT
     result=$(outcome "$name")
     case $result in
         complete) report "$name" "$result" good ;;
-        "cut off") report "$name" "$result" "$([ "$(dirname "$1")" = Large ] && echo good || echo bad)" ;;
         *) report "$name" "$result" bad ;;
     esac
 }
@@ -118,13 +117,31 @@ configurations() { # DIRECTORY LIMIT
     wait
 }
 
-mutation() { # NAME MODULE VIOLATED SETTINGS...
-    local name=$1 module=$2 wanted=$3 config=$work/$1.cfg setting result
-    shift 3
-    sed "s/ Mut = .*/ Mut = \"$name\"/" "mutations/$module.cfg" >"$config"
-    for setting in "$@"; do
+configure() { # FILE MODULE SETTINGS...
+    local config=$1 setting
+    cp "mutations/$2.cfg" "$config"
+    for setting in "${@:3}"; do
         sed -i "s/ ${setting%%=*} = .*/ ${setting%%=*} = ${setting#*=}/" "$config"
     done
+}
+
+# A world in which a missing rule does harm is the most likely one to show a wrong rule.
+control() { # NAME MODULE VIOLATED SETTINGS...
+    local name=$1 module=$2 config=$work/$1.cfg result
+    configure "$config" "$module" "${@:4}"
+    # Several mutations share a world.
+    mkdir "$work/world-$(cksum <"$config")" 2>/dev/null || return 0
+    run "$name" "${LIMIT:-900}" "$module.tla" "$config"
+    result=$(outcome "$name")
+    case $result in
+        complete | "cut off") report "$name" "$result" good ;;
+        *) report "$name" "$result" bad ;;
+    esac
+}
+
+mutation() { # NAME MODULE VIOLATED SETTINGS...
+    local name=$1 module=$2 wanted=$3 config=$work/$1.cfg result
+    configure "$config" "$module" "Mut=\"$name\"" "${@:4}"
     run "$name" "${LIMIT:-300}" "$module.tla" "$config"
     result=$(outcome "$name")
     case $result in
@@ -134,8 +151,8 @@ mutation() { # NAME MODULE VIOLATED SETTINGS...
 }
 
 # Each line of the table: MUTATION MODULE VIOLATED CONSTANT=VALUE...
-mutations() { # all|quick
-    title mutation
+mutations() { # all|quick mutation|control
+    title "$2"
     local name rest
     while read -r name rest; do
         case $name/$rest in
@@ -144,7 +161,7 @@ mutations() { # all|quick
         esac
         [ -z "${ONLY:-}" ] || [ "$ONLY" = "$name" ] || continue
         # shellcheck disable=SC2086
-        beside mutation "$name" $rest
+        beside "$2" "$name" $rest
     done <mutations.txt
     wait
 }
@@ -240,11 +257,8 @@ traces() {
 
 case ${1:-} in
     small) configurations Small "${LIMIT:-300}" ;;
-    large)
-        workers=$beside beside=1 quick= MEMORY=${MEMORY:-4g}
-        configurations Large "${LIMIT:-3600}"
-        ;;
-    mutations) mutations "${2:-all}" ;;
+    mutations) mutations "${2:-all}" mutation ;;
+    controls) quick='' mutations all control ;;
     traces) traces ;;
     *.cfg | *.tla)
         case $1 in /*) file=$1 ;; *) file=$OLDPWD/$1 ;; esac
