@@ -34,7 +34,7 @@ demo: debug-electd debug-electctl ## three daemons on this machine: elect a lead
 test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl electsim electbench) ## the tests that need no root, on the debug build
 	@Tests/run.sh
 
-test-all: lint test explore simulate model-small test-outside test-packages old-release ## every suite in full; needs root (hours)
+test-all: lint test explore simulate proof model-small test-outside test-packages old-release ## every suite in full; needs root (hours)
 	ALL=1 $(MAKE) test-host test-services
 	$(MAKE) chaos fuzz
 
@@ -103,7 +103,7 @@ bench: $(DAEMON) release-electbench ## measure times, memory and traffic of elec
 explore: release-electsim ## visit every state of small worlds
 	.build/release/electsim explore
 
-simulate: release-electsim ## 2,000 simulated worlds and a new one with each commit; each must give the same result twice
+simulate: release-electsim ## 2,000 simulated worlds and a new one with each commit; they must reach each rare situation
 	@Tests/Seeds/seeds.sh
 
 fuzz: ## test every parser with generated input; TIME=60 seconds in all
@@ -119,15 +119,21 @@ mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of eac
 	@python3 -B Tests/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \
 		$(if $(SEEDS),--seeds $(SEEDS)) $(NAMES)
 
+# Debian's python3-z3 belongs to Debian's Python.
+proof: ## prove the rules for any number of hosts, and show that each one is needed
+	@Packaging/need.sh python3 python3-z3
+	@/usr/bin/python3 -B Tests/Proof/prove.py
+	@/usr/bin/python3 -B Tests/Proof/stories.py
+
 model-small: release-electsim ## search the TLA+ model in small worlds, and check runs of the simulator against it
 	@Tests/Model/check.sh small
 	@Tests/Model/check.sh mutations quick
 	@Tests/Model/check.sh traces
 
-model: model-small ## take each rule out of the model in turn, then search large worlds (hours)
+model: model-small ## take each rule out of the model in turn, then search those worlds with all rules (hours)
 	@EVERY=1 SEEDS=200 Tests/Model/check.sh traces
 	@Tests/Model/check.sh mutations
-	@Tests/Model/check.sh large
+	@Tests/Model/check.sh controls
 
 lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
 	@Packaging/need.sh $(BUILD_NEEDS)
