@@ -212,7 +212,7 @@ let package = Package(
         ),
         .testTarget(
             name: "SimulatorTests",
-            dependencies: ["ElectTypes", "Paxos", "Election", "Simulator", "Storage"],
+            dependencies: ["ElectTypes", "Paxos", "Election", "Simulator", "Storage", "Wire"],
             swiftSettings: strict
         ),
         .testTarget(

@@ -74,6 +74,15 @@ func electsim(_ arguments: String) throws -> [String] {
         #expect(said.last == "exit 1")
     }
 
+    @Test("--situations fails if the seeds never reach a situation, and -j counts the same")
+    func situations() throws {
+        let command = "run --seeds 1..2 --profile storm --nodes 1 --safety 1000 --situations"
+        let said = try electsim(command)
+        #expect(said.contains("  NEVER  R10  a founder is asked by a second candidate"))
+        #expect(said.last == "exit 1")
+        #expect(try electsim(command + " -j").dropLast(3) == said.dropLast(3))
+    }
+
     @Test("-j gives the same result as one process")
     func parallel() throws {
         let alone = try electsim("run --seeds 1..12 --profile calm")

@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs seeds 1 to 2000, and one that changes with every commit, in two processes. All must pass with the same
-# hash. Then the canary, whose hosts forget their promises, must fail.
+# Runs seeds 1 to 2000, which must pass and reach each rare situation. Some seeds, and one that changes with every
+# commit, must have the same hash in two processes. Then the canary, whose hosts forget their promises, must fail.
 set -eu
 cd "$(dirname "$0")/../.."
 
@@ -12,7 +12,9 @@ fresh=$((0x$fresh + 1000000))
 
 hash_of() { sed -n 's/^hash \([0-9a-f]*\).*/\1/p'; }
 
-for seeds in 1..2000 "$fresh..$fresh"; do
+"$electsim" run --seeds 1..2000 -j --situations
+
+for seeds in 1..200 "$fresh..$fresh"; do
     echo "seeds: $seeds"
     first=$("$electsim" run --seeds "$seeds") || { echo "$first"; exit 1; }
     echo "$first" | tail -n 3

@@ -34,8 +34,8 @@ import Testing
         let runs = (UInt64(1)...6).map { Run(Plan(seed: $0, nodes: 3, profile: .canary)) }
         let caught = runs.compactMap(\.violation)
         #expect(!caught.isEmpty)
-        #expect(caught.contains { $0.property == "promisesSurvive" })
-        #expect(try #require(caught.first).detail.contains("remembers"))
+        let forgotten = caught.first { $0.property == "promisesSurvive" }
+        #expect(try #require(forgotten).detail.contains("remembers"))
     }
 
     @Test("the table of a seed lists its hosts and faults")
@@ -261,7 +261,7 @@ import Testing
         #expect(again.violation?.property == whole.violation?.property)
         let story = Story(lines).lines
         #expect(story.count <= 40)
-        #expect(story.last?.contains("VIOLATED promisesSurvive") ?? false)
+        #expect(story.last?.contains("VIOLATED \(found.failure.property)") ?? false)
         for one in found.failure.faults {
             #expect(story.contains { InjectedFault(line: $0) == one }, "seed \(seed), \(one)")
         }

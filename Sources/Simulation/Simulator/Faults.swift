@@ -35,6 +35,8 @@ package enum Fault: Int, CaseIterable, Sendable {
     case recovery
     case upgrade
     case readiness
+    case overtake
+    case midRound
 
     /// All faults except copied disks and older images, which the protocol does not survive (R23,
     /// copies and old images), and replayed datagrams, which only real sessions reject. Readiness has
@@ -48,6 +50,8 @@ package enum Fault: Int, CaseIterable, Sendable {
         case .loss: "packets are lost"
         case .duplication: "packets are duplicated"
         case .delay: "packets are late by more than a lease"
+        case .overtake: "messages overtake each other by kind"
+        case .midRound: "hosts die or are cut off in the middle of a round"
         case .cut: "links are cut, one way or both"
         case .crash: "processes die"
         case .power: "hosts lose power"

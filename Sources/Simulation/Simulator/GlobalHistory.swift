@@ -6,12 +6,13 @@ import Paxos
 /// The true history of a cluster, which no host can know. A decree is chosen when a majority has it
 /// on disk under one ballot (R12, chosen). That is long before any host knows it.
 struct GlobalHistory {
-    private struct Vote: Hashable {
-        let slot: Slot
+    /// A proposal, and the voters that have accepted it.
+    struct Vote {
         let ballot: Ballot
-        let decree: DecreeID
+        let decree: Decree
+        var voters: [NodeID] = []
     }
-    private var votes: [Vote: [NodeID]] = [:]
+    private var votes: [Slot: [Vote]] = [:]
     private var proposed: [DecreeID: Decree] = [:]
     /// The newest write that the fenced register accepted.
     var lastWrite: ClientRequest?
@@ -23,9 +24,16 @@ struct GlobalHistory {
     let parent: Int?
     /// The leader of each epoch, by the lease pages.
     private(set) var leaders: [UInt64: NodeID] = [:]
+    /// The newest slot that each node has had on disk.
+    var stored = NodeTable<Slot>()
     private var published = NodeTable<(slot: Slot, epoch: UInt64)>()
     /// The highest ballot under which each node promised, accepted or granted.
     private var word = NodeTable<Ballot>()
+    /// The highest ballot that each node has taken, and the highest that it has released.
+    var taken = NodeTable<Ballot>()
+    var released = NodeTable<Ballot>()
+    /// The highest slot that a message has shown as decided.
+    var announced: Slot = 0
 
     init() { (before, root, parent) = (0, nil, nil) }
 
@@ -40,6 +48,13 @@ struct GlobalHistory {
 
     func chosen(_ slot: Slot) -> Decree? {
         slot > before && slot <= highest ? chosen[Int(slot - before) - 1] : nil
+    }
+
+    func votes(in slot: Slot) -> [Vote] { votes[slot] ?? [] }
+
+    func highestVote(of node: NodeID, in slot: Slot, below ballot: Ballot) -> Ballot? {
+        votes(in: slot).filter { $0.ballot < ballot && $0.voters.contains(node) }.map(\.ballot)
+            .max()
     }
 
     func knows(_ id: DecreeID) -> Bool { proposed[id] != nil }
@@ -66,11 +81,12 @@ struct GlobalHistory {
         guard let decree = proposed[id] else {
             return Wrong("chosenNeverChanges", "\(node) accepted a decree that no host proposed")
         }
-        let vote = Vote(slot: slot, ballot: ballot, decree: id)
-        var voters = votes[vote] ?? []
-        guard !voters.contains(node) else { return nil }
-        voters.append(node)
-        votes[vote] = voters
+        var all = votes(in: slot)
+        let at = all.firstIndex { $0.ballot == ballot && $0.decree.id == id } ?? all.count
+        if at == all.count { all.append(Vote(ballot: ballot, decree: decree)) }
+        guard !all[at].voters.contains(node) else { return nil }
+        all[at].voters.append(node)
+        votes[slot] = all
         let quorum: Quorum
         if slot == 1, root == nil {
             quorum = decree.quorum
@@ -88,7 +104,7 @@ struct GlobalHistory {
                 "\(node) accepted in slot \(slot) and has no vote there"
             )
         }
-        guard quorum.isMet(where: { voters.contains($0) }) else { return nil }
+        guard quorum.isMet(where: { all[at].voters.contains($0) }) else { return nil }
         return choose(decree)
     }
 

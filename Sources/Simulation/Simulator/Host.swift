@@ -37,6 +37,9 @@ struct Host {
     /// The host whose state directory this is: itself or, for a copied disk, the original.
     var stateOwner: Int
     var image: DiskImage?
+    /// The grants of this host that leaders have counted.
+    var counted: [CountedGrant] = []
+    var holdups: [Holdup] = []
     /// The latest epoch for which the host has shown a leader, and its cluster.
     var shownEpoch: UInt64 = 0
     var shownCluster = 0
@@ -123,29 +126,16 @@ final class Process {
         replica.transcript = Effects()
     }
 
-    var renewedAt: Instant { Self.renewedAt(of: &replica) }
+    var renewedAt: Instant { inspect { $0.renewedAt } }
 
-    var handsOver: Bool { isStopping || Self.handsOver(&replica) }
+    var handsOver: Bool { isStopping || inspect { $0.handsOver } }
 
-    var deadline: Instant? { Self.deadline(of: &replica) }
+    var deadline: Instant? { inspect { $0.deadline } }
 
-    func answer(at now: Instant) -> Answer { Self.answer(of: &replica, at: now) }
+    func answer(at now: Instant) -> Answer { inspect { $0.answer(at: now) } }
 
-    // Static, because a property of a class is copied before a call, and a replica is large.
-
-    private static func renewedAt(of replica: inout Replica<MixDigest>) -> Instant {
-        replica.renewedAt
-    }
-
-    private static func handsOver(_ replica: inout Replica<MixDigest>) -> Bool { replica.handsOver }
-
-    private static func deadline(of replica: inout Replica<MixDigest>) -> Instant? {
-        replica.deadline
-    }
-
-    private static func answer(of replica: inout Replica<MixDigest>, at now: Instant) -> Answer {
-        replica.answer(at: now)
-    }
+    /// Reads the replica in place. It is large, and a property of a class is copied before a call.
+    func inspect<Value>(_ read: (inout Replica<MixDigest>) -> Value) -> Value { read(&replica) }
 }
 
 /// The sketched session with another host, and the handshake that is under way.

@@ -13,6 +13,7 @@ package struct Run: Sendable {
     /// From the last fault until all hosts agreed, in nanoseconds; nil if they need not agree.
     package let election: Int64?
     package let faults: [InjectedFault]
+    package let situations: Set<Situation>
     /// The limit for `election`, in nanoseconds.
     package let bound: Int64
 
@@ -25,6 +26,7 @@ package struct Run: Sendable {
         world.run()
         self.plan = plan
         violation = world.violation
+        situations = world.situations
         hash = world.trace.hash
         events = world.events
         steps = world.steps

@@ -23,7 +23,11 @@ extension World {
                 in: own
             )
         }
-        if let decided = record.decided { chosenNeverChanges(decided, "recorded", by: host) }
+        if let decided = record.decided {
+            chosenNeverChanges(decided, "recorded", by: host)
+            let own = cluster(of: decided)
+            histories[own].stored.set(decided.slot, of: record.node)
+        }
         promisesSurvive(record)
     }
 
@@ -145,6 +149,7 @@ extension World {
         if envelope.message.slot > histories[own].highest {
             violate("chosenNeverChanges", "\(node) shows slot \(envelope.message.slot)")
         }
+        announce(envelope.message.slot, in: own)
     }
 
     private mutating func wordIsKept(
@@ -176,6 +181,7 @@ extension World {
             violate("noFalseAlarm", "\(hosts[host].node): \(event)")
         case .notBlank where !hasLostDisks:
             violate("noFalseAlarm", "\(hosts[host].node): \(event)")
+        case .standing(let ballot): ballotsAreNew(ballot)
         case .removed: goesNotTooEarly(host)
         default: break
         }
@@ -187,13 +193,9 @@ extension World {
             let before = histories[cluster(of: decree)].chosen(decree.slot - 1),
             before.quorum.contains(hosts[host].node)
         else { return }
-        let isHeld = decree.quorum.isMet { voter in
-            hosts.contains {
-                $0.node == voter && ($0.record?.decided?.slot ?? 0) >= decree.slot
-            }
-        }
-        // A voter that lost its disk may have held the decree.
-        if !isHeld, !hasLostDisks {
+        // A voter may have lost its disk since it reported the decree.
+        let stored = histories[cluster(of: decree)].stored
+        if !decree.quorum.isMet(where: { stored[$0] ?? 0 >= decree.slot }) {
             violate(
                 "removedVotersStay",
                 "\(hosts[host].node) exits before the new voters have slot \(decree.slot) on disk"
@@ -218,6 +220,7 @@ extension World {
     mutating func checkPage(_ host: Int) {
         leasesNeverOverlap(host)
         oneLeaderPerEpoch(host)
+        newestDecreeNamesTheLeader(host)
         observersNeverCount(host)
         copiesGiveNoLease(host)
         publishedNeverExceedsDecided(host)

@@ -11,7 +11,7 @@ extension Fault {
             .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness:
             true
         case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
-            .hangingSync, .tornWrite, .lateTimer, .hint, .replay:
+            .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound:
             false
         }
     }

@@ -9,6 +9,7 @@ extension World {
         steps += 1
         stepDice = stepLanes.next(host)
         guard let process = hosts[host].process else { return }
+        noteSituations(host, process, input)
         let effects = process.replica.step(input, at: clock)
         traceWriter?.step(host, input, effects, in: self)
         copiesAreNoticed(host, effects)
@@ -16,6 +17,7 @@ extension World {
             newVotersAnswer(host, said)
             otherClustersGetNoWord(host, said)
             copiesAreNotCounted(host, said)
+            checkInvariant(host, process, input, said)
         }
         let count = effects.count
         if calmSince == nil, count > 1 {
@@ -54,7 +56,9 @@ extension World {
                 publish(host)
                 hosts[host].process?.told = Snapshot(hosts[host].page)
             case .write(let record): write(host, record)
-            case .send(let envelope): send(host, envelope)
+            case .send(let envelope):
+                send(host, envelope)
+                disturb(envelope, of: host)
             case .publish: publish(host)
             case .tell(let event): told(host, event)
             }
@@ -223,6 +227,7 @@ extension World {
     mutating func crash(_ host: Int, power: Bool) {
         if hosts[host].process != nil {
             trace.note(now, host, 6, power ? 1 : 0, power ? "POWER LOST" : "KILLED")
+            if power { notePowerLoss(host) }
             // The profile `canary` forgets what was promised and accepted.
             if plan.isForgetful, var record = hosts[host].record {
                 (record.promised, record.accepted) = (.zero, nil)

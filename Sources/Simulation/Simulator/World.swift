@@ -36,6 +36,7 @@ struct World {
     /// The founded cluster, then those that recoveries began.
     var histories = [GlobalHistory()]
     var violation: Violation?
+    var situations: Set<Situation> = []
     /// Whether a disk was copied or restored. Then only the properties in `CopyChecks` hold.
     var hasCopies = false
     /// When the faults ended; nil before that.
@@ -83,6 +84,7 @@ struct World {
         case request(ClientRequest)
         case fault(Fault)
         case mend(Int)
+        case endHoldups(host: Int)
         case slew(host: Int, ppm: Int64)
         case turn(host: Int, away: Int64)
         case part([Int], time: Int64)
@@ -184,7 +186,8 @@ struct World {
 
     private mutating func happen(_ event: PlannedEvent) {
         switch event {
-        case .packet(let packet): arrive(packet)
+        case .packet(let packet): if !holdsBack(packet) { arrive(packet) }
+        case .endHoldups(let host): endHoldups(host)
         case .timer(let host, let run): timer(host, run)
         case .synced(let host, let run, let ticket, let fails):
             synced(host, run, ticket, fails: fails)

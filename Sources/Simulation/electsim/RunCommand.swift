@@ -38,6 +38,9 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "Print a line for each seed: its hash, events, decrees, nanoseconds to agree.")
     var list = false
 
+    @Flag(help: "Count the seeds that reach each rare situation; fail if one is never reached.")
+    var situations = false
+
     @Option(help: .hidden)
     var part: Int?
 
@@ -47,9 +50,17 @@ struct RunCommand: ParsableCommand {
     func run() throws {
         Crash.arm()
         let began = clock()
-        let tally = isParallel && part == nil ? spread() : runPart()
+        var tally = isParallel && part == nil ? spread() : runPart()
         if part != nil { return say(tally.line) }
         let seconds = Double(clock() - began) / Double(CLOCKS_PER_SEC)
+        if situations {
+            for (count, situation) in zip(tally.reached, Situation.allCases) {
+                let number = count == 0 ? "NEVER" : "\(count)"
+                let indent = String(repeating: " ", count: max(0, 7 - number.count))
+                say("\(indent)\(number)  \(situation.rawValue)")
+                if count == 0 { tally.failed += 1 }
+            }
+        }
         say(tally.text)
         let digits = String(tally.hash, radix: 16)
         let pace = isParallel ? "" : ", \(Int(Double(tally.events) / max(seconds, 0.001))) events/s"
@@ -174,6 +185,8 @@ struct Tally {
     /// The slowest election, in thousandths of its bound.
     var slowest = 0
     var hash: UInt64 = 0
+    /// The number of seeds for each situation.
+    var reached = Situation.allCases.map { _ in 0 }
 
     mutating func add(_ run: Run) {
         seeds += 1
@@ -183,6 +196,9 @@ struct Tally {
         decrees += run.decrees
         jobsEnded += run.jobsEnded
         hash = hash &+ run.hash
+        reached = zip(reached, Situation.allCases).map {
+            $0 + (run.situations.contains($1) ? 1 : 0)
+        }
         if let election = run.election {
             elections += 1
             slowest = max(slowest, Int(election * 1000 / max(run.bound, 1)))
@@ -199,6 +215,7 @@ struct Tally {
         elections += other.elections
         slowest = max(slowest, other.slowest)
         hash = hash &+ other.hash
+        reached = zip(reached, other.reached).map { $0 + $1 }
     }
 
     var text: String {
@@ -210,18 +227,19 @@ struct Tally {
     /// The result for the parent process.
     var line: String {
         "TALLY \(seeds) \(failed) \(events) \(steps) \(decrees) \(elections) \(slowest) "
-            + "\(jobsEnded) \(hash)"
+            + "\(jobsEnded) \(hash)" + reached.map { " \($0)" }.joined()
     }
 
     init() {}
 
     init?(line: some StringProtocol) {
         let words = line.split(separator: " ")
-        guard words.first == "TALLY", words.count == 10 else { return nil }
+        guard words.first == "TALLY", words.count == 10 + reached.count else { return nil }
         let numbers = words.dropFirst().compactMap { Int($0) }
         guard let hash = UInt64(words[9]), numbers.count >= 8 else { return nil }
         (seeds, failed, events, steps) = (numbers[0], numbers[1], numbers[2], numbers[3])
         (decrees, elections, slowest, jobsEnded) = (numbers[4], numbers[5], numbers[6], numbers[7])
         self.hash = hash
+        reached = numbers.suffix(reached.count)
     }
 }

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Clauses of `Tests/Proof/invariant.py`, checked on the real replicas under the same names. Two
+// leaders need many accidents in a row, but the first accident already breaks a clause.
+
+/// A grant that a leader has counted. It outlives the leader's process, as the lease page does.
+struct CountedGrant {
+    let voter: NodeID
+    let ballot: Ballot
+    let cluster: Int
+    /// The leader's host, and the end on the clock of that boot.
+    let host: Int
+    let boot: Int
+    let until: Instant
+}
+
+extension World {
+    /// `said` includes messages that wait for the disk, and those of the host to itself.
+    mutating func checkInvariant(_ host: Int, _ process: Process, _ input: Input, _ said: Effects) {
+        guard !hasCopies else { return }
+        let (node, state) = (hosts[host].node, process.inspect { $0.voterState })
+        let own = cluster(of: state.newest)
+        if case .received(let message, let sender, _) = input {
+            checkCounted(message.body, of: sender, by: host, process, in: own)
+        }
+        for envelope in said.messages {
+            switch envelope.message.body {
+            case .promise(let reply): reportsAreHighest(reply.promise, of: node, in: own)
+            case .accept(let request):
+                proposalsArePrepared(request.accept, in: own)
+                overruledCannotWin(request.accept, in: own)
+            case .release(let release): heldIsNotVoid(release.ballot, on: host, process)
+            default: break
+            }
+            if envelope.to == node {
+                checkCounted(envelope.message.body, of: node, by: host, process, in: own)
+            }
+        }
+        // A single voter sends no Release.
+        heldIsNotVoid(state.released, on: host, process)
+        grantsBind(host, state)
+        if let decree = state.newest, decree.leader == node, !hosts[host].countsByDrift,
+            !histories[own].votes(in: decree.slot + 1).isEmpty,
+            process.inspect({ $0.backed(by: decree) }) > local(host)
+        {
+            pageIsBacked(by: decree, process.inspect { $0.proposers }.map(\.ballot))
+        }
+    }
+
+    private mutating func checkCounted(
+        _ reply: Message.Body,
+        of voter: NodeID,
+        by host: Int,
+        _ process: Process,
+        in own: Int
+    ) {
+        switch reply {
+        case .promise(let reply):
+            for proposer in process.inspect({ $0.proposers }) {
+                clearMeansNoVote(proposer, of: voter, for: reply.promise.slot, in: own)
+            }
+        case .ack, .accepted:
+            guard !hosts[host].countsByDrift, let at = self.host(of: voter) else { return }
+            for (ballot, until) in process.inspect({ $0.counted(voter) }) {
+                let grant = CountedGrant(
+                    voter: voter,
+                    ballot: ballot,
+                    cluster: own,
+                    host: host,
+                    boot: hosts[host].boot,
+                    until: until
+                )
+                hosts[at].counted.removeAll { $0.ballot == ballot }
+                hosts[at].counted.append(grant)
+            }
+            if at != host, let other = hosts[at].process, other.isStarted {
+                grantsBind(at, other.inspect { $0.voterState })
+            }
+        default: break
+        }
+    }
+
+    private func host(of node: NodeID) -> Int? { hosts.indices.first { hosts[$0].node == node } }
+
+    // Promises and proposals.
+
+    /// R14, who leads. This asks the proposer's own `isClear`, even after the slot is chosen.
+    mutating func clearMeansNoVote(
+        _ proposer: Proposer<Decree>,
+        of voter: NodeID,
+        for slot: Slot,
+        in own: Int
+    ) {
+        guard proposer.isClear(for: slot, by: Quorum(of: [voter])),
+            let vote = histories[own].highestVote(of: voter, in: slot, below: proposer.ballot)
+        else { return }
+        violate(
+            "clearMeansNoVote",
+            "\(proposer.ballot) counts \(voter) as clear for slot \(slot), where it accepted \(vote)"
+        )
+    }
+
+    /// R9, Prepare.
+    mutating func reportsAreHighest(_ promise: Promise<Decree>, of voter: NodeID, in own: Int) {
+        let reported = promise.accepted?.ballot ?? .zero
+        let vote = histories[own].highestVote(of: voter, in: promise.slot, below: promise.ballot)
+        guard let vote, vote > reported else { return }
+        violate(
+            "reportsAreHighest",
+            "\(voter) reports \(reported) for slot \(promise.slot), and has accepted \(vote)"
+        )
+    }
+
+    /// R10, founding; R13, proposing.
+    mutating func proposalsArePrepared(_ accept: Accept<Decree>, in own: Int) {
+        let before = histories[own].chosen(accept.slot - 1)
+        let asked = before?.quorum.voters ?? accept.value.state.members.map(\.id)
+        let missing = asked.filter { promised(by: $0, to: accept) < accept.ballot }
+        guard before == nil ? !missing.isEmpty : missing.count * 2 >= asked.count else { return }
+        violate(
+            "proposalsArePrepared",
+            "\(accept.ballot) proposes slot \(accept.slot) without the promises of \(missing)"
+        )
+    }
+
+    /// R13: no other value of a lower ballot is chosen, or can still be chosen.
+    mutating func overruledCannotWin(_ accept: Accept<Decree>, in own: Int) {
+        for vote in histories[own].votes(in: accept.slot)
+        where vote.ballot < accept.ballot && vote.decree.id != accept.value.id {
+            let voters = (histories[own].chosen(accept.slot - 1) ?? vote.decree).quorum.voters
+            let willing = voters.filter {
+                vote.voters.contains($0) || promised(by: $0, to: accept) <= vote.ballot
+            }
+            guard willing.count * 2 > voters.count else { continue }
+            violate(
+                "overruledCannotWin",
+                "\(accept.ballot) proposes another value for slot \(accept.slot) than "
+                    + "\(vote.ballot), which \(willing) can choose"
+            )
+        }
+    }
+
+    /// The highest ballot that a node has promised to another host, or to itself.
+    private func promised(by node: NodeID, to accept: Accept<Decree>) -> Ballot {
+        let own = node == accept.ballot.owner ? accept.ballot : history.taken[node]
+        return max(history.word(of: node), own ?? .zero)
+    }
+
+    /// R3, ballots. The clause `one_value` rests on this.
+    mutating func ballotsAreNew(_ ballot: Ballot) {
+        if let last = history.taken[ballot.owner], last >= ballot {
+            violate("ballotsAreNew", "\(ballot.owner) takes \(ballot) after \(last)")
+        }
+        history.taken.set(ballot, of: ballot.owner)
+    }
+
+    // Grants.
+
+    /// R7, R8, R15: a voter serves only one node while that node counts its grant, at the worst
+    /// rates of both clocks, and even if it crashes now.
+    mutating func grantsBind(_ host: Int, _ state: VoterState) {
+        for at in hosts[host].counted.indices.reversed() {
+            let grant = hosts[host].counted[at]
+            let (owner, left) = (grant.ballot.owner, grant.until - local(grant.host))
+            guard left > .zero, hosts[grant.host].boot == grant.boot,
+                hosts[host].node == grant.voter, cluster(of: state.newest) == grant.cluster,
+                history.released[owner] ?? .zero < grant.ballot
+            else {
+                hosts[host].counted.remove(at: at)
+                continue
+            }
+            func check(_ place: StaticString, _ promised: Ballot, _ time: Span) {
+                if promised.owner == owner, promised >= grant.ballot, left <= time * 9 / 11 {
+                    return
+                }
+                violate(
+                    "grantsBind",
+                    "\(grant.ballot) counts \(grant.voter) for \(left) more, which is bound to "
+                        + "\(promised) for \(time) \(place)"
+                )
+            }
+            let end = max(state.holdoffUntil, state.grantedTo == owner ? state.grantUntil : .zero)
+            check("in memory", state.promised, max(end - local(host), .zero))
+            if let disk = hosts[host].memory {
+                check("on disk", disk.record.promised, disk.record.maxLease)
+            }
+        }
+    }
+
+    /// R18, release: no run uses a released ballot again.
+    mutating func heldIsNotVoid(_ ballot: Ballot, on host: Int, _ process: Process) {
+        guard ballot.owner == hosts[host].node, history.released[ballot.owner] ?? .zero < ballot
+        else { return }
+        history.released.set(ballot, of: ballot.owner)
+        if process.inspect({ $0.proposers }).contains(where: { $0.ballot <= ballot })
+            || process.answer(at: local(host)).standing == .leader
+        {
+            violate("heldIsNotVoid", "\(ballot.owner) releases \(ballot) and still uses it")
+        }
+        if let disk = hosts[host].memory, disk.record.promised < ballot {
+            violate("heldIsNotVoid", "\(ballot.owner) releases \(ballot), which is not on its disk")
+        }
+    }
+
+    // The newest decree.
+
+    /// R14: a run leads only by the newest decree, and no older ballot can choose the next one.
+    mutating func pageIsBacked(by decree: Decree, _ ballots: [Ballot]) {
+        let (own, next) = (cluster(of: decree), decree.slot + 1)
+        let isClear = ballots.contains { ballot in
+            decree.quorum.isMet {
+                histories[own].highestVote(of: $0, in: next, below: ballot) == nil
+            }
+        }
+        if isClear, histories[own].announced < next { return }
+        violate(
+            "pageIsBacked",
+            "\(decree.leader) leads by slot \(decree.slot) under \(ballots), and slot \(next) may "
+                + "be chosen"
+        )
+    }
+
+    /// A decree counts from its first message, because the proposer's page is withdrawn by then.
+    mutating func announce(_ slot: Slot, in own: Int) {
+        guard slot > histories[own].announced else { return }
+        histories[own].announced = slot
+        for host in hosts.indices { newestDecreeNamesTheLeader(host) }
+    }
+
+    /// R12, chosen.
+    mutating func newestDecreeNamesTheLeader(_ host: Int) {
+        guard leads(host), !hosts[host].countsByDrift, let shown = hosts[host].page.decree else {
+            return
+        }
+        let own = cluster(of: shown)
+        guard let newest = histories[own].chosen(histories[own].announced),
+            newest.epoch > shown.epoch
+        else { return }
+        violate(
+            "newestDecreeNamesTheLeader",
+            "\(hosts[host].node) leads in epoch \(shown.epoch), and slot \(newest.slot) is "
+                + GlobalHistory.text(newest)
+        )
+    }
+}
