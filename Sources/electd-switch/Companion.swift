@@ -107,6 +107,11 @@ struct Companion: ~Copyable {
         generation = units.generation
         limits = seen.set.limits(runtime: runtime)
         try files.write(.fence, lines: seen.set.fence)
+        // The marker of a unit that is no longer a promotion would spare it from being killed.
+        for (unit, facts) in seen.set.facts
+        where seen.files.markers[unit] != nil && facts.load == "loaded" && !facts.isPromotion {
+            try files.removeMarkers(of: unit)
+        }
         guard writesGates, !seen.isShuttingDown else { return }
         if GateFiles().update(to: seen.set.missingGates) { return units.reload() }
         for unit in seen.set.leader.units

@@ -260,6 +260,16 @@ def not_demoted():
         prints(leader, "electctl metrics", 'electd_units{state="stray"} 1')
 
 
+def promotion_becomes_a_service():
+    """a promotion that is changed into an ordinary service while it runs does not call a transfer off"""
+    files = {"promote.service": f"{ONESHOT}ExecStart=/bin/true\nExecStop=/bin/true\n{INSTALL}"}
+    with installed(files) as leader:
+        prints(leader, "cat /run/electd-switch/undo/*", "finished")
+        leader.write("/etc/systemd/system/promote.service", f"[Service]\nExecStart=/bin/sleep 999\n{INSTALL}")
+        leader.run("sh", "-c", "systemctl daemon-reload && systemctl restart promote", check=True)
+        runs_on(transferred(leader), "promote.service")
+
+
 def followers():
     """follower units learn each new leader, continue while their host is unsure, and end before it leads"""
     script = 'trap "" TERM; echo $ELECTD_LEADER $ELECTD_LEADER_HOST $ELECTD_LEADER_ADDRESS >/run/followed; sleep 999'
@@ -351,6 +361,7 @@ CASES = [
     gate_in_etc,
     fenced,
     not_demoted,
+    promotion_becomes_a_service,
     followers,
     vital_units,
     blocked_without_the_package,

@@ -62,6 +62,10 @@ struct SwitchDirectory: ~Copyable {
         }
     }
 
+    func removeMarkers(of unit: String) throws(SystemError) {
+        for name in DropIn.markerNames(of: unit) { try undo.removeIfPresent(name) }
+    }
+
     func clearDemotion() throws(SystemError) {
         try remove(.undemoted)
         guard has(.fenced) else { return }
