@@ -84,11 +84,13 @@ final class GateTests {
             "mesh@.service": "PartOf=job.service",
             "electd.service.d/vpn.conf": "After=mesh@a.service",
             "\(target).d/more.conf": "Wants=srv-a\\x2db.mount srv-c.mount wg-quick@out.service",
+            "\(target).d/link.conf": "Wants=ifup@eth1.service",
             "/etc/fstab": "/dev/a /srv/a-b ext4 defaults\n/dev/c /srv/c ext4 rw,noauto",
         ])
         #expect(
             texts.keys.sorted() == [
-                "job.service", "srv-c.mount", "user.service", "wg-quick@out.service",
+                "ifup@eth1.service", "job.service", "srv-c.mount", "user.service",
+                "wg-quick@out.service",
             ]
         )
     }

@@ -22,14 +22,15 @@ struct VitalUnits {
         "user-runtime-dir", "dbus", "dbus-broker", "polkit",
         "systemd-journald", "systemd-udevd", "systemd-logind", "systemd-user-sessions",
         "ssh", "sshd", "dropbear", "getty", "serial-getty", "console-getty", "sssd",
-        "networking", "ifup", "dhcpcd", "NetworkManager", "wpa_supplicant", "systemd-networkd",
+        "networking", "dhcpcd", "NetworkManager", "wpa_supplicant", "systemd-networkd",
         "systemd-networkd-wait-online", "systemd-resolved",
         "electd", "electd-switch", "electd-guard", "electd-check", "electd-online",
         "electd-wait-leader",
     ]
 
-    private static let tunnels: Set = [
-        "wg-quick", "openvpn", "openvpn-client", "openvpn-server", "strongswan",
+    /// Single interfaces and tunnels.
+    private static let links: Set = [
+        "ifup", "wg-quick", "openvpn", "openvpn-client", "openvpn-server", "strongswan",
         "strongswan-starter", "tailscaled", "tinc", "zerotier-one", "nebula",
     ]
 
@@ -56,6 +57,6 @@ struct VitalUnits {
             return true
         }
         return !isChosen
-            && (Self.tunnels.contains(name) || facts.before.contains(where: Self.early.contains))
+            && (Self.links.contains(name) || facts.before.contains(where: Self.early.contains))
     }
 }
