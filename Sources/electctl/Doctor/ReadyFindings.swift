@@ -44,9 +44,8 @@ func examine(readinessOf status: Status, _ settings: ReadySettings) -> Examinati
     let others = status.unready.filter { $0 != status.selfName }
     if !others.isEmpty { findings.append(.members(others)) }
     for unit in settings.values(of: .unit) {
-        let owners =
-            Look.program("systemctl", "show", "-P", "PartOf,StopPropagatedFrom", "--", unit) ?? ""
-        if owners.split(whereSeparator: \.isWhitespace).contains("electd-leader.target") {
+        let lines = Look.program("systemctl", "cat", "--", unit)?.split(separator: "\n") ?? []
+        if lines.contains("ConditionPathExists=\(SwitchFile.permitted.path())") {
             findings.append(.leaderUnit(unit))
         }
     }
