@@ -81,11 +81,11 @@ struct Supervisor {
         if seen.isCurrent { recordFinishedPromotions(seen) }
         stepFollower(seen, at: now)
         if let grant = seen.files.grants[.leader] {
-            stepUp(seen, grant, at: now)
+            stepWhileUp(seen, grant, at: now)
         } else if seen.files.listed != nil {
-            stepStopping(seen, at: now)
+            stepWhileStopping(seen, at: now)
         } else {
-            stepDown(seen, at: now)
+            stepWhileDown(seen, at: now)
         }
         for side in Side.allCases where seen.isCurrent {
             knownMembers[side] = seen.set[side].members
@@ -95,7 +95,7 @@ struct Supervisor {
 
     // The units of the leader.
 
-    private mutating func stepDown(_ seen: Observation, at now: Int64) {
+    private mutating func stepWhileDown(_ seen: Observation, at now: Int64) {
         if seen.hold == .letGo { actions.append(.letGo) }
         if seen.isEnding { return actions.append(.exit) }
         guard seen.isCurrent else { return }
@@ -126,7 +126,7 @@ struct Supervisor {
         unit.isMount && now >= (leadingSince ?? now) + Self.shortStop
     }
 
-    private mutating func stepUp(_ seen: Observation, _ grant: Grant, at now: Int64) {
+    private mutating func stepWhileUp(_ seen: Observation, _ grant: Grant, at now: Int64) {
         var reason = seen.reasonToStop(at: now)
         if seen.lease?.epoch != grant.epoch || seen.files.isFenced {
             reason = reason ?? "the lease of this host was interrupted"
@@ -136,7 +136,7 @@ struct Supervisor {
             actions.append(.close(.leader))
             var closed = seen
             closed.isCurrent = false
-            stepStopping(closed, at: now)
+            stepWhileStopping(closed, at: now)
             return actions.append(
                 .log("\(reason): stopping \(seen.set.leader.target) and its units")
             )
@@ -152,7 +152,7 @@ struct Supervisor {
         startMissing(.leader, seen, at: now)
     }
 
-    private mutating func stepStopping(_ seen: Observation, at now: Int64) {
+    private mutating func stepWhileStopping(_ seen: Observation, at now: Int64) {
         let since = stoppingSince ?? now
         stoppingSince = since
         let all = seen.all(.leader)
