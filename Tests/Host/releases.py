@@ -101,7 +101,8 @@ def commands_during_an_upgrade():
             follower.start()
             does(follower, "wait-leader")
             does(follower, "set", "n1", "label=b=2")
-            labels = leader.status()["members"][0]["labels"]
+            # The follower may have the decree on its disk before the leader.
+            labels = follower.status()["members"][0]["labels"]
             expect(labels == {"a": "1", "b": "2"}, labels)
             leader.send(signal.SIGUSR1)
             leader.ended()
