@@ -19,7 +19,7 @@ import cases
 from hosts import ROOT, Cluster, Failed, eventually
 from lease_page import boottime
 
-PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/release"))
+PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
 CHECK = "Command=. {directory}/check\nInterval=500ms\nFailures=3"
 
 
