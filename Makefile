@@ -34,7 +34,7 @@ demo: debug-electd debug-electctl ## three daemons on this machine: elect a lead
 test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl electsim electbench) ## the tests that need no root, on the debug build
 	@Tests/run.sh
 
-test-all: lint test explore simulate proof model-small test-outside test-packages old-release ## every suite in full; needs root (hours)
+test-all: lint test explore simulate proof model-small test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
 	ALL=1 $(MAKE) test-host test-services
 	$(MAKE) chaos fuzz
 

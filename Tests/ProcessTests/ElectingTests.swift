@@ -5,7 +5,7 @@ import ElectClient
 import Glibc
 import Testing
 
-/// This suite contains all suites with processes, so that they run one after another.
+/// This suite contains all suites with processes, so that one process runs them in turn.
 @Suite("electd, as processes on one machine", .serialized)
 struct ProcessTests {}
 

@@ -136,12 +136,13 @@ extension ProcessTests {
                 """
             try Data(job.utf8).write(to: URL(filePath: "\(cluster.directory)/job"))
             // The input of a person at a shell. Each line waits for the effect of the last one.
+            // The guard passes a stop on to electctl, and an instant `fg` could come before that.
             let session = """
                 cd '\(cluster.directory)'
                 {
                     echo "\(Program.directory)/electctl run -- sh job"
                     until [ -e began ]; do sleep 0.1; done; printf '\\032'
-                    echo fg
+                    sleep 1; echo fg
                     until [ -e continued ]; do sleep 0.1; done; printf '\\003'
                     until [ -e interrupted ]; do sleep 0.1; done
                     echo 'echo status $?'
