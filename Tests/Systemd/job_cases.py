@@ -409,9 +409,9 @@ def enabled_later():
 def killed_while_it_leads():
     """a job that the guard has killed starts again if the lease of this host goes on after all"""
     with job() as leader:
-        # The guard does this when it sees the end of a lease.
-        leader.run("rm", "/run/electd-switch/permitted", check=True)
+        # The guard leaves this state at the end of a lease. The file goes last, or the restart would cancel the stop.
         leader.run("systemctl", "stop", "ticking", check=True)
+        leader.run("rm", "/run/electd-switch/permitted", check=True)
         runs_on(leader)
 
 
