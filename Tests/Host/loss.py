@@ -13,7 +13,6 @@ import concurrent.futures
 import dataclasses
 import pathlib
 import random
-import signal
 import sys
 import time
 
@@ -87,7 +86,6 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     try:
         sys.exit(main())
     except Skipped as reason:
