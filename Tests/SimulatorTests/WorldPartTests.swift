@@ -33,7 +33,7 @@ import Testing
     )
     func clock(ppm: Int64) {
         var clock = HostClock(at: 7_000, reading: 1_000_000, ppm: ppm)
-        for ahead in [Int64(0), 1, 999, 1_000_000, 500_000_000, 60_000_000_000] {
+        for ahead in [Int64(0), 1, 999, 1_000_000, 500_000_000, 60_000_000_000, 1 << 48] {
             let instant = Instant(nanoseconds: 1_000_000 + ahead)
             let moment = clock.moment(of: instant)
             #expect(clock.now(at: moment) >= instant)

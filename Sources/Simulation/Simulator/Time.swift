@@ -85,17 +85,22 @@ struct HostClock {
 
     func now(at moment: Moment) -> Instant {
         let gone = moment - anchor
-        return Instant(nanoseconds: reading + gone + gone * ppm / 1_000_000)
+        return Instant(nanoseconds: reading + gone + scaled(gone, by: ppm, over: 1_000_000))
     }
 
     /// The first moment at which the clock shows `instant` or later.
     func moment(of instant: Instant) -> Moment {
         guard instant.nanoseconds > reading else { return anchor }
-        // No event is planned more than 2⁴² ns, or 73 minutes, ahead.
-        let ahead = min(instant.nanoseconds - reading, 1 << 42)
-        var moment = anchor + ahead * 1_000_000 / (1_000_000 + ppm) - 2
-        while now(at: moment) < instant, moment < anchor + (1 << 42) { moment += 1 }
+        // No event is planned more than 2⁵⁶ ns, or two years, after the last change of the rate.
+        let ahead = min(instant.nanoseconds - reading, 1 << 56)
+        var moment = anchor + scaled(ahead, by: 1_000_000, over: 1_000_000 + ppm) - 2
+        while now(at: moment).nanoseconds < reading + ahead { moment += 1 }
         return max(moment, anchor)
+    }
+
+    /// `time * factor / divisor`, whose product would overflow after hours.
+    private func scaled(_ time: Int64, by factor: Int64, over divisor: Int64) -> Int64 {
+        time / divisor * factor + time % divisor * factor / divisor
     }
 
     mutating func run(ppm: Int64, from moment: Moment) {
