@@ -9,7 +9,11 @@ cd "$(dirname "$0")/.."
 
 bin=$(dirname "$(readlink -f "$(Packaging/swift.sh)")")
 symbols=$(mktemp -d)
-trap 'rm -rf "$symbols"' EXIT
+template=$(mktemp -d)
+trap 'rm -rf "$symbols" "$template"' EXIT
+# docc copies its template together with the owner, which fails for an ordinary user if root owns Swift.
+cp -R "$bin/../share/docc/render/." "$template"
+export DOCC_HTML_DIR="$template"
 
 "$bin/swift-symbolgraph-extract" -module-name ElectClient -minimum-access-level public \
     -target "$(uname -m)-unknown-linux-gnu" -I .build/debug/Modules -output-dir "$symbols" \
