@@ -29,6 +29,8 @@ inside() { # USER SCRIPT
 }
 
 mmdebstrap --quiet --mode=root --variant=minbase --include=make,git,sudo "$suite" "$root"
+# An installer or a container engine would write this file.
+echo '127.0.0.1 localhost' >"$root/etc/hosts"
 git clone --quiet --no-hardlinks . "$root/srv/electd"
 inside root 'useradd --create-home builder; chown -R builder: .'
 echo 'builder ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/builder"
