@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+@_exported public import ElectTypes
 package import Paxos
 
 /// One host's part in the election, as a value.

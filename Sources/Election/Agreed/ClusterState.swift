@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 public import Paxos
 
 /// The reason for a decree. Events, the journal, the history and `electctl status`

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-public import ElectTypes
 public import Paxos
 
 /// A change that an operator asks the leader for. It states an intention, which the leader applies

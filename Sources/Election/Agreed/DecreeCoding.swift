@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import ElectTypes
 public import Paxos
 
 // The canonical bytes of a decree. A tag keeps its meaning forever; new fields get new tags.

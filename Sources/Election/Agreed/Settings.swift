@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-public import ElectTypes
-
 /// The settings that all members share, as part of the decree. `electd.conf` sets them only
 /// for the first decree.
 public struct Settings: Hashable, Sendable {

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
-
 /// What a lease and a heartbeat mean for the leader's job, if the network falls silent just before
 /// a renewal:
 ///

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Paxos
 
 // The rules for the content of the next decree:

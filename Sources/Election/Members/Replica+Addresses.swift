@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Paxos
 
 /// The addresses from which a peer and this host hear each other.

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Paxos
 
 // How a host becomes a member: it asks the leader, again and again. A host with a new name is

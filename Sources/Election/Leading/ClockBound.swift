@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The largest error of a clock's rate, and how a leader allows for it (R15).
+///
+/// Time daemons slew `CLOCK_BOOTTIME`: systemd-timesyncd corrects an offset of 390 ms at 48,750
+/// ppm, chrony slews at up to 83,333 ppm. The bound covers both and the error of the oscillator.
+/// The leader alone applies it, so it also holds in clusters whose voters run an older release.
+///
+///     voter, fast clock     |── grant ──────────────|              lease / (1 + rho) of true time
+///     leader, slow clock   |── counted ─────────────|              counted / (1 - rho) of true time
+public struct ClockBound: Hashable, Sendable {
+    /// Rho, in parts per million.
+    public let ppm: Int64
+
+    public static let slewed = ClockBound(ppm: 100_000)
+
+    /// Release 0.1.0 uses the cluster's `drift` setting in place of this bound.
+    public init(ppm: Int64) { self.ppm = ppm }
+
+    /// How long the leader counts a grant, from when it sent the request:
+    ///
+    ///     lease × (1 − rho) / (1 + rho), less one microsecond for the granule of the clock
+    func counted(_ lease: Span) -> Span {
+        Span(nanoseconds: shortened(lease).nanoseconds - 1000)
+    }
+
+    /// The shortest grant of which the leader counts at least `span`.
+    func grant(counting span: Span) -> Span {
+        let wanted = span.nanoseconds + 1000
+        return Span(nanoseconds: (wanted * (1_000_000 + ppm) - 1) / (1_000_000 - ppm) + 1)
+    }
+
+    /// Shortens a span by the share of a grant that the leader does not count. The time between
+    /// heartbeats is shortened as well, so the same number of them may be lost.
+    func shortened(_ span: Span) -> Span {
+        Span(nanoseconds: span.nanoseconds * (1_000_000 - ppm) / (1_000_000 + ppm))
+    }
+}
