@@ -99,7 +99,11 @@ let package = Package(
             pkgConfig: "libsystemd",
             providers: [.apt(["libsystemd-dev"])]
         ),
-        .target(name: "Systemd", dependencies: ["CSystemd", system], swiftSettings: strict),
+        .target(
+            name: "Systemd",
+            dependencies: ["CSystemd", "ElectTypes", system],
+            swiftSettings: strict
+        ),
         .target(name: "Config", dependencies: ["ElectTypes", system], swiftSettings: strict),
         .target(
             name: "Control",
@@ -136,7 +140,8 @@ let package = Package(
         .executableTarget(
             name: "electd-switch",
             dependencies: [
-                "Config", "Control", "ElectClient", "Linux", "Systemd", arguments, system,
+                "Config", "Control", "ElectClient", "ElectTypes", "Linux", "Systemd", arguments,
+                system,
             ],
             swiftSettings: strict,
             linkerSettings: boundAtStart
@@ -241,7 +246,7 @@ let package = Package(
         .testTarget(name: "LinuxTests", dependencies: ["Linux", system], swiftSettings: strict),
         .testTarget(
             name: "SwitchTests",
-            dependencies: ["electd-switch", "Control"],
+            dependencies: ["electd-switch", "Control", "ElectTypes"],
             swiftSettings: strict
         ),
         .testTarget(

@@ -40,28 +40,28 @@ public struct Configuration: Hashable, Sendable {
     /// In the order of the file, each key once.
     public var labels: [Label] = []
     /// 20 ms to 60 s.
-    public var lease = Duration.milliseconds(500)
+    public var lease = Span.milliseconds(500)
     /// From 1 ms to a third of the lease. Default: a fifth.
-    public var heartbeat = Duration.milliseconds(100)
+    public var heartbeat = Span.milliseconds(100)
     public var admission = Admission.open
     public var autoReplace = true
     /// At most a day; zero means never.
-    public var preemptAfter = Duration.zero
+    public var preemptAfter = Span.zero
     /// At most a minute. It has no effect if it is no longer than the lease.
-    public var restartGrace = Duration.seconds(3)
+    public var restartGrace = Span.seconds(3)
     /// At most an hour.
-    public var holdLimit = Duration.seconds(90)
+    public var holdLimit = Span.seconds(90)
     public var ready = ReadySettings()
     /// An absolute path.
     public var stateDirectory = "/var/lib/electd"
     /// An absolute path.
     public var runtimeDirectory = "/run/electd"
     /// Nil means a third of what is left of the lease when it is published.
-    public var stopGuard: Duration?
+    public var stopGuard: Span?
     /// The services that are killed if a demotion fails or is late.
     public var fence: [String] = []
     /// At most a day; zero means never.
-    public var moveAfter = Duration.zero
+    public var moveAfter = Span.zero
     /// The line that last set each key. Keys that no file sets are missing.
     public internal(set) var places: [ConfigurationKey: Place] = [:]
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Glibc
 import SystemPackage
 
@@ -154,7 +155,7 @@ struct ConfigurationReader {
         }
     }
 
-    private func upToAMinute(_ value: String) throws(OperatorValueError) -> Duration {
+    private func upToAMinute(_ value: String) throws(OperatorValueError) -> Span {
         try OperatorValue.span(value, .zero ... .seconds(60))
     }
 
@@ -218,7 +219,7 @@ struct ConfigurationReader {
         if !isHeartbeatGiven {
             configuration.heartbeat = configuration.lease / 5
         } else if configuration.heartbeat * 3 > configuration.lease {
-            let longest = (configuration.lease / 3).wholeMilliseconds.timeSpan
+            let longest = Span.milliseconds(configuration.lease.wholeMilliseconds / 3).timeSpan
             report(
                 configuration.places[.heartbeat] ?? top,
                 """
@@ -232,12 +233,6 @@ struct ConfigurationReader {
 
     private mutating func report(_ place: Place, _ sentence: String) {
         problems.append(ConfigurationProblem(place: place, sentence: sentence))
-    }
-}
-
-extension Duration {
-    fileprivate var wholeMilliseconds: Duration {
-        .milliseconds(nanosecondsClamped / 1_000_000)
     }
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+public import ElectTypes
 
 /// Parses what an operator writes in electd.conf, in options, and after `electctl set`.
 public enum OperatorValue {
@@ -85,11 +85,11 @@ public enum OperatorValue {
 
     public static func span(
         _ text: String,
-        _ range: ClosedRange<Duration>
-    ) throws(OperatorValueError) -> Duration {
-        let span: Duration
+        _ range: ClosedRange<Span>
+    ) throws(OperatorValueError) -> Span {
+        let span: Span
         do throws(TimeSpanError) {
-            span = try Duration(timeSpan: text)
+            span = try Span(timeSpan: text)
         } catch {
             throw OperatorValueError(error.description)
         }
@@ -100,7 +100,7 @@ public enum OperatorValue {
                     + "\(range.upperBound.timeSpan)\(hint)"
             )
         }
-        guard span.nanosecondsClamped % 1_000_000 == 0 else {
+        guard span.nanoseconds % 1_000_000 == 0 else {
             throw OperatorValueError("\(text.quoted) must be whole milliseconds, as in 300ms")
         }
         return span

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+public import ElectTypes
 
 /// The section `[Ready]`: a host is ready while all its conditions hold.
 public struct ReadySettings: Hashable, Sendable {
@@ -26,7 +26,7 @@ public struct ReadySettings: Hashable, Sendable {
 
     public var conditions: [Condition] = []
     /// The time from one check to the next, and the longest time that a check may take.
-    public var interval = Duration.seconds(1)
+    public var interval = Span.seconds(1)
     /// How often in a row the check of a unit or a command must fail.
     public var failures = 2
     public var user: String?
@@ -38,10 +38,10 @@ public struct ReadySettings: Hashable, Sendable {
     public var checks: [Condition] { conditions.filter { $0.kind != .program } }
 
     /// How long a leader waits for statements after a restart. Programs repeat them every second.
-    public static let grace = Duration.seconds(3)
+    public static let grace = Span.seconds(3)
 
     /// How long the result of a check lasts. A restarted checker has a new one before that.
-    public var validity: Duration { interval + Self.grace }
+    public var validity: Span { interval + Self.grace }
 
     public func values(of kind: Condition.Kind) -> [String] {
         conditions.filter { $0.kind == kind }.map(\.value)

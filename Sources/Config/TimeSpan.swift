@@ -3,6 +3,8 @@
 // Times in the format of systemd.time(7): `500ms`, `2s`, `1min 30s`. Numbers with units are added
 // up, and a number without a unit counts seconds. The printed form can be read again.
 
+public import ElectTypes
+
 public enum TimeSpanError: Error, Hashable, Sendable, CustomStringConvertible {
     case notANumber(String)
     case unknownUnit(String)
@@ -33,7 +35,7 @@ private let units: [(names: [String], nanoseconds: Int64)] = [
     (["ns", "nsec"], 1),
 ]
 
-extension Duration {
+extension Span {
     public init(timeSpan text: String) throws(TimeSpanError) {
         var rest = trimmed(text[...])
         if rest.isEmpty { throw .notANumber(text) }
@@ -64,28 +66,20 @@ extension Duration {
             total = all
             rest = trimmed(rest)
         }
-        self = .nanoseconds(total)
+        self.init(nanoseconds: total)
     }
 
     /// The largest unit first: `1min 30s`.
     public var timeSpan: String {
-        var rest = nanosecondsClamped
+        var rest = nanoseconds
         if rest == 0 { return "0" }
-        if rest < 0 { return "-" + Duration.nanoseconds(rest == .min ? .max : -rest).timeSpan }
+        if rest < 0 { return "-" + Span(nanoseconds: rest == .min ? .max : -rest).timeSpan }
         var parts: [String] = []
         for unit in units where rest >= unit.nanoseconds {
             parts.append("\(rest / unit.nanoseconds)\(unit.names[0])")
             rest %= unit.nanoseconds
         }
         return parts.joined(separator: " ")
-    }
-
-    /// At most 292 years.
-    public var nanosecondsClamped: Int64 {
-        let (seconds, attoseconds) = components
-        let (product, overflowed) = seconds.multipliedReportingOverflow(by: second)
-        let (sum, overflowedAgain) = product.addingReportingOverflow(attoseconds / second)
-        return overflowed || overflowedAgain ? (seconds < 0 ? .min : .max) : sum
     }
 }
 

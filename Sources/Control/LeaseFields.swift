@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// The layout of the lease page, see electd-status(5). All fields are little endian.
 ///
 /// The sequence protects whole 64-bit words at multiples of 8, and the answer of 32 bits, so each
@@ -120,6 +122,10 @@ extension LeaseFields {
     }
 
     package var clock: LeaseClock { LeaseClock(namespace: timeNamespace, shift: clockShift) }
+
+    package func jobEnd(_ warning: JobEnd.Warning = .standard) -> JobEnd {
+        JobEnd(writtenAt: Instant(writtenAt), validUntil: Instant(validUntil), warning)
+    }
 
     /// Reads the words. An unknown answer counts as `unsure`.
     public init(answer: UInt32, words: [UInt64]) {

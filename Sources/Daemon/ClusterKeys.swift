@@ -207,7 +207,7 @@ struct KeyChange {
 }
 
 extension Node {
-    private static let keyChangePause = Span.milliseconds(600_000)
+    private static let keyChangePause = Span.seconds(600)
 
     private var clusterKeys: StoredKeys {
         StoredKeys(network.sessions.clusterKeys, replaced: replacedKeys, leftOut: leftOut)
@@ -239,7 +239,7 @@ extension Node {
         let path = "\(state.directory.path)/\(StoredKeys.file)"
         guard !replacedKeys.isEmpty, unsafe stat(path, &file) == 0 else { return }
         let seconds = min(max(0, time(nil) - file.st_mtim.tv_sec), 86_400)
-        let age = Span.milliseconds(Int64(seconds) * 1000)
+        let age = Span.seconds(seconds)
         if age < Self.keyChangePause { keyIsRecentUntil = .now() + (Self.keyChangePause - age) }
     }
 

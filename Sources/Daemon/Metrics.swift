@@ -119,7 +119,7 @@ extension Node {
             "electd_clock_seconds",
             .gauge,
             "CLOCK_BOOTTIME. Its rate on each host must be the same.",
-            .init(Span(nanoseconds: now.nanoseconds))
+            .init(now - Instant.zero)
         )
         return page.text
     }
@@ -134,21 +134,18 @@ extension Node {
             answer.leader.map { [.init(1, ("leader", $0))] } ?? []
         )
         page.add("electd_epoch", .gauge, "The epoch of the newest leader.", .init(answer.epoch))
-        let left =
-            Span(nanoseconds: Int64(clamping: answer.validUntil))
-            - .init(nanoseconds: now.nanoseconds)
         page.add(
             "electd_lease_remaining_seconds",
             .gauge,
             "How long the answer of this host is still valid.",
-            .init(answer.role == .unsure ? .zero : left)
+            .init(answer.role == .unsure ? .zero : Instant(answer.validUntil) - now)
         )
         addJob(to: &page, leads: answer.role == .leader)
         page.add(
             "electd_paused",
             .gauge,
             "Whether elections are paused.",
-            .init(status.pausedUntil > UInt64(clamping: now.nanoseconds))
+            .init(status.pausedUntil > UInt64(now))
         )
         page.add(
             "electd_leader_changes_total",
@@ -426,10 +423,10 @@ struct Histogram {
     static let bounds = [
         100, 250, 500, 1_000, 2_500, 5_000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000,
         1_000_000, 2_500_000, 5_000_000, 10_000_000,
-    ].map { Span(nanoseconds: $0 * 1000) }
+    ].map(Span.microseconds)
 
     /// Longer durations count as this one, so that the sum cannot overflow.
-    static let longest = Span.milliseconds(3_600_000)
+    static let longest = Span.seconds(3_600)
 
     private(set) var counts = [UInt64](repeating: 0, count: bounds.count + 1)
     private(set) var sum = Span.zero

@@ -54,7 +54,7 @@ extension Node {
 
     var stopLimit: Span {
         let holds = control?.isHeld ?? false
-        return lease * 2 + .milliseconds(1000)
+        return lease * 2 + .seconds(1)
             + (holds ? settings.holdLimit + ControlServer.killLimit : .zero)
     }
 

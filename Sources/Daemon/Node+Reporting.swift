@@ -227,7 +227,7 @@ extension Node: ControlHost {
             let trip = view.members.first { $0.id == member.id }?.roundTrip
             return MemberDetail(
                 member: shown,
-                roundTrip: trip.map { UInt64(clamping: $0.nanoseconds) },
+                roundTrip: trip.map(UInt64.init),
                 identity: member.id.key.shown
             )
         }
@@ -247,9 +247,9 @@ extension Node: ControlHost {
         let margin = report.margin(stopGuard: settings.stopGuard)
         var reply = report.reply
         reply.job = JobTiming(
-            silence: UInt64(clamping: margin.silence.nanoseconds),
-            timeToStop: UInt64(clamping: margin.timeToStop.nanoseconds),
-            delay: reporter.renewals.worst(at: now).map { UInt64(clamping: $0.nanoseconds) }
+            silence: UInt64(margin.silence),
+            timeToStop: UInt64(margin.timeToStop),
+            delay: reporter.renewals.worst(at: now).map(UInt64.init)
         )
         return reply
     }

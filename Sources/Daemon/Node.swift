@@ -191,8 +191,7 @@ final class Node {
             ) {
             case .message(let message):
                 reporter.counters.noteReceived(message, from: node, at: now)
-                let begun = Instant(nanoseconds: session.begun)
-                step(.received(message, from: node, session: begun), at: now)
+                step(.received(message, from: node, session: session.begun), at: now)
             case .probe(let probe): answer(probe, of: node, at: now)
             case .probeReply(let reply): heard(reply, of: node, at: now)
             case .unknownKind: reporter.counters.malformed += 1
@@ -309,7 +308,7 @@ struct NodeSettings {
     var versions: ClosedRange<UInt8> = WireVersion.supported
     /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
     /// that need ten are broken.
-    var diskPatience = Span.milliseconds(10_000)
+    var diskPatience = Span.seconds(10)
     /// The files that the daemon uses, for `electctl doctor`; nil in tests.
     var setup: Setup?
 }

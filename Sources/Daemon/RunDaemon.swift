@@ -98,7 +98,7 @@ private func run(
 
 enum RestartDelay {
     /// How long a process that fails lasts. This allows 15 starts in a minute.
-    static let life = Span.milliseconds(4_000)
+    static let life = Span.seconds(4)
 
     static func rest(since began: Instant, at now: Instant) -> Span {
         let end = began + life
@@ -119,7 +119,7 @@ enum RestartDelay {
             let signals = try SignalSource(Server.signalNumbers)
             var poller = try Poller()
             try poller.add(signals.descriptor, .readable, token: Token.signals)
-            _ = try poller.wait(timeout: rest.nanoseconds)
+            _ = try poller.wait(timeout: rest)
             // SIGHUP: the configuration has changed, so let systemd restart the daemon now.
             return switch try signals.next() {
             case nil, SIGHUP: .failure

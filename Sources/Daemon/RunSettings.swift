@@ -43,12 +43,12 @@ extension Configuration {
 
     var settings: Settings {
         var settings = Settings(
-            leaseMilliseconds: UInt32(clamping: lease.milliseconds),
-            heartbeatMilliseconds: UInt32(clamping: heartbeat.milliseconds)
+            leaseMilliseconds: UInt32(clamping: lease.wholeMilliseconds),
+            heartbeatMilliseconds: UInt32(clamping: heartbeat.wholeMilliseconds)
         )
         settings.admission = admission
         settings.autoReplace = autoReplace
-        settings.preemptAfterMilliseconds = UInt32(clamping: preemptAfter.milliseconds)
+        settings.preemptAfterMilliseconds = UInt32(clamping: preemptAfter.wholeMilliseconds)
         return settings
     }
 
@@ -79,14 +79,6 @@ extension Configuration.Role {
         case .observer: .observer
         case .witness: .witness
         }
-    }
-}
-
-extension Duration {
-    var span: Span { .milliseconds(milliseconds) }
-
-    fileprivate var milliseconds: Int64 {
-        components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000
     }
 }
 
@@ -148,11 +140,11 @@ final class Reload {
                     + "'electctl set --help'"
             )
         }
-        node.settings.stopGuard = current.stopGuard?.span
+        node.settings.stopGuard = current.stopGuard
         node.reload(
             join: current.join.map(\.description),
-            holdLimit: current.holdLimit.span,
-            restartGrace: current.restartGrace.span
+            holdLimit: current.holdLimit,
+            restartGrace: current.restartGrace
         )
         node.configure(current.ready)
         let isNewKey = isOtherFile && node.takeKey(read.key)

@@ -44,7 +44,7 @@ final class Server {
         self.control = control
         self.manager = manager
         self.reload = reload
-        self.files = FileWatcher(files, at: Instant.now().nanoseconds)
+        self.files = FileWatcher(files, at: .now())
         node.control = control
         node.manager = manager
     }
@@ -57,8 +57,8 @@ final class Server {
         manager.ready(node.status(at: .now()), at: .now())
         while true {
             let due = deadline
-            try timer.arm(at: due.nanoseconds)
-            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? 0 : nil)
+            try timer.arm(at: due)
+            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
             node.withdrawIfOver()
             node.noteWake(due: due)
             // The cluster comes first, so that no local program delays a heartbeat.
@@ -83,7 +83,7 @@ final class Server {
     /// There is no timer for this, because heartbeats wake the loop often enough.
     private func checkFiles(at now: Instant) {
         for remark in files.takeWarnings() { node.warn(remark) }
-        if let job = files.look(at: now.nanoseconds) { node.writer.doAside(job) }
+        if let job = files.look(at: now) { node.writer.doAside(job) }
     }
 
     var wasToldToEnd: Bool { node.isStopping || node.lifetime.isRestarting }
@@ -145,7 +145,7 @@ final class EventLoop {
         poller = try Poller()
     }
 
-    func wait(timeout: Int64?) throws(SystemError) -> [Ready] { try poller.wait(timeout: timeout) }
+    func wait(timeout: Span?) throws(SystemError) -> [Ready] { try poller.wait(timeout: timeout) }
 
     func add(
         _ descriptor: FileDescriptor,
@@ -166,11 +166,6 @@ final class EventLoop {
     func remove(_ descriptor: FileDescriptor) throws(SystemError) {
         try poller.remove(descriptor)
     }
-}
-
-extension Instant {
-    /// Read the clock at each use (R16, no cached answer).
-    static func now() -> Instant { Instant(nanoseconds: BootClock.now()) }
 }
 
 func earlier(_ a: Instant?, _ b: Instant?) -> Instant? {

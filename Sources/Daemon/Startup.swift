@@ -151,10 +151,10 @@ struct Startup {
         let node = Node(
             NodeSettings(
                 join: configuration.join.map(\.description),
-                holdLimit: configuration.holdLimit.span,
-                restartGrace: configuration.restartGrace.span,
+                holdLimit: configuration.holdLimit,
+                restartGrace: configuration.restartGrace,
                 switchDirectory: SwitchFile.directory(runtime: configuration.runtimeDirectory),
-                stopGuard: configuration.stopGuard?.span,
+                stopGuard: configuration.stopGuard,
                 setup: setup
             ),
             network: try network(state.key, keys.ring, &random),

@@ -21,7 +21,7 @@ final class WaitingRun {
     static let interval = Span.milliseconds(500)
     /// How long to wait for a credential. Only a new process gets one, and nothing reports
     /// that it exists.
-    static let credentialPatience = Span.milliseconds(5_000)
+    static let credentialPatience = Span.seconds(5)
 
     init(for missing: Prerequisite, _ configuration: Configuration, bootID: String) {
         self.missing = missing
@@ -50,8 +50,7 @@ final class WaitingRun {
         manager.ready(status(at: .now()), at: .now())
         var lookAt = Instant.now() + Self.interval
         while true {
-            let left = max(0, (lookAt - .now()).nanoseconds)
-            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? 0 : left)
+            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : lookAt - .now())
             if try signals.next() != nil { break }
             control.beginTurn()
             for one in ready where one.token >= Token.listener { control.handle(one) }
@@ -88,7 +87,7 @@ extension WaitingRun: ControlHost {
             answer: leader(at: now),
             sequence: sequence,
             since: sinceText,
-            sinceBoottime: UInt64(clamping: since.nanoseconds),
+            sinceBoottime: UInt64(since),
             quorum: Status.Quorum(needed: 0, reachable: 0, voters: 0),
             members: [],
             cause: "no_decree",

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
-import Glibc
 import Linux
 import SystemPackage
 
@@ -16,13 +15,10 @@ struct Connection: ~Copyable {
     var descriptor: FileDescriptor { stream.descriptor }
 
     /// Connects to a socket.
-    ///
-    /// - Parameter deadline: a time of `BootClock`, or nil to wait forever.
-    init(socket: String, deadline: Int64?) throws(ClientError) {
+    init(socket: String, deadline: Instant) throws(ClientError) {
         self.socket = socket
         do {
-            let timeout = deadline.map { max(0, $0 - BootClock.now()) }
-            stream = try UnixStream.connect(socket, timeout: timeout)
+            stream = try UnixStream.connect(socket, until: deadline)
         } catch {
             throw .unreachable(socket: socket, error.errno)
         }
@@ -32,7 +28,7 @@ struct Connection: ~Copyable {
     ///
     /// A closed connection is not an error here: electd may have sent a reason, such as `Busy`,
     /// before it closed. `next` returns that reply or reports the end.
-    func send(_ bytes: [UInt8], deadline: Int64?) throws(ClientError) {
+    func send(_ bytes: [UInt8], deadline: Instant) throws(ClientError) {
         switch stream.send(bytes, until: deadline) {
         case .bytes, .closed: break
         case .wouldBlock: throw .silent(socket: socket)
@@ -40,7 +36,7 @@ struct Connection: ~Copyable {
     }
 
     /// Returns the next message without its NUL, or nil at the deadline.
-    mutating func next(deadline: Int64?) throws(ClientError) -> [UInt8]? {
+    mutating func next(deadline: Instant) throws(ClientError) -> [UInt8]? {
         while true {
             do {
                 if let message = try splitter.next() { return message }
@@ -56,39 +52,29 @@ struct Connection: ~Copyable {
     }
 }
 
-/// Returns the time of `BootClock` after `span`, or nil (forever) if `span` is nil.
-func deadline(after span: Duration?) -> Int64? {
-    guard let span else { return nil }
-    let (seconds, attoseconds) = span.components
-    let (nanoseconds, overflowed) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
-    if overflowed { return nil }
-    let (sum, overflowedAgain) = BootClock.now().addingReportingOverflow(
-        nanoseconds &+ attoseconds / 1_000_000_000
-    )
-    return overflowedAgain ? nil : sum
+/// Converts a timeout of the public interface, where nil means forever.
+func deadline(after timeout: Duration?) -> Instant {
+    timeout.map { .now() + max(.zero, Span($0)) } ?? .never
 }
 
 /// The pauses between attempts to connect to a daemon that is starting:
 ///
 ///     ✕  2 ms  ✕  4 ms  ✕    8 ms    ✕  …  ✕        100 ms        ✕        100 ms        ✓
 struct Pauses {
-    /// In nanoseconds; 0 before the first attempt.
-    private var span: Int64 = 0
+    /// Zero before the first attempt.
+    private var span = Span.zero
 
-    private static let shortest: Int64 = 2_000_000
-    private static let longest: Int64 = 100_000_000
+    private static let shortest = Span.milliseconds(2)
+    private static let longest = Span.milliseconds(100)
 
     /// Sleeps before the next attempt, at most until `end`.
-    mutating func pause(until end: Int64?) {
-        if span > 0 {
-            let left = end.map { $0 - BootClock.now() } ?? .max
-            usleep(UInt32(max(1, min(span, left) / 1000)))
-        }
-        span = min(max(2 * span, Self.shortest), Self.longest)
+    mutating func pause(until end: Instant) {
+        if span > .zero { sleep(for: min(span, end - .now())) }
+        span = min(max(span * 2, Self.shortest), Self.longest)
     }
 
     /// Resets the pauses after a success.
-    mutating func end() { span = 0 }
+    mutating func end() { span = .zero }
 }
 
 extension Connection {
@@ -99,7 +85,7 @@ extension Connection {
     /// - Throws: a permanent error at once; a temporary one (`mayPass`) at the deadline.
     init(
         startingAt socket: String,
-        until end: Int64?,
+        until end: Instant,
         _ pauses: inout Pauses
     ) throws(ClientError) {
         while true {
@@ -109,7 +95,7 @@ extension Connection {
                 return
             } catch {
                 guard error.mayPass else { throw error }
-                if let end, BootClock.now() >= end { throw error }
+                if end <= .now() { throw error }
             }
         }
     }
@@ -149,7 +135,7 @@ struct Subscription: ~Copyable {
     /// Returns the next message, or nil at the deadline.
     ///
     /// - Throws: `disconnected` once for each lost connection.
-    mutating func next(until end: Int64?) throws(ClientError) -> [UInt8]? {
+    mutating func next(until end: Instant) throws(ClientError) -> [UInt8]? {
         guard try reconnect(until: end) else { return nil }
         do throws(ClientError) {
             guard let message = try connection?.next(deadline: end) else { return nil }
@@ -165,13 +151,13 @@ struct Subscription: ~Copyable {
     mutating func close() { connection = nil }
 
     /// Sends the call again on the same connection, after its last reply.
-    mutating func callAgain(until end: Int64?) throws(ClientError) {
+    mutating func callAgain(until end: Instant) throws(ClientError) {
         guard let last = connection.take() else { return }
         connection = try called(last, until: end)
     }
 
     /// Connects if there is no connection. Returns whether there is one now.
-    private mutating func reconnect(until end: Int64?) throws(ClientError) -> Bool {
+    private mutating func reconnect(until end: Instant) throws(ClientError) -> Bool {
         if connection != nil { return true }
         do throws(ClientError) {
             let new = try Connection(startingAt: socket, until: end, &pauses)
@@ -185,7 +171,7 @@ struct Subscription: ~Copyable {
 
     private func called(
         _ connection: consuming Connection,
-        until end: Int64?
+        until end: Instant
     ) throws(ClientError) -> Connection {
         try connection.send(call, deadline: end)
         return connection

@@ -2,7 +2,7 @@
 
 public import Control
 import Glibc
-import Linux
+package import Linux
 
 /// A connection to the electd of this host.
 ///
@@ -34,7 +34,7 @@ public struct Electd: ~Copyable {
     public var timeout = Duration.seconds(5)
 
     /// Called once for each reply that takes longer than `after`.
-    package var delayNotice: (after: Duration, call: () -> Void)?
+    package var delayNotice: (after: Span, call: () -> Void)?
 
     private let socket: String
     /// Nil before the first call and after a failure.
@@ -190,14 +190,14 @@ public struct Electd: ~Copyable {
 
     mutating func call<Content: Decodable>(
         _ request: Request,
-        deadline: Int64?
+        deadline: Instant
     ) throws(ClientError) -> Content {
         try read(try ask(Call(request).bytes(), deadline))
     }
 
     private mutating func ask(
         _ bytes: [UInt8],
-        _ deadline: Int64?
+        _ deadline: Instant
     ) throws(ClientError) -> [UInt8] {
         // The connection is kept only after a reply.
         var connection = try connected()
@@ -211,10 +211,10 @@ public struct Electd: ~Copyable {
 
     private func next(
         from connection: inout Connection,
-        _ end: Int64?
+        _ end: Instant
     ) throws(ClientError) -> [UInt8]? {
-        if let notice = delayNotice, let due = deadline(after: notice.after), due < end ?? .max {
-            if let message = try connection.next(deadline: due) { return message }
+        if let notice = delayNotice, .now() + notice.after < end {
+            if let message = try connection.next(deadline: .now() + notice.after) { return message }
             notice.call()
         }
         return try connection.next(deadline: end)
@@ -240,12 +240,8 @@ public struct Electd: ~Copyable {
 }
 
 /// Returns whole milliseconds, rounded up, because 0 means "no limit" on the socket.
-package func milliseconds(_ span: Duration) -> UInt64 {
-    let (seconds, attoseconds) = span.components
-    if seconds < 0 { return 0 }
-    let rest = UInt64((attoseconds + 999_999_999_999_999) / 1_000_000_000_000_000)
-    let (product, overflowed) = UInt64(seconds).multipliedReportingOverflow(by: 1000)
-    return overflowed ? .max / 2 : product + rest
+private func milliseconds(_ timeout: Duration) -> UInt64 {
+    UInt64(clamping: Span(timeout).millisecondsUp)
 }
 
 extension Electd {
@@ -269,18 +265,18 @@ extension Electd {
         var pauses = Pauses()
         while true {
             var wait = wanted
-            wait.timeoutMilliseconds = deadline.map { millisecondsLeft(until: $0) } ?? 0
+            let left = max(1, (deadline - .now()).millisecondsUp)
+            wait.timeoutMilliseconds = deadline == .never ? 0 : UInt64(left)
             var obstacle: ClientError?
             do {
                 var electd = Electd(
                     over: try Connection(startingAt: socket, until: deadline, &pauses)
                 )
                 // electd reports the timeout itself; allow 100 ms for that reply.
-                let limit = deadline.map { $0 + 100_000_000 }
+                let limit = deadline + .milliseconds(100)
                 let reply: LeaderReply = try electd.call(.waitLeader(wait), deadline: limit)
                 // The lease may have ended while the reply was on its way.
-                let now = UInt64(clamping: BootClock.now())
-                if wanted.isSatisfied(by: reply, now: now) { return reply }
+                if wanted.isSatisfied(by: reply, now: UInt64(.now())) { return reply }
                 pauses.end()
             } catch .silent {
                 throw .answered(timedOut(.silent(socket: socket)))
@@ -291,7 +287,7 @@ extension Electd {
                 guard error.mayPass else { throw error }
                 obstacle = error
             }
-            if let deadline, BootClock.now() >= deadline { throw .answered(timedOut(obstacle)) }
+            if deadline <= .now() { throw .answered(timedOut(obstacle)) }
         }
     }
 }
@@ -299,8 +295,4 @@ extension Electd {
 private func timedOut(_ error: ClientError?) -> ControlError {
     let reason = error.map { ": \($0)" } ?? "; see 'electctl status'"
     return .timedOut("there was no matching leader in time\(reason)")
-}
-
-private func millisecondsLeft(until deadline: Int64) -> UInt64 {
-    UInt64(max(1, (deadline - BootClock.now() + 999_999) / 1_000_000))
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import Control
-import Glibc
 import Linux
 package import SystemPackage
 
@@ -47,8 +46,8 @@ public struct Hold: ~Copyable {
     /// Whether electd will ask on this connection before it ends the lease early.
     private var isProtected = false
 
-    /// The time between two looks at the page while the lease may end early, in nanoseconds.
-    private static let lookPause: Int64 = 20_000_000
+    /// The time between two looks at the page while the lease may end early.
+    private static let lookPause = Span.milliseconds(20)
 
     /// Connects to electd. Fails if electd is not running; later restarts are not errors.
     ///
@@ -72,13 +71,13 @@ public struct Hold: ~Copyable {
     public mutating func next(timeout: Duration? = nil) throws(ClientError) -> HoldNotice? {
         let end = deadline(after: timeout)
         repeat {
-            let notice = try receive(until: nextLook.map { min($0, end ?? .max) } ?? end)
+            let notice = try receive(until: min(nextLook, end))
             switch notice {
             case .held(let reply):
                 if take(reply) { return notice }
                 if let lost = lose() { return lost }
                 // The reply was outdated. Without a pause, a wrong page would cause a busy loop.
-                usleep(1_000)
+                sleep(for: .milliseconds(1))
             case .lost:
                 held = nil
                 return notice
@@ -90,14 +89,14 @@ public struct Hold: ~Copyable {
                 guard let current = renewed(last) else { return lose() }
                 held = current
             }
-        } while BootClock.now() < end ?? .max
+        } while end > .now()
         return nil
     }
 
-    private var nextLook: Int64? {
-        guard let held else { return nil }
-        let end = Int64(clamping: held.validUntil)
-        return isProtected ? end : min(end, BootClock.now() + Self.lookPause)
+    private var nextLook: Instant {
+        guard let held else { return .never }
+        let end = Instant(held.validUntil)
+        return isProtected ? end : min(end, .now() + Self.lookPause)
     }
 
     /// Returns false if the page contradicts the reply, or an earlier epoch must be lost first.
@@ -121,7 +120,7 @@ public struct Hold: ~Copyable {
             guard fields.answer == .leader, fields.epoch == reply.epoch else { return nil }
             reply.validUntil = fields.validUntil
         }
-        return BootClock.now() < reply.validUntil ? reply : nil
+        return .now() < Instant(reply.validUntil) ? reply : nil
     }
 
     /// Drops the connection with its outdated replies. Returns `lost` if the program had leadership.
@@ -133,7 +132,7 @@ public struct Hold: ~Copyable {
         }
     }
 
-    private mutating func receive(until end: Int64?) throws(ClientError) -> HoldNotice? {
+    private mutating func receive(until end: Instant) throws(ClientError) -> HoldNotice? {
         if isLost {
             isLost = false
             try words.callAgain(until: end)

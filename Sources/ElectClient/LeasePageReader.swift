@@ -40,7 +40,7 @@ public struct LeasePageReader: ~Copyable {
     /// Whether the file is in memory. Such a page was written in this boot, even if a container
     /// shows another boot id.
     private var isOfThisBoot: Bool
-    private var openedAt: Int64
+    private var openedAt: Instant
 
     /// Opens and maps the page.
     public init(path: String = LeasePageReader.usualPath) throws(ClientError) {
@@ -61,7 +61,7 @@ public struct LeasePageReader: ~Copyable {
         clock = LeaseClock(namespace: namespace, shift: BootClock.offset())
         page = mapped
         isOfThisBoot = isInMemory
-        openedAt = BootClock.now()
+        openedAt = .now()
     }
 
     /// Whether the times of the page are on a clock that differs from this process's.
@@ -83,19 +83,16 @@ public struct LeasePageReader: ~Copyable {
     public mutating func lease(guard nanoseconds: Int64 = 0) -> Lease? {
         precondition(nanoseconds >= 0, "a guard of \(nanoseconds) ns would lengthen the lease")
         guard let seen = steady({ Glance($0) }) else { return nil }
-        let now = BootClock.now()
+        let now = Instant.now()
         let isForeign = !seen.clock.agrees(with: clock)
         let isOurs =
             seen.answer == LeaseAnswer.leader.rawValue && !isForeign
             && (isOfThisBoot || seen.bootID == bootID)
-        if isOurs, now >= 0, nanoseconds <= .max - now, UInt64(now + nanoseconds) < seen.validUntil
-        {
+        let end = Instant(seen.validUntil)
+        if isOurs, now + Span(nanoseconds: nanoseconds) < end {
             return Lease(epoch: seen.epoch, validUntil: seen.validUntil)
         }
-        let age = seen.validUntil.addingReportingOverflow(1_000_000_000)
-        if seen.answer == LeaseAnswer.closed.rawValue || isForeign
-            || (!age.overflow && UInt64(clamping: now) > age.partialValue)
-        {
+        if seen.answer == LeaseAnswer.closed.rawValue || isForeign || end + .seconds(1) < now {
             reopen(now)
         }
         return nil
@@ -116,7 +113,7 @@ public struct LeasePageReader: ~Copyable {
     /// Reads under the sequence lock: a result counts if the sequence was even before, and
     /// unchanged after.
     private func steady<Seen>(_ look: (borrowing SharedMapping) -> Seen) -> Seen? {
-        var giveUpAt: Int64?
+        var giveUpAt: Instant?
         while true {
             let before = page.load32(at: LeasePageLayout.sequenceOffset, .acquire)
             let seen = look(page)
@@ -124,17 +121,17 @@ public struct LeasePageReader: ~Copyable {
             let after = page.load32(at: LeasePageLayout.sequenceOffset, .relaxed)
             if before == after, before & 1 == 0 { return seen }
             // The daemon may be suspended in the middle of a write.
-            let now = BootClock.now()
+            let now = Instant.now()
             if let giveUpAt, now >= giveUpAt { return nil }
-            giveUpAt = giveUpAt ?? now + 10_000_000
+            giveUpAt = giveUpAt ?? now + .milliseconds(10)
             sched_yield()
         }
     }
 
     /// Maps the file of this name again, at most every 10 ms, because a new daemon may have
     /// replaced it. Keeps the old page if there is no new one.
-    private mutating func reopen(_ now: Int64) {
-        guard now - openedAt >= 10_000_000 else { return }
+    private mutating func reopen(_ now: Instant) {
+        guard now - openedAt >= .milliseconds(10) else { return }
         openedAt = now
         guard let mapped = try? LeasePageReader.map(path, isInMemory: &isOfThisBoot) else { return }
         page = mapped

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import Control
-import Linux
+package import Linux
 
 /// Keeps electd informed of statements about readiness, also across its restarts. It never waits,
 /// so a loop that must end a job in time can use it.
@@ -9,8 +9,8 @@ package final class ReadyReporter {
     private let socket: String
     private var connection: Connection?
     private var stated: [SetReady] = []
-    /// When `state` must be called again, on `BootClock`.
-    package private(set) var due = Int64.max
+    /// When `state` must be called again.
+    package private(set) var due = Instant.never
     /// Why the last statements had no effect.
     package private(set) var failure: ClientError?
 
@@ -18,9 +18,9 @@ package final class ReadyReporter {
 
     /// Sends the statements if they have changed, and once a second.
     package func state(_ statements: [SetReady]) {
-        let now = BootClock.now()
+        let now = Instant.now()
         guard statements != stated || due <= now else { return }
-        (stated, due) = (statements, statements.isEmpty ? .max : now + 1_000_000_000)
+        (stated, due) = (statements, statements.isEmpty ? .never : now + .seconds(1))
         readReplies()
         if statements.isEmpty { return connection = nil }
         do throws(ClientError) {
@@ -42,7 +42,7 @@ package final class ReadyReporter {
 
     private func readReplies() {
         do throws(ClientError) {
-            while let message = try connection?.next(deadline: 0) {
+            while let message = try connection?.next(deadline: .zero) {
                 do throws(ControlError) {
                     _ = try Reply<SetReadyReply>(message)
                     failure = nil

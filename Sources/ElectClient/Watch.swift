@@ -50,8 +50,8 @@ public struct Watch: ~Copyable {
     private var sequence: UInt64?
     /// The event that revealed a gap. It is returned after the gap.
     private var waiting: WatchReply?
-    /// The deadline of the very first notice, which electd sends at once; nil after that.
-    private var firstDue: Int64?
+    /// The deadline of the very first notice, which electd sends at once.
+    private var firstDue: Instant
 
     /// Connects to electd. Fails if electd is not running; later restarts are not errors.
     ///
@@ -78,17 +78,17 @@ public struct Watch: ~Copyable {
         let end = deadline(after: timeout)
         let message: [UInt8]?
         do throws(ClientError) {
-            message = try events.next(until: firstDue.map { min($0, end ?? .max) } ?? end)
+            message = try events.next(until: min(firstDue, end))
         } catch .disconnected {
             sequence = nil
-            firstDue = nil
+            firstDue = .never
             return .gap(reason: "the connection to electd was lost")
         }
         guard let message else {
-            if let firstDue, BootClock.now() >= firstDue { throw .silent(socket: events.socket) }
+            if firstDue <= .now() { throw .silent(socket: events.socket) }
             return nil
         }
-        firstDue = nil
+        firstDue = .never
         do {
             return notice(try Reply<WatchReply>(message).content)
         } catch {

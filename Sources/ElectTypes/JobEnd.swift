@@ -8,26 +8,24 @@
 ///           the job runs   SIGTERM                     SIGKILL; an address is removed
 ///                         '───────── --grace ─────────'
 ///                         '───────────── StopGuard= ─────────────────'
-///
-/// All values are nanoseconds.
 package struct JobEnd: Equatable, Sendable {
     /// How early the job is asked to stop. Each has a limit, so that one late heartbeat ends no job.
     package enum Warning: Equatable, Sendable {
         /// When a third of the lease is left.
         case standard
         /// This long before the end of the lease, at most three fifths of it.
-        case stopGuard(Int64)
+        case stopGuard(Span)
         /// This long before the kill, at most half of the lease.
-        case grace(Int64)
+        case grace(Span)
     }
 
-    package let stopAt: Int64
-    package let killAt: Int64
+    package let stopAt: Instant
+    package let killAt: Instant
 
     /// The kernel gets an eighth of the lease to end killed processes, but no more than this.
-    private static let longestKill: Int64 = 250_000_000
+    private static let longestKill = Span.milliseconds(250)
 
-    package init(writtenAt: Int64, validUntil: Int64, _ warning: Warning = .standard) {
+    package init(writtenAt: Instant, validUntil: Instant, _ warning: Warning = .standard) {
         let validity = validUntil - min(writtenAt, validUntil)
         let kill = min(validity / 8, Self.longestKill)
         switch warning {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// All programs compute with these two types. Only the released interfaces have others: `Duration`
+// for the timeouts of `ElectClient`, and plain numbers on the socket and the lease page.
+
 /// A time on this host's own clock, `CLOCK_BOOTTIME`, which counts suspend and cannot be set. Times
-/// of two hosts are never compared (R15).
+/// of two hosts are never compared (R15, heartbeats and grants).
 public struct Instant: Hashable, Comparable, Sendable {
     /// Since this host's boot.
     public var nanoseconds: Int64
@@ -11,9 +14,9 @@ public struct Instant: Hashable, Comparable, Sendable {
     /// Later than every time that a clock reaches.
     public static let never = Instant(nanoseconds: .max)
 
-    public init(nanoseconds: Int64) {
-        self.nanoseconds = nanoseconds
-    }
+    public init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
+
+    package init(_ published: UInt64) { nanoseconds = Int64(clamping: published) }
 
     public static func < (a: Instant, b: Instant) -> Bool { a.nanoseconds < b.nanoseconds }
 
@@ -22,32 +25,43 @@ public struct Instant: Hashable, Comparable, Sendable {
         return overflow ? .never : Instant(nanoseconds: sum)
     }
 
+    public static func - (a: Instant, b: Span) -> Instant {
+        Instant(nanoseconds: a.nanoseconds - b.nanoseconds)
+    }
+
     public static func - (a: Instant, b: Instant) -> Span {
         let (gap, overflow) = a.nanoseconds.subtractingReportingOverflow(b.nanoseconds)
         return Span(nanoseconds: overflow ? .max : gap)
     }
 }
 
-/// A length of time. `Swift.Duration` counts attoseconds in 128 bits, which leases do not need.
+/// A length of time, up to 292 years. `Duration` has 128 bits, which leases do not need.
 public struct Span: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var nanoseconds: Int64
 
     public static let zero = Span(nanoseconds: 0)
 
-    public init(nanoseconds: Int64) {
-        self.nanoseconds = nanoseconds
+    public init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
+
+    package init(_ duration: Duration) {
+        nanoseconds = Int64(clamping: duration.attoseconds / 1_000_000_000)
     }
 
-    public static func microseconds(_ count: Int64) -> Span {
-        Span(nanoseconds: count * 1000)
+    /// The count may come from another program, so it is clamped.
+    private init(_ count: some BinaryInteger, of unit: Int64) {
+        nanoseconds = max(.min / unit, min(Int64(clamping: count), .max / unit)) * unit
     }
 
-    public static func milliseconds(_ count: some BinaryInteger) -> Span {
-        Span(nanoseconds: Int64(count) * 1_000_000)
-    }
+    public static func microseconds(_ n: some BinaryInteger) -> Span { Span(n, of: 1000) }
+    public static func milliseconds(_ n: some BinaryInteger) -> Span { Span(n, of: 1_000_000) }
+    public static func seconds(_ n: some BinaryInteger) -> Span { Span(n, of: 1_000_000_000) }
+
+    public var wholeMicroseconds: Int64 { nanoseconds / 1000 }
+    public var wholeMilliseconds: Int64 { nanoseconds / 1_000_000 }
+    public var wholeSeconds: Int64 { nanoseconds / 1_000_000_000 }
 
     /// Rounded up, so that a message never names a shorter wait than the real one.
-    public var millisecondsUp: Int64 { (nanoseconds + 999_999) / 1_000_000 }
+    public var millisecondsUp: Int64 { wholeMilliseconds + (nanoseconds % 1_000_000 > 0 ? 1 : 0) }
 
     public static func < (a: Span, b: Span) -> Bool { a.nanoseconds < b.nanoseconds }
 
@@ -69,12 +83,21 @@ public struct Span: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     /// At most three decimals: `12.5 ms`.
     public var description: String {
-        let micro = nanoseconds / 1000
-        let whole = micro / 1000
-        var fraction = String((micro % 1000).magnitude)
+        let whole = wholeMilliseconds
+        var fraction = String((wholeMicroseconds % 1000).magnitude)
         guard fraction != "0" else { return "\(whole) ms" }
         fraction = String(repeating: "0", count: 3 - fraction.count) + fraction
         while fraction.hasSuffix("0") { fraction.removeLast() }
         return "\(whole).\(fraction) ms"
     }
+}
+
+extension Duration {
+    package init(_ span: Span) { self = .nanoseconds(span.nanoseconds) }
+}
+
+// Nanoseconds, as the socket and the lease page have them.
+extension UInt64 {
+    package init(_ instant: Instant) { self.init(clamping: instant.nanoseconds) }
+    package init(_ span: Span) { self.init(clamping: span.nanoseconds) }
 }

@@ -4,6 +4,7 @@
 // sleeps. A reading is valid only within one boot, and among time namespaces with equal offsets.
 
 internal import CLinux
+internal import Glibc
 internal import SystemPackage
 
 public enum BootClock {
@@ -56,3 +57,10 @@ public enum BootClock {
         return status.inode
     }
 }
+
+extension Instant {
+    public static func now() -> Instant { Instant(nanoseconds: BootClock.now()) }
+}
+
+/// A signal can end the sleep early.
+package func sleep(for span: Span) { usleep(UInt32(clamping: max(1, span.wholeMicroseconds))) }

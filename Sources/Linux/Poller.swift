@@ -83,14 +83,13 @@ public struct Poller: ~Copyable {
         try checked(result, "epoll_ctl", "descriptor \(watched.rawValue)")
     }
 
-    /// Returns the descriptors that are ready; none after the timeout. The timeout is in
-    /// nanoseconds: nil waits forever, 0 does not wait.
+    /// Returns the descriptors that are ready; none after the timeout. Nil waits forever.
     ///
     /// The timeout stands still in suspend, so use a `BootTimer` for deadlines. The next wait
     /// reuses the array.
-    public mutating func wait(timeout: Int64? = nil) throws(SystemError) -> [Ready] {
+    public mutating func wait(timeout: Span? = nil) throws(SystemError) -> [Ready] {
         let poller = descriptor.number
-        let limit = timeout.map { max(0, $0) } ?? -1
+        let limit = timeout.map { max(0, $0.nanoseconds) } ?? -1
         ready.removeAll(keepingCapacity: true)
         let count = unsafe withUnsafeTemporaryAllocation(
             of: clinux_ready.self,
@@ -132,8 +131,8 @@ public struct BootTimer: ~Copyable {
     ///
     /// Arming it for the same instant again makes no system call. After it fired, it stays readable
     /// until it is armed for another instant.
-    public mutating func arm(at instant: Int64?) throws(SystemError) {
-        let wanted = instant.map { max(0, $0) } ?? Self.disarmed
+    public mutating func arm(at instant: Instant?) throws(SystemError) {
+        let wanted = instant.map { max(0, $0.nanoseconds) } ?? Self.disarmed
         if wanted == told { return }
         try checked(clinux_timer_arm(owned.number, wanted), "timerfd_settime")
         told = wanted

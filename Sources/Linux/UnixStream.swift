@@ -32,14 +32,12 @@ public struct UnixStream: ~Copyable, Sendable {
 
     init(_ owned: consuming OwnedDescriptor) { self.owned = owned }
 
-    /// - Parameter timeout: how long to wait if the listener's queue is full, in nanoseconds; nil
-    ///   is forever.
+    /// - Parameter deadline: until when to wait if the listener's queue is full.
     public static func connect(
         _ path: String,
-        timeout: Int64? = nil
+        until deadline: Instant? = nil
     ) throws(SystemError) -> UnixStream {
-        let limit = timeout.map { max(0, $0) } ?? -1
-        let connected = unsafe clinux_unix_connect(path, limit)
+        let connected = unsafe clinux_unix_connect(path, timeout(until: deadline))
         return UnixStream(OwnedDescriptor(try checked(connected, "connect", path)))
     }
 
@@ -66,11 +64,10 @@ public struct UnixStream: ~Copyable, Sendable {
         return sent == -Int64(Errno.wouldBlock.rawValue) ? .wouldBlock : .closed
     }
 
-    /// - Parameter deadline: an instant of `BootClock`; nil is forever.
     public func receive(
         into buffer: inout [UInt8],
         from offset: Int = 0,
-        until deadline: Int64?
+        until deadline: Instant?
     ) -> Received {
         // A reply has rarely arrived already, so wait first.
         while isReady(for: .readable, until: deadline) {
@@ -81,7 +78,7 @@ public struct UnixStream: ~Copyable, Sendable {
     }
 
     /// After `wouldBlock` an unknown part was sent, so the stream cannot be used any longer.
-    public func send(_ bytes: [UInt8], until deadline: Int64?) -> Sent {
+    public func send(_ bytes: [UInt8], until deadline: Instant?) -> Sent {
         var done = 0
         while done < bytes.count {
             switch send(bytes, from: done) {
@@ -95,9 +92,13 @@ public struct UnixStream: ~Copyable, Sendable {
     }
 
     /// An error counts as ready: the next call on the stream returns it.
-    private func isReady(for interest: Interest, until deadline: Int64?) -> Bool {
-        let left = deadline.map { max(0, $0 - BootClock.now()) } ?? -1
-        return clinux_poll_one(owned.number, interest.rawValue, left) != 0
+    private func isReady(for interest: Interest, until deadline: Instant?) -> Bool {
+        clinux_poll_one(owned.number, interest.rawValue, Self.timeout(until: deadline)) != 0
+    }
+
+    private static func timeout(until deadline: Instant?) -> Int64 {
+        guard let deadline, deadline < .never else { return -1 }
+        return max(0, (deadline - .now()).nanoseconds)
     }
 
     /// The peer reads the rest, then `closed`.

@@ -17,7 +17,7 @@ public struct Completion: Equatable, Sendable {
 
     public var error: SystemError?
 
-    public var durationNanoseconds: Int64
+    public var duration: Span
 }
 
 public struct Worker: ~Copyable, Sendable {
@@ -47,9 +47,8 @@ public struct Worker: ~Copyable, Sendable {
     /// Whether the thread still runs. It should, as long as this value exists.
     public var isAlive: Bool { shared.state.withLock { state in !state.hasEnded } }
 
-    /// The start of the current job, an instant of `BootClock`; nil if none runs. It shows the loop
-    /// that the disk hangs.
-    public var busySince: Int64? { shared.state.withLock { state in state.busySince } }
+    /// The start of the current job; nil if none runs. It shows the loop that the disk hangs.
+    public var busySince: Instant? { shared.state.withLock { state in state.busySince } }
 
     public var pending: Int {
         shared.state.withLock { state in
@@ -75,7 +74,7 @@ public struct Worker: ~Copyable, Sendable {
         struct State {
             var waiting: [(id: UInt64, job: Job)] = []
             var done: [Completion] = []
-            var busySince: Int64?
+            var busySince: Instant?
             var isStopping = false
             var hasEnded = false
         }
@@ -103,24 +102,20 @@ public struct Worker: ~Copyable, Sendable {
         private func next() -> (UInt64, Job)? {
             state.withLock { state in
                 guard !state.waiting.isEmpty else { return nil }
-                state.busySince = BootClock.now()
+                state.busySince = .now()
                 return state.waiting.removeFirst()
             }
         }
 
         private func perform(_ id: UInt64, _ job: Job) {
             var error: SystemError?
-            let start = BootClock.now()
+            let start = Instant.now()
             do throws(SystemError) {
                 try job()
             } catch let failure {
                 error = failure
             }
-            let completion = Completion(
-                id: id,
-                error: error,
-                durationNanoseconds: BootClock.now() - start
-            )
+            let completion = Completion(id: id, error: error, duration: .now() - start)
             state.withLock { state in
                 state.done.append(completion)
                 state.busySince = nil

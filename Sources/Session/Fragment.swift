@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 /// A part of a message that is too long for one datagram.
 ///
 /// ```
@@ -60,11 +62,11 @@ struct Fragment: Equatable {
 struct Reassembly: Sendable, Equatable {
     static let messagesMax = 4
     static let bytesMax = 2 * Sessions.messageBytesMax
-    static let patienceNs: Int64 = 10_000_000_000
+    static let patience = Span.seconds(10)
 
     private struct Partial: Sendable, Equatable {
         let number: UInt64
-        let begun: Int64
+        let begun: Instant
         var bytes: [UInt8]
         var missing: [Bool]
         var missingCount: Int
@@ -89,8 +91,8 @@ struct Reassembly: Sendable, Equatable {
         case contradiction
     }
 
-    mutating func add(_ fragment: Fragment, at now: Int64, dropped: inout UInt64) -> Outcome {
-        dropped += removeFirst { now - $0.begun >= Self.patienceNs }
+    mutating func add(_ fragment: Fragment, at now: Instant, dropped: inout UInt64) -> Outcome {
+        dropped += removeFirst { now - $0.begun >= Self.patience }
         let position: Int
         if let known = partials.firstIndex(where: { $0.number == fragment.number }) {
             guard partials[known].bytes.count == fragment.messageBytes else {
@@ -117,7 +119,7 @@ struct Reassembly: Sendable, Equatable {
         return UInt64(old)
     }
 
-    private static func begin(_ fragment: Fragment, at now: Int64) -> Partial {
+    private static func begin(_ fragment: Fragment, at now: Instant) -> Partial {
         let count = Fragment.count(messageBytes: fragment.messageBytes)
         return Partial(
             number: fragment.number,

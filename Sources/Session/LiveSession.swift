@@ -19,12 +19,12 @@ struct LiveSession: Sendable {
     private(set) var message3: [UInt8]
     private(set) var window = ReplayWindow()
     private(set) var sealed: UInt64 = 0
-    private(set) var lastHeard: Int64
+    private(set) var lastHeard: Instant
     /// When a newer session replaced this one; nil if none has.
-    var replaced: Int64?
+    var replaced: Instant?
     /// When the session ends even if it is in use; nil if there is no such time.
-    var endsAt: Int64?
-    var helloAsked: Int64
+    var endsAt: Instant?
+    var helloAsked: Instant
 
     init(
         description: EstablishedSession,
@@ -76,7 +76,7 @@ struct LiveSession: Sendable {
         case dropped(DropCause)
     }
 
-    mutating func open(_ datagram: consuming [UInt8], at now: Int64) -> Opened {
+    mutating func open(_ datagram: consuming [UInt8], at now: Instant) -> Opened {
         let counterOffset = DatagramSize.prefix + DatagramSize.index
         let counter = datagram.littleEndian(at: counterOffset, as: UInt64.self)
         guard window.admits(counter) else { return .dropped(.replay) }

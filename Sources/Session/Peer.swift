@@ -98,9 +98,9 @@ struct PeerState: Sendable {
     /// Its cluster keys; nil before the first handshake.
     var keys: KeyStanding?
     /// When to check again whether the peer has the newest cluster key.
-    var keyTrialAt: Int64 = .max
+    var keyTrialAt = Instant.never
     /// No suspicion starts a handshake before this time.
-    var trustedUntil: Int64 = .min
+    var trustedUntil = Instant.zero
 
     init(key: PublicKey) { self.key = key }
 
@@ -110,7 +110,7 @@ struct PeerState: Sendable {
     mutating func configure(_ endpoints: [SocketAddress]) {
         guard configured != endpoints else { return }
         configured = endpoints
-        trustedUntil = .min
+        trustedUntil = .zero
         updateTargets()
     }
 
@@ -136,11 +136,11 @@ struct PeerState: Sendable {
         if let roamed, !configured.contains(roamed) { targets.append(roamed) }
     }
 
-    var keyTrial: Int64 {
-        isMember && !sessions.isEmpty && keys?.hasNewest == false ? keyTrialAt : .max
+    var keyTrial: Instant {
+        isMember && !sessions.isEmpty && keys?.hasNewest == false ? keyTrialAt : .never
     }
 
-    var lastHeard: Int64? { sessions.map(\.lastHeard).max() }
+    var lastHeard: Instant? { sessions.map(\.lastHeard).max() }
 }
 
 /// A handshake that this host started. It waits for message 2.
@@ -160,13 +160,13 @@ struct Opening: Sendable {
         let handshakeKey: HandshakeKey
         let noise: NoiseHandshake
         let message1: [UInt8]
-        let begun: Int64
+        let begun: Instant
     }
     var attempt: Attempt
-    var retryAt: Int64
-    var retryNs: Int64
+    var retryAt: Instant
+    var retryPause: Span
 
-    mutating func startOver() { (retryAt, retryNs) = (0, 0) }
+    mutating func startOver() { (retryAt, retryPause) = (.zero, .zero) }
 }
 
 /// A handshake that a peer started. This host has sent message 2 and waits for message 3.
@@ -178,6 +178,6 @@ struct HalfOpen: Sendable {
     let remoteIndex: UInt32
     let handshakeKey: HandshakeKey
     let noise: NoiseHandshake
-    let begun: Int64
+    let begun: Instant
     var answers = 1
 }

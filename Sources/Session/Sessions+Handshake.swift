@@ -18,11 +18,10 @@ extension Sessions {
     ///   - endpoints: the addresses for message 1, in addition to the known ones of `expected`.
     ///   - expected: the peer, if known. Another peer gets a session too, and is reported as
     ///     `unexpectedPeer`.
-    ///   - now: `CLOCK_BOOTTIME` in nanoseconds.
     public mutating func begin(
         at endpoints: [SocketAddress],
         expecting expected: PublicKey?,
-        at now: Int64,
+        at now: Instant,
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
         guard expected != key else { return SessionEffects() }
@@ -61,7 +60,7 @@ extension Sessions {
     /// restarted and lost its sessions. The existing sessions continue.
     public mutating func suspect(
         _ peer: PublicKey,
-        at now: Int64,
+        at now: Instant,
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
         guard let known = position(of: peer) else { return SessionEffects() }
@@ -71,7 +70,7 @@ extension Sessions {
     /// Returns nil if a handshake is running already, or if the last one was started too recently.
     mutating func beginOnSuspicion(
         _ known: Int,
-        at now: Int64,
+        at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing]? {
         let peer = peers[known]
@@ -79,7 +78,7 @@ extension Sessions {
             !openings.contains(where: { $0.expected == peer.key && !$0.isTrial }),
             peer.trustedUntil <= now
         else { return nil }
-        peers[known].trustedUntil = now + limits.suspicionNs
+        peers[known].trustedUntil = now + limits.suspicionPause
         return open(
             peer.resorts,
             expecting: peer.key,
@@ -94,7 +93,7 @@ extension Sessions {
         _ endpoints: [SocketAddress],
         expecting expected: PublicKey?,
         isOnce: Bool,
-        at now: Int64,
+        at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing] {
         ring.handshakeKeys.flatMap { key in
@@ -103,8 +102,8 @@ extension Sessions {
                 expected: expected,
                 isOnce: isOnce,
                 attempt: makeAttempt(under: key, at: now, &random),
-                retryAt: now + limits.retryFirstNs,
-                retryNs: limits.retryFirstNs
+                retryAt: now + limits.retryFirst,
+                retryPause: limits.retryFirst
             )
             openings.append(opening)
             return Self.message1(of: opening)
@@ -115,11 +114,11 @@ extension Sessions {
     /// under the older keys tell it that a newer one exists.
     mutating func tryNewestKey(
         _ known: Int,
-        at now: Int64,
+        at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing] {
         let peer = peers[known]
-        peers[known].keyTrialAt = now + limits.keyTrialNs
+        peers[known].keyTrialAt = now + limits.keyTrialPause
         guard !peer.resorts.isEmpty, !openings.contains(where: { $0.expected == peer.key }) else {
             return []
         }
@@ -128,7 +127,7 @@ extension Sessions {
 
     mutating func makeAttempt(
         under handshakeKey: HandshakeKey,
-        at now: Int64,
+        at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> Opening.Attempt {
         let index = freeIndex(&random)
@@ -198,7 +197,7 @@ extension Sessions {
     mutating func receiveMessage1(
         _ datagram: [UInt8],
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects,
         _ random: inout some RandomNumberGenerator
     ) -> DropCause? {
@@ -249,8 +248,8 @@ extension Sessions {
 
     /// The initiator makes a new message 1 by then, so the old one can only be a recording when it
     /// comes again.
-    private mutating func forgetHalfOpen(at now: Int64) {
-        while let oldest = halfOpen.first, now - oldest.begun >= limits.halfOpenNs {
+    private mutating func forgetHalfOpen(at now: Instant) {
+        while let oldest = halfOpen.first, now - oldest.begun >= limits.halfOpenLife {
             noteUnfinished(halfOpen.removeFirst())
         }
     }
@@ -261,11 +260,11 @@ extension Sessions {
     }
 
     /// Members have priority, so that recorded messages from elsewhere cannot block them.
-    private mutating func makeRoom(for source: SocketAddress, at now: Int64) -> Bool {
+    private mutating func makeRoom(for source: SocketAddress, at now: Instant) -> Bool {
         let sameSource = halfOpen.indices.filter { halfOpen[$0].source == source }
         if sameSource.count >= limits.halfOpenMaxPerSource {
             // The first may be a recording that pretends to come from there.
-            guard now - halfOpen[sameSource[0]].begun >= limits.roundTripNs else { return false }
+            guard now - halfOpen[sameSource[0]].begun >= limits.roundTrip else { return false }
             noteUnfinished(halfOpen.remove(at: sameSource[0]))
         }
         if halfOpen.count < limits.halfOpenMax { return true }
@@ -279,7 +278,7 @@ extension Sessions {
     mutating func receiveMessage2(
         _ datagram: [UInt8],
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects,
         _ random: inout some RandomNumberGenerator
     ) -> DropCause? {
@@ -347,7 +346,7 @@ extension Sessions {
     private mutating func goOn(
         _ known: Int,
         without source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing] {
         var places = openings[known].endpoints
@@ -364,7 +363,7 @@ extension Sessions {
     mutating func receiveMessage3(
         _ datagram: [UInt8],
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects
     ) -> DropCause? {
         guard datagram.count >= DatagramSize.message3 else { return .malformed }
@@ -398,7 +397,7 @@ extension Sessions {
     private mutating func receiveFollowing(
         _ datagram: [UInt8],
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects
     ) -> DropCause? {
         guard datagram.count >= DatagramSize.transportMin, datagram[0] == datagramVersion,
@@ -411,7 +410,7 @@ extension Sessions {
         _ known: Int,
         with message3: [UInt8],
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects
     ) -> DropCause? {
         let half = halfOpen[known]
@@ -441,12 +440,12 @@ extension Sessions {
     /// The initiator still sends message 3, so it has not received a Hello.
     private mutating func askForHello(
         _ index: UInt32,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects
     ) {
         guard let place = place(ofSession: index) else { return }
         let session = peers[place.peer].sessions[place.session]
-        guard now - session.helloAsked >= limits.repeatHelloNs else { return }
+        guard now - session.helloAsked >= limits.helloPause else { return }
         peers[place.peer].sessions[place.session].helloAsked = now
         peers[place.peer].replyOn = index
         effects.events.append(.repeatHello(session.description))
@@ -468,8 +467,8 @@ extension Sessions {
         _ met: Introduction,
         of remote: PublicKey,
         as role: HandshakeRole,
-        begun: Int64,
-        at now: Int64
+        begun: Instant,
+        at now: Instant
     ) -> EstablishedSession {
         generation += 1
         return EstablishedSession(
@@ -490,7 +489,7 @@ extension Sessions {
         expected: PublicKey?,
         foundAt found: [SocketAddress] = [],
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects
     ) -> DropCause? {
         let peer = session.description.peer.key
@@ -520,7 +519,7 @@ extension Sessions {
             keepsSeveral: hasNoFlags || met.keys.contains(.keepsSeveral),
             hasNewer: !isNewestKey && met.keys.contains(.hasNewer)
         )
-        peers[place].keyTrialAt = min(peers[place].keyTrialAt, now + limits.keyTrialNs)
+        peers[place].keyTrialAt = min(peers[place].keyTrialAt, now + limits.keyTrialPause)
         // Other handshakes with this peer are no longer needed, except one with the newest cluster
         // key.
         var found = found
@@ -541,7 +540,7 @@ extension Sessions {
         effects.events.append(.established(session.description, from: source))
         if let expected, expected != peer {
             if let absent = position(of: expected) {
-                peers[absent].trustedUntil = now + limits.mistakenNs
+                peers[absent].trustedUntil = now + limits.mistakenPause
             }
             effects.events.append(
                 .unexpectedPeer(expected: expected, found: session.description, from: source)
@@ -560,7 +559,7 @@ extension Sessions {
         if peers.count >= limits.peersMax {
             let strangers = peers.indices.filter { !peers[$0].isMember }
             let quietest = strangers.min {
-                (peers[$0].lastHeard ?? .min) < (peers[$1].lastHeard ?? .min)
+                (peers[$0].lastHeard ?? .zero) < (peers[$1].lastHeard ?? .zero)
             }
             guard let quietest else { return nil }
             for session in peers.remove(at: quietest).sessions {

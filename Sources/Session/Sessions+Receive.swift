@@ -9,11 +9,10 @@ extension Sessions {
     /// - Parameters:
     ///   - source: the sender's address. If the datagram is genuine, later datagrams to this peer
     ///     go there too.
-    ///   - now: `CLOCK_BOOTTIME` in nanoseconds.
     public mutating func receive(
         _ datagram: consuming [UInt8],
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
         var effects = SessionEffects()
@@ -48,7 +47,7 @@ extension Sessions {
     mutating func receiveTransport(
         _ datagram: consuming [UInt8],
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects
     ) -> DropCause? {
         guard datagram.count >= DatagramSize.transportMin else { return .malformed }
@@ -101,7 +100,7 @@ extension Sessions {
     /// attacker could forge one.
     private mutating func answerUndecryptable(
         from source: SocketAddress,
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects,
         _ random: inout some RandomNumberGenerator
     ) {
@@ -115,9 +114,9 @@ extension Sessions {
 }
 
 extension Sessions {
-    /// When to call `wake`, as `CLOCK_BOOTTIME` in nanoseconds. Every mutating call can change it.
-    public var deadline: Int64? {
-        var earliest: Int64 = .max
+    /// When to call `wake`. Every mutating call can change it.
+    public var deadline: Instant? {
+        var earliest = Instant.never
         for opening in openings {
             earliest = min(earliest, opening.retryAt)
         }
@@ -128,12 +127,12 @@ extension Sessions {
             earliest = min(earliest, rekeying(of: peer), departure(of: peer))
             earliest = min(earliest, peer.keyTrial)
         }
-        return earliest == .max ? nil : earliest
+        return earliest == .never ? nil : earliest
     }
 
     /// An early or late call does no harm.
     public mutating func wake(
-        at now: Int64,
+        at now: Instant,
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
         var effects = SessionEffects()
@@ -152,7 +151,7 @@ extension Sessions {
     /// continue. Each member is asked for the newest key.
     public mutating func replaceRing(
         _ ring: KeyRing,
-        at now: Int64,
+        at now: Instant,
         using random: inout some RandomNumberGenerator
     ) -> SessionEffects {
         guard ring != self.ring else { return wake(at: now, using: &random) }
@@ -166,7 +165,7 @@ extension Sessions {
             where !ring.keys.contains(peers[known].sessions[number].clusterKey)
                 && peers[known].sessions[number].endsAt == nil
             {
-                peers[known].sessions[number].endsAt = now + limits.withdrawnKeyNs
+                peers[known].sessions[number].endsAt = now + limits.withdrawnKeyLife
             }
             peers[known].keys?.isAhead = false
             peers[known].keys?.hasNewer = false
@@ -198,7 +197,7 @@ extension Sessions {
     }
 
     private mutating func endSessions(
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects,
         _ random: inout some RandomNumberGenerator
     ) {
@@ -220,35 +219,35 @@ extension Sessions {
     }
 
     private mutating func retryOpenings(
-        at now: Int64,
+        at now: Instant,
         _ effects: inout SessionEffects,
         _ random: inout some RandomNumberGenerator
     ) {
-        openings.removeAll { $0.isOnce && now - $0.attempt.begun >= limits.openingNs }
+        openings.removeAll { $0.isOnce && now - $0.attempt.begun >= limits.openingLife }
         for number in openings.indices where openings[number].retryAt <= now {
-            if now - openings[number].attempt.begun >= limits.openingNs {
+            if now - openings[number].attempt.begun >= limits.openingLife {
                 renewAttempt(number, at: now, &random)
             }
-            let next = max(2 * openings[number].retryNs, limits.retryFirstNs)
-            openings[number].retryNs = min(next, limits.retryMaxNs)
-            openings[number].retryAt = now + openings[number].retryNs
+            let next = max(openings[number].retryPause * 2, limits.retryFirst)
+            openings[number].retryPause = min(next, limits.retryMax)
+            openings[number].retryAt = now + openings[number].retryPause
             effects.outgoing += Self.message1(of: openings[number])
         }
     }
 
     mutating func restart(
         _ number: Int,
-        at now: Int64,
+        at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) {
         renewAttempt(number, at: now, &random)
-        openings[number].retryNs = limits.retryFirstNs
-        openings[number].retryAt = now + limits.retryFirstNs
+        openings[number].retryPause = limits.retryFirst
+        openings[number].retryAt = now + limits.retryFirst
     }
 
     private mutating func renewAttempt(
         _ number: Int,
-        at now: Int64,
+        at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) {
         let handshakeKey = openings[number].attempt.handshakeKey
@@ -259,29 +258,29 @@ extension Sessions {
     ///
     /// If both sides start a handshake at the same time, each may consider the other's session the
     /// newest. So a replaced session on which the peer still sends stays, even if it is silent.
-    private func end(of session: LiveSession, with peer: PeerState) -> Int64 {
-        var silent: Int64 = .max
+    private func end(of session: LiveSession, with peer: PeerState) -> Instant {
+        var silent = Instant.never
         if let replaced = session.replaced, session.localIndex != peer.speaksOn {
-            silent = max(replaced, session.lastHeard) + limits.silenceNs
+            silent = max(replaced, session.lastHeard) + limits.silence
         }
-        return min(silent, session.endsAt ?? .max)
+        return min(silent, session.endsAt ?? .never)
     }
 
-    private func rekeying(of peer: PeerState) -> Int64 {
+    private func rekeying(of peer: PeerState) -> Instant {
         guard let session = peer.sessions.last,
             !openings.contains(where: { $0.expected == peer.key && !$0.isTrial })
-        else { return .max }
+        else { return .never }
         let described = session.description
-        let grace = described.role == .initiator ? 0 : limits.rekeyGraceNs
-        var due = described.established + limits.rekeyNs + grace
+        let grace = described.role == .initiator ? .zero : limits.rekeyGrace
+        var due = described.established + limits.rekeyAfter + grace
         if session.sealed >= limits.rekeyDatagrams || session.endsAt != nil {
             due = described.established
         }
         return max(due, peer.trustedUntil)
     }
 
-    private func departure(of peer: PeerState) -> Int64 {
-        guard !peer.isMember else { return .max }
-        return (peer.lastHeard ?? .min) + limits.strangerNs
+    private func departure(of peer: PeerState) -> Instant {
+        guard !peer.isMember else { return .never }
+        return peer.lastHeard.map { $0 + limits.strangerLife } ?? .zero
     }
 }

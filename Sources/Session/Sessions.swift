@@ -116,7 +116,7 @@ public struct Sessions: Sendable {
         _ message: [UInt8],
         number: UInt64? = nil,
         to peer: PublicKey,
-        at now: Int64
+        at now: Instant
     ) -> Sealed {
         precondition(
             (1...Self.messageBytesMax).contains(message.count),
@@ -172,41 +172,41 @@ public struct Sessions: Sendable {
     }
 }
 
-/// In nanoseconds and numbers. Only tests change them.
+/// Only tests change them.
 struct SessionLimits: Sendable, Equatable {
     /// The first pause before message 1 is repeated. It doubles each time…
-    var retryFirstNs: Int64 = 10_000_000
+    var retryFirst = Span.milliseconds(10)
     /// …up to this pause.
-    var retryMaxNs: Int64 = 500_000_000
+    var retryMax = Span.milliseconds(500)
     /// After this time a new message 1 is made, because the responder has forgotten the old one. So
     /// a reply also proves that the peer was alive within this time.
-    var openingNs: Int64 = 5_000_000_000
-    var halfOpenNs: Int64 = 5_000_000_000
+    var openingLife = Span.seconds(5)
+    var halfOpenLife = Span.seconds(5)
     var halfOpenMax = 64
     var halfOpenMaxPerSource = 4
     /// The time after which a new handshake may replace one from the same source.
-    var roundTripNs: Int64 = 500_000_000
+    var roundTrip = Span.milliseconds(500)
     var unfinishedMax = 1024
     /// How often one message 1 gets a reply: more than its repetitions over eight paths.
     var answersMax = 128
     /// A session is replaced after this time…
-    var rekeyNs: Int64 = 3_600_000_000_000
+    var rekeyAfter = Span.seconds(3600)
     /// …which is longer for the responder, so that usually only one side starts…
-    var rekeyGraceNs: Int64 = 30_000_000_000
+    var rekeyGrace = Span.seconds(30)
     /// …or after this many datagrams.
     var rekeyDatagrams: UInt64 = 1 << 32
     /// A replaced session ends after this silence.
-    var silenceNs: Int64 = 2_000_000_000
+    var silence = Span.seconds(2)
     /// A session ends this long after its cluster key was removed.
-    var withdrawnKeyNs: Int64 = 5_000_000_000
-    var keyTrialNs: Int64 = 600_000_000_000
+    var withdrawnKeyLife = Span.seconds(5)
+    var keyTrialPause = Span.seconds(600)
     /// The shortest time between handshakes that a suspicion starts.
-    var suspicionNs: Int64 = 1_000_000_000
+    var suspicionPause = Span.seconds(1)
     /// The same time, after another host has replied at the peer's address.
-    var mistakenNs: Int64 = 30_000_000_000
-    var repeatHelloNs: Int64 = 10_000_000
+    var mistakenPause = Span.seconds(30)
+    var helloPause = Span.milliseconds(10)
     /// A peer that is not a member is forgotten after this silence.
-    var strangerNs: Int64 = 300_000_000_000
+    var strangerLife = Span.seconds(300)
     /// One more session ends the oldest that the peer does not use.
     var sessionsPerPeerMax = 4
     /// Includes peers that are not members.
@@ -223,12 +223,11 @@ public struct EstablishedSession: Sendable, Hashable {
     public let role: HandshakeRole
     /// Counts the sessions of this run, from 1.
     public let generation: UInt64
-    /// When this host made its message 1 or 2, as `CLOCK_BOOTTIME` in nanoseconds. The peer's last
-    /// handshake message depends on it, so the peer was alive after this time. R23 (copies and old
-    /// images) requires that in (b).
-    public let begun: Int64
-    /// When the session became usable, on the same clock.
-    public let established: Int64
+    /// When this host made its message 1 or 2. The peer's last handshake message depends on it, so
+    /// the peer was alive after this time. R23 (copies and old images) requires that in (b).
+    public let begun: Instant
+    /// When the session became usable.
+    public let established: Instant
 }
 
 public enum SessionEvent: Sendable, Hashable {

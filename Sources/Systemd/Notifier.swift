@@ -5,6 +5,7 @@
 // later the process may have no free descriptor.
 
 internal import CSystemd
+public import ElectTypes
 internal import Glibc
 
 /// Reports the state of this process to the service manager. Does nothing without one.
@@ -12,7 +13,7 @@ public struct Notifier: Sendable {
     private let manager: ManagerSocket?
 
     /// The longest time between two `WATCHDOG=1`; nil if the manager does not expect any.
-    public let watchdogInterval: Duration?
+    public let watchdogInterval: Span?
 
     public init() {
         let path = unsafe getenv("NOTIFY_SOCKET").map { unsafe String(cString: $0) }
@@ -26,8 +27,7 @@ public struct Notifier: Sendable {
         // This call ignores values for another process (WATCHDOG_PID).
         let wanted = unsafe sd_watchdog_enabled(0, &microseconds)
         watchdogInterval =
-            manager != nil && wanted > 0 && microseconds > 0
-            ? .microseconds(Int64(clamping: microseconds)) : nil
+            manager != nil && wanted > 0 && microseconds > 0 ? .microseconds(microseconds) : nil
     }
 
     public var isSupervised: Bool { manager != nil }

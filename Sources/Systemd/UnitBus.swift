@@ -4,6 +4,7 @@
 // systemctl(1) does, and so needs neither polkit nor a D-Bus daemon.
 
 internal import CSystemd
+public import ElectTypes
 internal import Glibc
 
 public struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -62,8 +63,9 @@ public enum UnitEvent: Equatable, Sendable {
     private static let (service, path) = ("org.freedesktop.systemd1", "/org/freedesktop/systemd1")
     private static let privateSocket = "/run/systemd/private"
 
-    public init(limit: Duration) throws(BusError) {
-        let end = monotonicMicroseconds() + limit.microseconds
+    public init(limit: Span) throws(BusError) {
+        let limit = UInt64(max(1, limit.wholeMicroseconds))
+        let end = monotonicMicroseconds() + limit
         var opened: OpaquePointer?
         var result: Int32
         if geteuid() == 0, unsafe access(Self.privateSocket, F_OK) == 0 {
@@ -83,7 +85,7 @@ public enum UnitEvent: Equatable, Sendable {
             result = now < end ? unsafe sd_bus_wait(opened, end - now) : -ETIMEDOUT
         }
         if result >= 0 {
-            result = unsafe sd_bus_set_method_call_timeout(opened, limit.microseconds)
+            result = unsafe sd_bus_set_method_call_timeout(opened, limit)
         }
         guard result >= 0, let bus = unsafe opened else {
             _ = unsafe sd_bus_close_unref(opened)
@@ -213,14 +215,6 @@ public enum UnitEvent: Equatable, Sendable {
         for argument in arguments where result >= 0 { result = message.append(argument) }
         guard result >= 0 else { throw BusError(method, result) }
         return message
-    }
-}
-
-extension Duration {
-    /// Whole microseconds, at least one.
-    fileprivate var microseconds: UInt64 {
-        let (seconds, attoseconds) = components
-        return UInt64(max(1, seconds * 1_000_000 + attoseconds / 1_000_000_000_000))
     }
 }
 

@@ -67,13 +67,13 @@ struct CheckCommand: ParsableCommand {
             while let news = try? Children.next() { for check in checks { check.note(news) } }
             // The change only wakes this loop, which looks at every link.
             _ = try links.concern(0)
-            for check in checks { check.advance(at: BootClock.now()) }
+            for check in checks { check.advance(at: .now()) }
             reporter.state(checks.compactMap(\.statement))
             let failure = reporter.failure?.description
             if let failure, failure != logged { standardError("cannot report: \(failure)") }
             logged = failure
             let due = checks.reduce(reporter.due) { min($0, $1.due) }
-            _ = try poller.wait(timeout: max(0, due - BootClock.now()))
+            _ = try poller.wait(timeout: due - .now())
         }
     }
 }
@@ -85,7 +85,7 @@ private final class Check {
     private let user: String?
     private var process: Int32?
     private var failures = 0
-    private(set) var due: Int64 = 0
+    private(set) var due = Instant.zero
     /// Nil before the first result.
     private(set) var statement: SetReady?
 
@@ -93,9 +93,9 @@ private final class Check {
         (self.condition, self.settings, self.user) = (condition, settings, user)
     }
 
-    func advance(at now: Int64) {
+    func advance(at now: Instant) {
         let isDue = due <= now
-        if isDue { due = now + settings.interval.nanosecondsClamped }
+        if isDue { due = now + settings.interval }
         if condition.kind == .link {
             state(InterfaceAddress.linkFailure(of: condition.value))
         } else if isDue {
@@ -139,7 +139,7 @@ private final class Check {
             name: condition.name,
             isReady: failure == nil,
             reason: failure,
-            milliseconds: milliseconds(settings.validity)
+            milliseconds: UInt64(settings.validity.millisecondsUp)
         )
     }
 }

@@ -144,11 +144,11 @@ struct AddressHolder: ~Copyable {
     private var poller: Poller
     private var isHeld = false
     private var announced = 0
-    private var announcedAt: Int64 = 0
+    private var announcedAt = Instant.zero
 
     /// The pause before each announcement. There are several, because some get lost.
-    private static let pauses: [Int64] = [0, 100, 100, 100, 100, 5_000].map { $0 * 1_000_000 }
-    private static let pauseWithoutLease: Int64 = 100_000_000
+    private static let pauses: [Span] = [0, 100, 100, 100, 100, 5_000].map(Span.milliseconds)
+    private static let pauseWithoutLease = Span.milliseconds(100)
 
     init(_ place: InterfaceAddress, socket: String) throws(SystemError) {
         let signals = try SignalSource([SIGTERM, SIGINT])
@@ -169,11 +169,11 @@ struct AddressHolder: ~Copyable {
 
     mutating func run() throws {
         defer { try? isHeld ? place.remove() : place.removeLeftover() }
-        var lookAt: Int64 = 0
+        var lookAt = Instant.zero
         while true {
-            let now = BootClock.now()
+            let now = Instant.now()
             if now >= lookAt {
-                let isFirst = lookAt == 0
+                let isFirst = lookAt == .zero
                 lookAt = try look(now)
                 if isFirst { notifyReady() }
             }
@@ -181,14 +181,14 @@ struct AddressHolder: ~Copyable {
             for ready in try poller.wait() {
                 switch ready.token {
                 case 0: return
-                case 1: if try changes.concern(place.index) { (announced, lookAt) = (0, 1) }
+                case 1: if try changes.concern(place.index) { (announced, lookAt) = (0, now) }
                 default: timer.acknowledge()
                 }
             }
         }
     }
 
-    private mutating func look(_ now: Int64) throws -> Int64 {
+    private mutating func look(_ now: Instant) throws -> Instant {
         let host = place.address.host
         let failure = InterfaceAddress.linkFailure(of: place.interface)
         readiness.report(failure.map { "\(host) needs \(place.interface): \($0)" }, of: "address")
@@ -199,7 +199,7 @@ struct AddressHolder: ~Copyable {
                 try? place.promoteSecondaries()
             }
             // At least half a second longer than until the next look.
-            try place.set(seconds: Int((removeAt - now + 1_500_000_000) / 1_000_000_000))
+            try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
             if !isHeld { standardError("\(host) is on \(place.interface): this host leads") }
             if !isHeld { (isHeld, announced) = (true, 0) }
             return removeAt
@@ -213,20 +213,17 @@ struct AddressHolder: ~Copyable {
     }
 
     /// The time to remove the address unless the lease is renewed; nil if this host does not lead.
-    private mutating func removalTime(_ now: Int64) -> Int64? {
+    private mutating func removalTime(_ now: Instant) -> Instant? {
         if page == nil { page = try? LeasePageReader(path: pagePath) }
         guard page?.lease() != nil, let fields = page?.read(), fields.answer == .leader else {
             return nil
         }
-        let removeAt = JobEnd(
-            writtenAt: Int64(clamping: fields.writtenAt),
-            validUntil: Int64(clamping: fields.validUntil)
-        ).killAt
+        let removeAt = fields.jobEnd().killAt
         return removeAt > now ? removeAt : nil
     }
 
-    private mutating func announce(_ now: Int64) -> Int64 {
-        guard announced < Self.pauses.count else { return .max }
+    private mutating func announce(_ now: Instant) -> Instant {
+        guard announced < Self.pauses.count else { return .never }
         // Two announcements have a pause between them, even after a change of the interface.
         let pause = announced == 0 ? Self.pauses[1] : Self.pauses[announced]
         guard now >= announcedAt + pause else { return announcedAt + pause }
@@ -249,7 +246,7 @@ struct AddressHolder: ~Copyable {
         }
         announced += 1
         announcedAt = now
-        return announced < Self.pauses.count ? now + Self.pauses[announced] : .max
+        return announced < Self.pauses.count ? now + Self.pauses[announced] : .never
     }
 
     private func notifyReady() {

@@ -158,7 +158,7 @@ extension KeyCommand {
 
         /// A tool may run the command on all hosts at once. The next handshakes show that.
         private func demandOneChange(_ electd: inout Electd) throws(Failure) {
-            usleep(500_000)
+            sleep(for: .milliseconds(500))
             guard let status = try? electd.status(), status.withoutNewKey.contains(status.selfName)
             else { return }
             throw Failure(

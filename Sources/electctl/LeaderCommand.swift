@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Linux
 import ArgumentParser
 import Config
 import Control
@@ -40,7 +41,7 @@ struct IsLeaderCommand: ParsableCommand {
 func printLeader(askingAt path: String, json: Bool = false) throws(Failure) {
     let answer = try askForLeader(at: path)
     if json { standardOutput(answer.json) }
-    guard answer.role(at: boottime()) != .unsure, let leader = answer.leader else {
+    guard answer.role(at: UInt64(.now())) != .unsure, let leader = answer.leader else {
         throw Failure(
             .unknown,
             "this host does not know who leads; run 'electctl status' to see why"
@@ -51,7 +52,7 @@ func printLeader(askingAt path: String, json: Bool = false) throws(Failure) {
 
 func printRole(askingAt path: String, quiet: Bool, json: Bool = false) throws(Failure) {
     let answer = try askForLeader(at: path)
-    let role = answer.role(at: boottime())
+    let role = answer.role(at: UInt64(.now()))
     if json {
         standardOutput(answer.json)
     } else if !quiet {
@@ -129,7 +130,7 @@ struct WaitLeaderCommand: ParsableCommand {
         ),
         transform: timeSpan
     )
-    var timeout: Duration = .zero
+    var timeout: Span = .zero
     @Flag(name: .customLong("self"), help: "Wait until this host leads.") var wantsThisHost = false
     @Flag(name: .customLong("not-self"), help: "Wait until another host leads.")
     var wantsAnotherHost = false
@@ -147,7 +148,7 @@ struct WaitLeaderCommand: ParsableCommand {
         ),
         transform: timeSpan
     )
-    var minValidity: Duration = .zero
+    var minValidity: Span = .zero
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
     @Flag(help: "Print the whole reply as JSON.") var json = false
 
@@ -176,7 +177,7 @@ struct WaitLeaderCommand: ParsableCommand {
         let wait = WaitLeader(
             wanted,
             afterEpoch: after ?? 0,
-            minimumValidityMilliseconds: milliseconds(minValidity)
+            minimumValidityMilliseconds: UInt64(minValidity.millisecondsUp)
         )
         let answer = try answer(to: wait)
         if json {
@@ -190,7 +191,7 @@ struct WaitLeaderCommand: ParsableCommand {
         let limit = timeout == .zero ? nil : timeout
         do throws(ClientError) {
             do throws(ClientError) {
-                let first = min(limit ?? silence, silence)
+                let first = Duration(min(limit ?? silence, silence))
                 return try Electd.waitLeader(wait, socket: socket.path, timeout: first)
             } catch .answered(.timedOut(let text)) {
                 if let limit, limit <= silence { throw .answered(.timedOut(text)) }
@@ -198,7 +199,7 @@ struct WaitLeaderCommand: ParsableCommand {
                 return try Electd.waitLeader(
                     wait,
                     socket: socket.path,
-                    timeout: limit.map { $0 - silence }
+                    timeout: limit.map { Duration($0 - silence) }
                 )
             }
         } catch {

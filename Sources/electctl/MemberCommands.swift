@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Linux
 import ArgumentParser
 import Config
 import Control
@@ -146,11 +147,11 @@ struct PauseCommand: ParsableCommand {
         help: ArgumentHelp("How long, at most a day.", valueName: "time"),
         transform: timeSpan
     )
-    var duration: Duration
+    var duration: Span
     @OptionGroup var options: ChangeOptions
 
     func run() throws {
-        let milliseconds = UInt64(clamping: duration.nanosecondsClamped / 1_000_000)
+        let milliseconds = UInt64(clamping: duration.wholeMilliseconds)
         let done = "automatic changes of the leader are paused for \(duration.timeSpan)"
         try options.make(.pause(milliseconds: milliseconds), done: done)
     }
@@ -205,9 +206,9 @@ struct TransferCommand: ParsableCommand {
     @Flag(help: "Print the reply as JSON.") var json = false
 
     func run() throws {
-        let began = boottime()
+        let began = Instant.now()
         let reply = try transfer()
-        if wait { try waitFor(reply, taken: .nanoseconds(boottime() - began)) }
+        if wait { try waitFor(reply, taken: .now() - began) }
         if json {
             standardOutput(reply.json)
         } else if !quiet {
@@ -233,9 +234,9 @@ struct TransferCommand: ParsableCommand {
 
     /// Waits until the lease of the next leader is confirmed, a round trip or two after the decree.
     /// If another host gets the lease because that one is too slow, waiting ends.
-    private func waitFor(_ reply: TransferReply, taken: Duration) throws {
+    private func waitFor(_ reply: TransferReply, taken: Span) throws {
         let wanted = WaitLeader(.anyone, afterEpoch: max(reply.epoch, 1) - 1)
-        let left = patience.limit.map { max(.zero, $0 - taken) }
+        let left = patience.limit.map { max(.zero, $0 - Duration(taken)) }
         let answer: LeaderReply
         do {
             answer = try Electd.waitLeader(wanted, socket: socket.path, timeout: left)

@@ -76,12 +76,8 @@ extension Failure {
     }
 }
 
-@Sendable func timeSpan(_ text: String) throws -> Duration {
-    do { return try Duration(timeSpan: text) } catch { throw ValidationError(error.description) }
-}
-
-func boottime() -> UInt64 {
-    UInt64(clamping: BootClock.now())
+@Sendable func timeSpan(_ text: String) throws -> Span {
+    do { return try Span(timeSpan: text) } catch { throw ValidationError(error.description) }
 }
 
 struct PatienceOption: ParsableArguments {
@@ -92,12 +88,13 @@ struct PatienceOption: ParsableArguments {
         ),
         transform: timeSpan
     )
-    var timeout: Duration?
+    var timeout: Span?
 
     var limit: Duration? {
-        if let timeout { return timeout == .zero ? nil : timeout }
+        if let timeout { return timeout == .zero ? nil : Duration(timeout) }
         // A hand-over waits for the job of the leader for up to HoldLimit=.
-        return ((try? Configuration(readingFrom: nil))?.holdLimit ?? .seconds(90)) + .seconds(10)
+        let holdLimit = (try? Configuration(readingFrom: nil))?.holdLimit ?? .seconds(90)
+        return Duration(holdLimit + .seconds(10))
     }
 }
 
@@ -160,7 +157,7 @@ func riskOfVoters(_ change: String) -> String {
 
 /// After this time a command reports what it waits for: a name may be mistyped, or electd may be
 /// stopped.
-let silence = Duration.seconds(3)
+let silence = Span.seconds(3)
 
 func reportWait(for wanted: String, at socket: String, host: String? = nil) {
     standardError("electctl: waiting for \(wanted): \(state(at: socket, host))")

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import ArgumentParser
 import Config
 import Control
@@ -111,7 +112,7 @@ extension MembersReply {
         }
         let lines = table(rows, isNumber: [3, 4])
         let pause = pauseLeft.map { left in
-            let time = Duration.milliseconds(left).timeSpan
+            let time = Span.milliseconds(left).timeSpan
             return ["", "Paused for another \(time): \(Status.ofPause)"]
         }
         return [paint.head(lines[0])]

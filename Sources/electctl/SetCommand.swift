@@ -217,9 +217,8 @@ extension Setting {
     fileprivate func value(_ text: String) throws(OperatorValueError) -> UInt32 {
         switch unit {
         case .milliseconds:
-            let longest = Duration.milliseconds(Int64(UInt32.max))
-            let span = try OperatorValue.span(text, .zero...longest)
-            return UInt32(clamping: span.nanosecondsClamped / 1_000_000)
+            let span = try OperatorValue.span(text, .zero ... .milliseconds(UInt32.max))
+            return UInt32(clamping: span.wholeMilliseconds)
         case .partsPerMillion:
             let digits = text.hasSuffix("ppm") ? String(text.dropLast(3)) : text
             return try OperatorValue.number(digits, 0 ... .max)

@@ -20,7 +20,7 @@ struct StatusCommand: ParsableCommand {
         var electd = try socket.connect()
         let status: Status
         do { status = try electd.status() } catch { throw Failure(error) }
-        let now = boottime()
+        let now = UInt64(.now())
         if json {
             standardOutput(status.json)
         } else {
@@ -130,7 +130,7 @@ extension Status {
         if member.reachable { return agreed }
         guard let lastHeard = member.lastHeard else { return "\(agreed), never heard" }
         // A dead host has been silent for at least two seconds when it is declared down.
-        if !member.up, now < lastHeard + 2_000_000_000 {
+        if !member.up, Instant(now) - Instant(lastHeard) < .seconds(2) {
             return "\(agreed), heard, does not answer"
         }
         return "\(agreed), silent for \(brief(now, minus: lastHeard))"
@@ -139,8 +139,8 @@ extension Status {
 
 /// Returns the time between the two in at most two units, such as `1h 5min`.
 private func brief(_ later: UInt64, minus earlier: UInt64) -> String {
-    let nanoseconds = Int64(clamping: later > earlier ? later - earlier : 0)
-    let unit: Int64 = nanoseconds >= 1_000_000_000 ? 1_000_000_000 : 1_000_000
-    let text = Duration.nanoseconds(nanoseconds / unit * unit).timeSpan
-    return text.split(separator: " ").prefix(2).joined(separator: " ")
+    let span = max(.zero, Instant(later) - Instant(earlier))
+    let cut: Span =
+        span < .seconds(1) ? .milliseconds(span.wholeMilliseconds) : .seconds(span.wholeSeconds)
+    return cut.timeSpan.split(separator: " ").prefix(2).joined(separator: " ")
 }

@@ -23,7 +23,7 @@ struct Companion: ~Copyable {
     private var seen = Observation()
     private var hold: Hold?
     /// When to claim the hold again after an error.
-    private var claimAt: Int64 = 0
+    private var claimAt = Instant.zero
     private var lastError = ""
     /// The generation of the set for which gates, fence and limits were written.
     private var generation = 0
@@ -35,10 +35,9 @@ struct Companion: ~Copyable {
     private var readiness: HostReadiness
 
     /// The longest pause: if nothing happens, if a new leader must be noticed, and while waiting.
-    private static let pause: (idle: Int64, following: Int64, polling: Int64) = (
-        250_000_000, 100_000_000, 10_000_000
+    private static let pause: (idle: Span, following: Span, polling: Span) = (
+        .milliseconds(250), .milliseconds(100), .milliseconds(10)
     )
-    private static let second: Int64 = 1_000_000_000
 
     init(_ configuration: Configuration, target: String) throws(SystemError) {
         let runtime = configuration.runtimeDirectory
@@ -48,14 +47,11 @@ struct Companion: ~Copyable {
         self.files = files
         self.signals = signals
         socket = "\(runtime)/electd.sock"
-        readiness = HostReadiness(
-            socket: "\(runtime)/electd.sock",
-            moveAfter: configuration.moveAfter.nanoseconds
-        )
+        readiness = HostReadiness(socket: socket, moveAfter: configuration.moveAfter)
         writesGates = target == Side.leader.target && runtime == SwitchFile.defaultRuntime
-        supervisor = Supervisor(holdLimit: configuration.holdLimit.nanoseconds)
+        supervisor = Supervisor(holdLimit: configuration.holdLimit)
         units = UnitWatch(target: target, fence: configuration.fence)
-        lease = LeaseWatch(runtime: runtime, guardTime: configuration.stopGuard?.nanoseconds)
+        lease = LeaseWatch(runtime: runtime, stopGuard: configuration.stopGuard)
     }
 
     /// SIGTERM stops the units first; SIGUSR1 leaves them running.
@@ -68,7 +64,7 @@ struct Companion: ~Copyable {
                 seen.isEnding = true
             }
             try observe()
-            let actions = supervisor.step(seen, at: BootClock.now())
+            let actions = supervisor.step(seen, at: .now())
             for action in actions { try perform(action) }
             if seen.isCurrent, actions.isEmpty || actions.contains(.exit) { try publish() }
             if actions.contains(.exit) {
@@ -76,7 +72,7 @@ struct Companion: ~Copyable {
                 _ = units.update(files.state)
                 return
             }
-            readiness.update(seen, isSystemdSilent: units.isMissed, at: BootClock.now())
+            readiness.update(seen, isSystemdSilent: units.isMissed, at: .now())
             if seen.isEnding { watchdog.notifier.say("EXTEND_TIMEOUT_USEC=10000000") }
             watchdog.feed()
             if actions.isEmpty { wait() }
@@ -123,8 +119,8 @@ struct Companion: ~Copyable {
     }
 
     private mutating func readHold() {
-        if hold == nil, claimAt <= BootClock.now() {
-            hold = try? Hold(socket: socket, timeout: .nanoseconds(Self.pause.polling))
+        if hold == nil, claimAt <= .now() {
+            hold = try? Hold(socket: socket, timeout: Duration(Self.pause.polling))
         }
         do throws(ClientError) {
             while let notice = try hold?.next(timeout: .zero) {
@@ -138,7 +134,7 @@ struct Companion: ~Copyable {
         } catch {
             if "\(error)" != lastError { say(4, "\(error)") }
             lastError = "\(error)"
-            if case .answered = error { claimAt = BootClock.now() + Self.second / 2 }
+            if case .answered = error { claimAt = .now() + .milliseconds(500) }
             dropHold()
         }
     }
@@ -201,12 +197,12 @@ struct Companion: ~Copyable {
         if hold == nil {
             // The daemon is away, and a restart takes only milliseconds. The message wakes the
             // service manager, which may otherwise restart the daemon a quarter of a second late.
-            limit = min(limit, 2 * Self.pause.polling)
+            limit = min(limit, Self.pause.polling * 2)
             watchdog.notifier.say("WATCHDOG=1")
         }
         if let lease = seen.lease {
             let isOpen = seen.files.grants[.leader] != nil
-            let now = BootClock.now()
+            let now = Instant.now()
             // A renewal that comes late causes no event.
             if !isOpen, lease.stopAt <= now { limit = Self.pause.polling }
             limit = min(limit, (isOpen || now < lease.stopAt ? lease.stopAt : lease.killAt) - now)
@@ -216,6 +212,6 @@ struct Companion: ~Copyable {
             hold?.descriptor?.rawValue,
         ]
         .map { pollfd(fd: $0 ?? -1, events: Int16(POLLIN), revents: 0) }
-        _ = unsafe poll(&watched, nfds_t(watched.count), Int32(max(0, limit + 999_999) / 1_000_000))
+        _ = unsafe poll(&watched, nfds_t(watched.count), Int32(max(0, limit.millisecondsUp)))
     }
 }

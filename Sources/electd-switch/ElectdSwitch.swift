@@ -79,8 +79,8 @@ struct ElectdSwitch: ParsableCommand {
 
     private func runToEnd(_ configuration: Configuration) -> Control.ExitCode {
         let runtime = configuration.runtimeDirectory
-        let guardTime = configuration.stopGuard?.nanoseconds
-        if isGuard { return runGuard(runtime: runtime, guardTime) }
+        let stopGuard = configuration.stopGuard
+        if isGuard { return runGuard(runtime: runtime, stopGuard) }
         do throws(SystemError) {
             var companion = try Companion(configuration, target: target)
             try companion.run()
@@ -91,9 +91,9 @@ struct ElectdSwitch: ParsableCommand {
         }
     }
 
-    private func runGuard(runtime: String, _ guardTime: Int64?) -> Control.ExitCode {
+    private func runGuard(runtime: String, _ stopGuard: Span?) -> Control.ExitCode {
         do throws(SystemError) {
-            var watch = try Guard(runtime: runtime, guardTime: guardTime)
+            var watch = try Guard(runtime: runtime, stopGuard: stopGuard)
             try watch.run()
         } catch {
             say(3, "\(error)")
@@ -108,15 +108,5 @@ func say(_ priority: Int, _ text: String) {
     for line in text.split(separator: "\n") {
         let bytes = Array("\(prefix)\(line)\n".utf8)
         _ = unsafe bytes.withUnsafeBytes { unsafe write(2, $0.baseAddress, $0.count) }
-    }
-}
-
-func rest(_ nanoseconds: Int64) { usleep(UInt32(clamping: max(1, nanoseconds / 1000))) }
-
-extension Duration {
-    var nanoseconds: Int64 {
-        let (seconds, attoseconds) = components
-        let (product, overflowed) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
-        return overflowed ? .max / 2 : product + attoseconds / 1_000_000_000
     }
 }

@@ -11,43 +11,43 @@ struct Guard: ~Copyable {
     private var lease: LeaseWatch
 
     /// The pause between two looks at the lease, which may end early.
-    private static let interval: Int64 = 20_000_000
+    private static let interval = Span.milliseconds(20)
     /// The same while no unit may run.
-    private static let idleInterval: Int64 = 100_000_000
+    private static let idleInterval = Span.milliseconds(100)
 
-    init(runtime: String, guardTime: Int64?) throws(SystemError) {
+    init(runtime: String, stopGuard: Span?) throws(SystemError) {
         files = try SwitchDirectory(runtime: runtime)
-        lease = LeaseWatch(runtime: runtime, guardTime: guardTime)
+        lease = LeaseWatch(runtime: runtime, stopGuard: stopGuard)
     }
 
     mutating func run() throws(SystemError) -> Never {
         var watchdog = Watchdog()
         watchdog.notifier.say("READY=1")
-        var killAt: Int64?
-        var killAgainAt: Int64 = 0
+        var killAt: Instant?
+        var killAgainAt = Instant.zero
         while true {
             // In this order, because the companion writes the list after a lease has begun.
             let isNeeded = files.has(.units)
             let holding = lease.holding()
             if holding != nil || !isNeeded {
-                (killAt, killAgainAt) = (holding?.killAt, 0)
-            } else if killAgainAt <= BootClock.now() {
-                try kill(due: killAt.take(), isFirst: killAgainAt == 0)
-                killAgainAt = BootClock.now() + Supervisor.retryTime
+                (killAt, killAgainAt) = (holding?.killAt, .zero)
+            } else if killAgainAt <= .now() {
+                try kill(due: killAt.take(), isFirst: killAgainAt == .zero)
+                killAgainAt = .now() + Supervisor.retryTime
             }
             watchdog.feed()
-            let left = holding.map { $0.killAt - BootClock.now() } ?? .max
-            rest(min(left, isNeeded ? Self.interval : Self.idleInterval))
+            let left = (holding?.killAt ?? .never) - .now()
+            sleep(for: min(left, isNeeded ? Self.interval : Self.idleInterval))
         }
     }
 
-    private func kill(due: Int64?, isFirst: Bool) throws(SystemError) {
+    private func kill(due: Instant?, isFirst: Bool) throws(SystemError) {
         // The gate closes first, so that systemd restarts no killed service.
         try files.remove(.permitted)
         let state = files.state
         let units = state.listed ?? []
         let killed = ControlGroups(of: state.killable).kill()
-        let late = due.map { (BootClock.now() - $0) / 1_000_000 } ?? 0
+        let late = due.map { (.now() - $0).wholeMilliseconds } ?? 0
         for (_, address) in floatingAddresses(of: units) { try? address.remove() }
         if !state.promoted.isEmpty { files.fence() }
         // The companion may hang, and only systemd can run a demotion or close a socket.
@@ -66,12 +66,12 @@ struct Guard: ~Copyable {
 /// Sends `WATCHDOG=1` no more often than needed, because all services share one short queue.
 struct Watchdog {
     let notifier = Notifier()
-    private var dueAt: Int64 = 0
+    private var dueAt = Instant.zero
 
     mutating func feed() {
-        let now = BootClock.now()
+        let now = Instant.now()
         guard dueAt <= now, let interval = notifier.watchdogInterval, notifier.say("WATCHDOG=1")
         else { return }
-        dueAt = now + interval.nanoseconds / 4
+        dueAt = now + interval / 4
     }
 }

@@ -20,11 +20,11 @@ struct PlacesTests {
     private func places() -> FileWatcher {
         let lease = WatchedFile(file, whenGone: "restart electd", whenReplaced: "put it back")
         let other = WatchedFile("\(directory.path)/never", whenGone: "make it")
-        return FileWatcher([lease, other], at: 0)
+        return FileWatcher([lease, other], at: .zero)
     }
 
     /// The warnings of a check at that time; nil if no check is due.
-    private func look(_ places: inout FileWatcher, at time: Int64) throws -> [String]? {
+    private func look(_ places: inout FileWatcher, at time: Instant) throws -> [String]? {
         guard let job = places.look(at: time) else { return nil }
         let early = places.takeWarnings()
         #expect(early == [], "the worker has not checked yet")
@@ -36,9 +36,9 @@ struct PlacesTests {
     func story() throws {
         var places = places()
         let kept = "\(directory.path)/kept"
-        var time: Int64 = 0
+        var time = Instant.zero
         func next() throws -> [String]? {
-            time += FileWatcher.intervalMax
+            time = time + FileWatcher.intervalMax
             return try look(&places, at: time)
         }
         #expect(try next() == [])
@@ -70,15 +70,15 @@ struct PlacesTests {
     @Test("only one check runs at a time, and not too often")
     func pauses() throws {
         var places = places()
-        let early = places.look(at: FileWatcher.intervalMin - 1)
+        let early = places.look(at: .zero + FileWatcher.intervalMin - .milliseconds(1))
         #expect(early == nil)
-        let first = places.look(at: FileWatcher.intervalMin)
+        let first = places.look(at: .zero + FileWatcher.intervalMin)
         let job = try #require(first)
         // The first check hangs, so no other one begins.
-        let second = places.look(at: 9 * FileWatcher.intervalMin)
+        let second = places.look(at: .zero + FileWatcher.intervalMin * 9)
         #expect(second == nil)
         try job()
-        let third = places.look(at: 9 * FileWatcher.intervalMin)
+        let third = places.look(at: .zero + FileWatcher.intervalMin * 9)
         #expect(third != nil)
     }
 
@@ -87,7 +87,7 @@ struct PlacesTests {
         var places = places()
         var looks: [Int64] = []
         for second in 1...3600 {
-            guard let job = places.look(at: Int64(second) * 1_000_000_000) else { continue }
+            guard let job = places.look(at: .zero + .seconds(second)) else { continue }
             try job()
             looks.append(Int64(second))
         }

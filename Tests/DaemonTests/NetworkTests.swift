@@ -48,7 +48,7 @@ struct NetworkTests {
     private func hears(_ socket: inout UDPSocket) throws -> Bool {
         var poller = try Poller()
         try poller.add(socket.descriptor, .readable, token: 1)
-        guard try !poller.wait(timeout: 20_000_000_000).isEmpty else { return false }
+        guard try !poller.wait(timeout: .seconds(20)).isEmpty else { return false }
         var buffer = [UInt8](repeating: 0, count: 2048)
         return try socket.receive(into: &buffer) != nil
     }
@@ -85,7 +85,7 @@ struct NetworkTests {
         }
         #expect(reached)
         // When the lookup ends, datagrams go to the named host too.
-        let ready = try loop.wait(timeout: 20_000_000_000)
+        let ready = try loop.wait(timeout: .seconds(20))
         #expect(ready.map(\.token) == [Token.resolver])
         let failures = network.takeAnswers(at: .now())
         #expect(failures.isEmpty)
@@ -99,13 +99,13 @@ struct NetworkTests {
         let loop = try EventLoop()
         try network.start(loop)
         _ = network.connect(to: [Contact(node: nil, addresses: ["db2:7377"])], at: .now())
-        _ = try loop.wait(timeout: 20_000_000_000)
+        _ = try loop.wait(timeout: .seconds(20))
         let first = network.takeAnswers(at: .now())
         #expect(
             first == ["look up db2: it has neither an IPv4 nor an IPv6 address; trying again"]
         )
         network.wake(at: .now() + .milliseconds(61_000))
-        _ = try loop.wait(timeout: 20_000_000_000)
+        _ = try loop.wait(timeout: .seconds(20))
         let second = network.takeAnswers(at: .now())
         #expect(second.isEmpty)
     }
@@ -348,11 +348,11 @@ struct DropNoticesTests {
             let begun = there.begin(
                 at: [SocketAddress(ipv4: (10, 0, 0, 1), port: UInt16(number + 1))],
                 expecting: nil,
-                at: 0,
+                at: .zero,
                 using: &random
             )
             let datagram = try #require(begun.outgoing.first).datagram
-            let effects = here.receive(datagram, from: source, at: 0, using: &random)
+            let effects = here.receive(datagram, from: source, at: .zero, using: &random)
             #expect(effects.outgoing.isEmpty, "a host without the cluster key gets no reply")
             counts.append(here.drops)
         }

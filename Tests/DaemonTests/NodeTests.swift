@@ -110,7 +110,7 @@ final class NodeUnderTest {
     /// Runs one turn of the loop. It waits for input or a timer, but not longer than `limit`.
     func turn(limit: Span = .milliseconds(10_000)) throws {
         let left = min(limit, max(.zero, node.deadline - .now()))
-        let ready = try loop.wait(timeout: left.nanoseconds)
+        let ready = try loop.wait(timeout: left)
         node.withdrawIfOver()
         for one in ready {
             switch one.token {

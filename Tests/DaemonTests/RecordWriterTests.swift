@@ -20,7 +20,7 @@ struct RecordWriterTests {
     private func outcomes(_ writer: inout RecordWriter) throws -> [RecordWriter.Outcome] {
         var poller = try Poller()
         try poller.add(writer.descriptor, .readable, token: 1)
-        let ready = try poller.wait(timeout: 20_000_000_000)
+        let ready = try poller.wait(timeout: .seconds(20))
         #expect(!ready.isEmpty, "the worker is silent")
         return writer.takeOutcomes()
     }

@@ -71,7 +71,7 @@ final class SocketUnderTest: ControlHost {
     /// One turn of the loop. Returns whether there was anything to do.
     @discardableResult
     func turn() throws -> Bool {
-        let ready = try loop.wait(timeout: 0)
+        let ready = try loop.wait(timeout: .zero)
         guard !ready.isEmpty || control?.hasUnfinishedCalls ?? false else { return false }
         control?.beginTurn()
         for one in ready { control?.handle(one) }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Control
 import Testing
 
@@ -11,12 +12,12 @@ struct TenureTests {
     /// A lease of 240 ms under epoch 7, renewed at 1000 ms, and the command's grace. Times are
     /// milliseconds.
     private func tenure(grace: Int64? = nil) -> Tenure {
-        var tenure = Tenure(epoch: 7, grace: grace.map { $0 * 1_000_000 })
+        var tenure = Tenure(epoch: 7, grace: grace.map(Span.milliseconds))
         tenure.see(page(renewedAt: 1000), at: ms(1000))
         return tenure
     }
 
-    private func ms(_ count: Int64) -> Int64 { count * 1_000_000 }
+    private func ms(_ count: Int64) -> Instant { .zero + .milliseconds(count) }
 
     private func page(
         renewedAt now: Int64,

@@ -37,7 +37,7 @@ import Testing
                 &random,
                 at: .zero
             )
-            let wait = candidate.backoffUntil - .zero
+            let wait = candidate.backoffUntil - Instant.zero
             #expect(wait < .milliseconds(1000))
             if candidate.setbacks == 1 { #expect(wait < .milliseconds(40)) }
             longest = max(longest, wait)

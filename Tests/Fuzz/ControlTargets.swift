@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import CLeasePage
 import Config
 import Control
@@ -82,8 +83,8 @@ extension FuzzTarget {
                 let again = try? Endpoint(endpoint.description)
                 demand(again == endpoint, "\(endpoint) becomes \(again as Any)")
             }
-            if let span = try? Duration(timeSpan: text) {
-                let again = try? Duration(timeSpan: span.timeSpan)
+            if let span = try? Span(timeSpan: text) {
+                let again = try? Span(timeSpan: span.timeSpan)
                 demand(again == span, "\(span) becomes \(span.timeSpan), then \(again as Any)")
             }
         }

@@ -12,7 +12,7 @@ struct SessionPair {
     static let standing = SessionPair()
     static let clusterKey = certain(ClusterKey(bytes: [UInt8](repeating: 7, count: 32)))
     static let versions = certain(VersionRange(oldest: 1, newest: 2))
-    static let now: Int64 = 1_000_000_000
+    static let now = Instant.zero + .seconds(1)
     static let stranger = SocketAddress(ipv4: (192, 0, 2, 66), port: 666)
     static let homes = [
         SocketAddress(ipv4: (10, 0, 0, 1), port: 7377),
@@ -240,11 +240,11 @@ extension FuzzTarget {
         read: { input in
             var input = InputBytes(input)
             var reassembly = Reassembly()
-            var now: Int64 = 0
+            var now = Instant.zero
             while !input.isEmpty {
                 let (number, length, place) = (input.byte(), input.word(), input.word())
                 let surplus = Int(Int8(bitPattern: input.byte()))
-                now += Int64(input.word()) * 1_000_000
+                now = now + .milliseconds(input.word())
                 let rest = max(0, length - place * Fragment.chunkBytes)
                 let chunk = max(0, min(Fragment.chunkBytes, rest) + surplus)
                 var plaintext: [UInt8] = []

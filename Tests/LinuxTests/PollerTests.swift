@@ -14,7 +14,7 @@ struct PollerTests {
         var poller = try Poller()
         let event = try WakeEvent()
         try poller.add(event.descriptor, .readable, token: 7)
-        #expect(try poller.wait(timeout: 0) == [])
+        #expect(try poller.wait(timeout: .zero) == [])
 
         event.signal()
         event.signal()
@@ -25,7 +25,7 @@ struct PollerTests {
             #expect(ready.map(\.writable) == [false])
         }
         event.clear()
-        #expect(try poller.wait(timeout: 1000) == [])
+        #expect(try poller.wait(timeout: .microseconds(1)) == [])
     }
 
     @Test("the events of a descriptor can be changed and removed")
@@ -43,7 +43,7 @@ struct PollerTests {
         #expect(both.map(\.writable) == [true])
 
         try poller.remove(event.descriptor)
-        #expect(try poller.wait(timeout: 0) == [])
+        #expect(try poller.wait(timeout: .zero) == [])
     }
 
     @Test("descriptors beyond the limit of one wait are reported by the next")
@@ -70,7 +70,7 @@ struct PollerTests {
         do {
             _ = try listener.accept()
         }
-        let ready = try poller.wait(timeout: 60_000_000_000)
+        let ready = try poller.wait(timeout: .seconds(60))
         #expect(ready.map(\.token) == [3])
         #expect(ready.map(\.hangup) == [true])
     }
@@ -99,7 +99,7 @@ private final class SharedEvent {
 
 @Suite("The timer")
 struct BootTimerTests {
-    private static let hour: Int64 = 3_600_000_000_000
+    private static let hour = Span.seconds(3600)
 
     @Test(
         "a timer that is armed for the past fires at once, and stays readable until armed again",
@@ -109,12 +109,12 @@ struct BootTimerTests {
         var poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
-        try timer.arm(at: instant)
+        try timer.arm(at: Instant(nanoseconds: instant))
         #expect(try poller.wait(timeout: Self.hour).map(\.token) == [1])
 
         timer.acknowledge()
-        try timer.arm(at: BootClock.now() + Self.hour)
-        #expect(try poller.wait(timeout: 0) == [])
+        try timer.arm(at: Instant.now() + Self.hour)
+        #expect(try poller.wait(timeout: .zero) == [])
     }
 
     @Test("a timer that is armed again for the same instant after it fired fires again")
@@ -123,12 +123,12 @@ struct BootTimerTests {
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
         for _ in 0..<3 {
-            try timer.arm(at: 1)
+            try timer.arm(at: .zero)
             #expect(try poller.wait(timeout: Self.hour).map(\.token) == [1])
             timer.acknowledge()
         }
         try timer.arm(at: nil)
-        #expect(try poller.wait(timeout: 0) == [])
+        #expect(try poller.wait(timeout: .zero) == [])
     }
 
     @Test("a timer does not fire early")
@@ -136,10 +136,10 @@ struct BootTimerTests {
         var poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
-        let instant = BootClock.now() + 20_000_000
+        let instant = Instant.now() + .milliseconds(20)
         try timer.arm(at: instant)
         #expect(try poller.wait().map(\.token) == [1])
-        #expect(BootClock.now() >= instant)
+        #expect(Instant.now() >= instant)
     }
 
     @Test("a disarmed timer does not fire, even if its instant has passed")
@@ -147,9 +147,9 @@ struct BootTimerTests {
         var poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
-        try timer.arm(at: 1)
+        try timer.arm(at: .zero)
         try timer.arm(at: nil)
-        #expect(try poller.wait(timeout: 1_000_000) == [])
+        #expect(try poller.wait(timeout: .milliseconds(1)) == [])
     }
 
     @Test("a timer that is armed again before it was acknowledged keeps the new instant")
@@ -157,11 +157,11 @@ struct BootTimerTests {
         var poller = try Poller()
         var timer = try BootTimer()
         try poller.add(timer.descriptor, .readable, token: 1)
-        try timer.arm(at: 1)
+        try timer.arm(at: .zero)
         #expect(try poller.wait().count == 1)
-        try timer.arm(at: BootClock.now() + Self.hour)
+        try timer.arm(at: Instant.now() + Self.hour)
         timer.acknowledge()
-        #expect(try poller.wait(timeout: 0) == [])
+        #expect(try poller.wait(timeout: .zero) == [])
     }
 }
 

@@ -29,7 +29,7 @@ final class Scratch {
 func waitUntilReadable(_ descriptor: FileDescriptor) throws {
     var poller = try Poller()
     try poller.add(descriptor, .readable, token: 1)
-    let ready = try poller.wait(timeout: 60_000_000_000)
+    let ready = try poller.wait(timeout: .seconds(60))
     try #require(!ready.isEmpty, "nothing came in a minute")
 }
 

@@ -78,12 +78,12 @@ struct UDPSocketTests {
         for _ in 0..<3 {
             #expect(near.send([1], to: dead) == .sent)
             // The poller reports when the kernel has the error.
-            #expect(try poller.wait(timeout: 60_000_000_000).map(\.error) == [true])
+            #expect(try poller.wait(timeout: .seconds(60)).map(\.error) == [true])
             #expect(near.send([2], to: live.local) == .sent)
         }
         #expect(near.drainErrors() == [dead])
         #expect(near.drainErrors() == [])
-        #expect(try poller.wait(timeout: 0) == [])
+        #expect(try poller.wait(timeout: .zero) == [])
 
         var buffer = [UInt8](repeating: 0, count: 16)
         for _ in 0..<3 {

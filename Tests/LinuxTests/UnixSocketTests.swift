@@ -49,7 +49,7 @@ struct UnixListenerTests {
         var waiting: [Kept] = []
         while queueIsFull {
             do throws(SystemError) {
-                waiting.append(Kept(try UnixStream.connect(path, timeout: 0)))
+                waiting.append(Kept(try UnixStream.connect(path, until: .zero)))
             } catch {
                 #expect(error == SystemError("connect", path, .timedOut))
                 break
@@ -154,7 +154,7 @@ struct UnixStreamTests {
     }
 
     private func connected() throws -> (client: End, server: End) {
-        let client = End(try UnixStream.connect(scratch.file("socket"), timeout: 60_000_000_000))
+        let client = End(try UnixStream.connect(scratch.file("socket")))
         guard let server = try listener.listener.accept() else {
             throw SystemError("accept", scratch.path, .timedOut)
         }
@@ -207,7 +207,7 @@ struct UnixStreamTests {
         while case .bytes(let count) = server.stream.send(chunk) { sent += count }
         #expect(sent > 0)
         #expect(server.stream.send(chunk) == .wouldBlock)
-        #expect(server.stream.send(chunk, until: BootClock.now()) == .wouldBlock)
+        #expect(server.stream.send(chunk, until: Instant.now()) == .wouldBlock)
 
         // When the peer reads, it gets all bytes that were accepted.
         var buffer = [UInt8](repeating: 0, count: 1 << 16)
@@ -220,9 +220,9 @@ struct UnixStreamTests {
     func deadline() throws {
         let (client, server) = try connected()
         var buffer = [UInt8](repeating: 0, count: 8)
-        let deadline = BootClock.now() + 5_000_000
+        let deadline = Instant.now() + .milliseconds(5)
         #expect(client.stream.receive(into: &buffer, until: deadline) == .wouldBlock)
-        #expect(BootClock.now() >= deadline)
+        #expect(Instant.now() >= deadline)
 
         #expect(server.stream.send([4], until: nil) == .bytes(1))
         #expect(client.stream.receive(into: &buffer, until: nil) == .bytes(1))
@@ -263,7 +263,7 @@ struct UnixStreamTests {
     @Test("connecting without a listener fails with the path")
     func nobody() {
         let error = #expect(throws: SystemError.self) {
-            _ = try UnixStream.connect("/no/where/s", timeout: 1)
+            _ = try UnixStream.connect("/no/where/s", until: .zero)
         }
         #expect(sentence(of: error) == "connect /no/where/s: No such file or directory")
     }

@@ -32,7 +32,7 @@ struct WorkerTests {
         #expect(done.map(\.id) == Array(1...20))
         #expect(done.compactMap(\.error) == [failure])
         #expect(done[12].error == failure)
-        #expect(done.allSatisfy { $0.durationNanoseconds >= 0 })
+        #expect(done.allSatisfy { $0.duration >= .zero })
         let (pending, busySince) = (worker.pending, worker.busySince)
         #expect(pending == 0)
         #expect(busySince == nil)
@@ -43,7 +43,7 @@ struct WorkerTests {
     func hanging() throws {
         let worker = try Worker()
         let gate = Gate(began: try WakeEvent(), goOn: try WakeEvent(blocking: true))
-        let before = BootClock.now()
+        let before = Instant.now()
         worker.submit(id: 1) { gate.pass() }
         worker.submit(id: 2) {}
         try waitUntilReadable(gate.began.descriptor)
@@ -54,7 +54,7 @@ struct WorkerTests {
         #expect(pending == 2)
         let since = try #require(busySince)
         #expect(since >= before)
-        #expect(since <= BootClock.now())
+        #expect(since <= Instant.now())
 
         gate.goOn.signal()
         #expect(try wait(for: 2, of: worker).map(\.id) == [1, 2])
@@ -80,7 +80,7 @@ struct WorkerTests {
         try waitUntilReadable(ended.event.descriptor)
         var poller = try Poller()
         try poller.add(last.began.descriptor, .readable, token: 1)
-        #expect(try poller.wait(timeout: 0) == [])
+        #expect(try poller.wait(timeout: .zero) == [])
     }
 
     @Test("the worker's thread gets no signals")

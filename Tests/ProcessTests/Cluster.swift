@@ -123,10 +123,10 @@ final class Caller {
     private var heard: [UInt8] = []
 
     init(_ socket: String) throws {
-        stream = try UnixStream.connect(socket, timeout: 5_000_000_000)
+        stream = try UnixStream.connect(socket, until: .now() + .seconds(5))
     }
 
-    private var deadline: Int64 { BootClock.now() + Int64(Program.patience) * 1_000_000 }
+    private var deadline: Instant { .now() + .milliseconds(Program.patience) }
 
     /// Sends as many bytes as possible without waiting.
     func send(_ bytes: [UInt8]) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Paxos
 @testable import Session
 import Testing
@@ -137,9 +138,9 @@ struct FragmentTests {
     func numbers() {
         var town = SessionNetwork.pair()
         let (alpha, beta) = (town.hosts[0].key, town.hosts[1].key)
-        let first = town.hosts[0].sessions.seal([1], to: beta, at: 0).number
-        #expect(town.hosts[0].sessions.seal([1], to: beta, at: 0).number != first)
-        #expect(town.hosts[1].sessions.seal([1], to: alpha, at: 0).number != first)
+        let first = town.hosts[0].sessions.seal([1], to: beta, at: .zero).number
+        #expect(town.hosts[0].sessions.seal([1], to: beta, at: .zero).number != first)
+        #expect(town.hosts[1].sessions.seal([1], to: alpha, at: .zero).number != first)
     }
 
     private func messages(in host: SessionNetwork.Host) -> [[UInt8]] {
@@ -214,14 +215,14 @@ struct ReassemblyTests {
     func contradiction() throws {
         var reassembly = Reassembly()
         var dropped: UInt64 = 0
-        _ = reassembly.add(try #require(fragment(1)), at: 0, dropped: &dropped)
+        _ = reassembly.add(try #require(fragment(1)), at: .zero, dropped: &dropped)
         let other = try #require(fragment(1, of: 4_000))
-        #expect(reassembly.add(other, at: 0, dropped: &dropped) == .contradiction)
+        #expect(reassembly.add(other, at: .zero, dropped: &dropped) == .contradiction)
         let rest = [try #require(fragment(1, place: 1)), try #require(fragment(1, place: 2))]
-        #expect(reassembly.add(rest[0], at: 0, dropped: &dropped) == .waiting)
-        #expect(reassembly.add(rest[0], at: 0, dropped: &dropped) == .waiting)
+        #expect(reassembly.add(rest[0], at: .zero, dropped: &dropped) == .waiting)
+        #expect(reassembly.add(rest[0], at: .zero, dropped: &dropped) == .waiting)
         let whole = [UInt8](repeating: 1, count: 3_000)
-        #expect(reassembly.add(rest[1], at: 0, dropped: &dropped) == .complete(whole))
+        #expect(reassembly.add(rest[1], at: .zero, dropped: &dropped) == .complete(whole))
         #expect(dropped == 0 && reassembly.count == 0)
     }
 
@@ -231,14 +232,14 @@ struct ReassemblyTests {
         var dropped: UInt64 = 0
         for number: UInt64 in 1...5 {
             let first = try #require(fragment(number, of: 2_000))
-            _ = reassembly.add(first, at: 0, dropped: &dropped)
+            _ = reassembly.add(first, at: .zero, dropped: &dropped)
         }
         #expect(dropped == 1 && reassembly.count == 4)
         let second = try #require(fragment(2, of: 2_000, place: 1))
         let whole = [UInt8](repeating: 1, count: 2_000)
-        #expect(reassembly.add(second, at: 0, dropped: &dropped) == .complete(whole))
+        #expect(reassembly.add(second, at: .zero, dropped: &dropped) == .complete(whole))
         let lost = try #require(fragment(1, of: 2_000, place: 1))
-        #expect(reassembly.add(lost, at: 0, dropped: &dropped) == .waiting)
+        #expect(reassembly.add(lost, at: .zero, dropped: &dropped) == .waiting)
     }
 
     @Test("there is room for two of the longest messages")
@@ -247,7 +248,7 @@ struct ReassemblyTests {
         var dropped: UInt64 = 0
         for number: UInt64 in 1...3 {
             let first = try #require(fragment(number, of: Sessions.messageBytesMax))
-            _ = reassembly.add(first, at: 0, dropped: &dropped)
+            _ = reassembly.add(first, at: .zero, dropped: &dropped)
             #expect(dropped == (number == 3 ? 1 : 0))
         }
         #expect(reassembly.count == 2)
@@ -257,10 +258,18 @@ struct ReassemblyTests {
     func patience() throws {
         var reassembly = Reassembly()
         var dropped: UInt64 = 0
-        _ = reassembly.add(try #require(fragment(1)), at: 0, dropped: &dropped)
-        _ = reassembly.add(try #require(fragment(2)), at: 9_999_999_999, dropped: &dropped)
+        _ = reassembly.add(try #require(fragment(1)), at: .zero, dropped: &dropped)
+        _ = reassembly.add(
+            try #require(fragment(2)),
+            at: Instant(nanoseconds: 9_999_999_999),
+            dropped: &dropped
+        )
         #expect(dropped == 0)
-        _ = reassembly.add(try #require(fragment(3)), at: 10_000_000_000, dropped: &dropped)
+        _ = reassembly.add(
+            try #require(fragment(3)),
+            at: Instant(nanoseconds: 10_000_000_000),
+            dropped: &dropped
+        )
         #expect(dropped == 1 && reassembly.count == 2)
     }
 

@@ -3,6 +3,7 @@
 // The datagrams of two hosts with fixed keys. If both sides change alike, they still understand
 // each other, but not hosts of the last release.
 
+import ElectTypes
 import GoldenFile
 import Paxos
 import Testing

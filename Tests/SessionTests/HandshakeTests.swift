@@ -146,11 +146,11 @@ struct HandshakeTests {
             )
         )
         // A suspicion would only find the same host again.
-        town.now += 6_000_000_000
+        town.skip(.seconds(6))
         _ = town.hosts[0].sessions.wake(at: town.now, using: &town.random)
         #expect(town.hosts[0].sessions.openings.isEmpty)
         #expect(town.suspect(1, by: 0).isEmpty)
-        town.now += 24_000_000_000
+        town.skip(.seconds(24))
         #expect(town.suspect(1, by: 0).count == 1)
     }
 
@@ -181,16 +181,19 @@ struct HandshakeTests {
         var town = SessionNetwork("alpha", "beta")
         let start = town.now
         town.begin(0, with: 1)
-        town.now += 30
+        town.skip(Span(nanoseconds: 30))
         town.hand(town.queue.removeFirst())
-        town.now += 40
+        town.skip(Span(nanoseconds: 40))
         town.hand(town.queue.removeFirst())
-        town.now += 50
+        town.skip(Span(nanoseconds: 50))
         town.deliver()
         let ours = try #require(town.hosts[0].established.first)
         let theirs = try #require(town.hosts[1].established.first)
-        #expect(ours.begun == start && ours.established == start + 70)
-        #expect(theirs.begun == start + 30 && theirs.established == start + 120)
+        #expect(ours.begun == start && ours.established == start + Span(nanoseconds: 70))
+        #expect(
+            theirs.begun == start + Span(nanoseconds: 30)
+                && theirs.established == start + Span(nanoseconds: 120)
+        )
     }
 }
 

@@ -146,10 +146,10 @@ struct LifeTests {
         #expect(town.hosts[1].sessions.drops.total == 200)
         // Complete the handshake, so that only the time limit prevents the next one.
         town.hosts[1].sessions.openings = []
-        town.now += 999_999_999
+        town.skip(Span(nanoseconds: 999_999_999))
         forge(from: town.hosts[0].endpoint)
         #expect(begun() == 1)
-        town.now += 1
+        town.skip(Span(nanoseconds: 1))
         forge(from: town.hosts[0].endpoint)
         #expect(begun() == 2)
     }
@@ -161,9 +161,9 @@ struct LifeTests {
         #expect(town.suspect(1, by: 0).isEmpty)
         // Complete the handshake, so that only the time limit prevents the next one.
         town.hosts[0].sessions.openings = []
-        town.now += 999_999_999
+        town.skip(Span(nanoseconds: 999_999_999))
         #expect(town.suspect(1, by: 0).isEmpty)
-        town.now += 1
+        town.skip(Span(nanoseconds: 1))
         #expect(town.suspect(1, by: 0).count == 1)
         town.say("unharmed", from: 0, to: 1)
         town.deliver()
@@ -178,7 +178,7 @@ struct LifeTests {
         town.isLost = { $0.to == beta && $0.kind == .message3 }
         for number in 1...6 {
             // Beta keeps four such half-open handshakes, for five seconds.
-            town.now += 5_000_000_000
+            town.skip(.seconds(5))
             town.begin(0, with: 1)
             town.deliver()
             town.say("\(number)", from: 1, to: 0)

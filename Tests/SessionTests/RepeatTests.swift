@@ -15,9 +15,9 @@ struct RepeatTests {
         var times: [Int64] = []
         town.isLost = { _ in true }
         town.begin(0, with: 1)
-        while let due = town.hosts[0].sessions.deadline, due < start + 2_200_000_000 {
-            times.append((due - start) / 1_000_000)
-            town.pass(.nanoseconds(due - town.now))
+        while let due = town.hosts[0].sessions.deadline, due < start + .milliseconds(2200) {
+            times.append((due - start).wholeMilliseconds)
+            town.pass(due - town.now)
         }
         #expect(times == [10, 30, 70, 150, 310, 630, 1130, 1630, 2130])
         #expect(Set(town.recorded.map(\.bytes)).count == 1)
@@ -34,7 +34,7 @@ struct RepeatTests {
         town.pass(.seconds(1))
         #expect(town.hosts[0].hellos == ["beta: hello 1"])
         // The handshake shows that the peer was alive after the latest message 1.
-        #expect(town.hosts[0].established.allSatisfy { town.now - $0.begun < 5_000_000_000 })
+        #expect(town.hosts[0].established.allSatisfy { town.now - $0.begun < .seconds(5) })
     }
 
     @Test("the same message 1 gets the same message 2 for five seconds, and then none")
@@ -47,10 +47,10 @@ struct RepeatTests {
             return town.queue.removeLast().bytes
         }
         let first = answer()
-        town.now += 4_999_999_999
+        town.skip(Span(nanoseconds: 4_999_999_999))
         #expect(answer() == first)
         #expect(town.hosts[1].sessions.halfOpen.count == 1)
-        town.now += 1
+        town.skip(Span(nanoseconds: 1))
         // The initiator has made a new one since.
         town.hand(question)
         #expect(town.queue.isEmpty)
@@ -64,7 +64,7 @@ struct RepeatTests {
         town.begin(0, with: 1)
         town.hand(town.queue.removeFirst())
         town.hand(town.queue.removeFirst())
-        town.now += 5_000_000_000
+        town.skip(.seconds(5))
         town.deliver()
         #expect(town.hosts[1].established.isEmpty)
         #expect(town.hosts[1].sessions.drops[.noSession] == 1)
@@ -99,7 +99,7 @@ struct RepeatTests {
         town.say("one", from: 0, to: 1)
         town.deliver()
         #expect(town.hosts[1].repeats == 0)
-        town.now += 10_000_000
+        town.skip(.milliseconds(10))
         town.say("two", from: 0, to: 1)
         town.say("three", from: 0, to: 1)
         town.deliver()
@@ -107,7 +107,7 @@ struct RepeatTests {
         #expect(town.hosts[1].heard == ["one", "two", "three"])
         #expect(town.hosts[1].established.count == 1)
         town.isLost = { _ in false }
-        town.now += 10_000_000
+        town.skip(.milliseconds(10))
         town.say("four", from: 0, to: 1)
         town.deliver()
         #expect(town.hosts[0].hellos == ["beta: hello 1"])
@@ -128,7 +128,7 @@ struct RepeatTests {
         town.isLost = { _ in false }
         town.hand(late)
         town.deliver()
-        town.now += 10_000_000
+        town.skip(.milliseconds(10))
         town.say("one", from: 0, to: 1)
         town.deliver()
         town.say("two", from: 0, to: 1)
@@ -184,7 +184,7 @@ struct RepeatTests {
         var chance = SeededRandom(seed: seed &* 77)
         for one in 0..<3 { for other in 0..<3 where one != other { town.begin(one, with: other) } }
         for _ in 0..<400 {
-            town.now += 1_000_000
+            town.skip(.milliseconds(1))
             town.wakeAll()
             guard !town.queue.isEmpty else { continue }
             let packet = town.queue.remove(at: Int(chance.next() % UInt64(town.queue.count)))
@@ -234,11 +234,11 @@ struct RecordingTests {
         let start = town.now
         for packet in recording { town.hand(packet) }
         town.begin(0, with: 1)
-        while town.hosts[1].hellos.isEmpty, town.now < start + 20_000_000_000 {
+        while town.hosts[1].hellos.isEmpty, town.now < start + .seconds(20) {
             for packet in recording { town.hand(packet) }
             town.pass(.milliseconds(10))
         }
-        #expect(town.now < start + 5_000_000_000)
+        #expect(town.now < start + .seconds(5))
     }
 
     /// Two members that send messages every five seconds for more than an hour. In that time the
@@ -273,7 +273,7 @@ struct RecordingTests {
             }
             town.hand(packet)
             town.queue = []
-            town.now += 1_000_000
+            town.skip(.milliseconds(1))
         }
         for (host, old) in zip(town.hosts, before) {
             #expect(host.heard.count == old.0)

@@ -39,7 +39,7 @@ struct SessionNetwork {
     }
 
     var hosts: [Host] = []
-    var now: Int64 = 1_000_000_000
+    var now = Instant.zero + .seconds(1)
     var queue: [Packet] = []
     /// All packets that were ever sent, as an attacker can record them.
     private(set) var recorded: [Packet] = []
@@ -180,12 +180,11 @@ struct SessionNetwork {
     }
 
     /// Delivers packets while time passes, and wakes each host at its deadline.
-    mutating func pass(_ duration: Duration) {
-        let (seconds, attoseconds) = duration.components
-        let end = now + seconds * 1_000_000_000 + attoseconds / 1_000_000_000
+    mutating func pass(_ duration: Span) {
+        let end = now + duration
         deliver()
         while true {
-            let due = hosts.compactMap(\.sessions.deadline).min() ?? .max
+            let due = hosts.compactMap(\.sessions.deadline).min() ?? .never
             guard due <= end else { break }
             now = max(now, due)
             wakeAll()
@@ -194,8 +193,11 @@ struct SessionNetwork {
         now = end
     }
 
+    /// Moves the clock, and wakes no host.
+    mutating func skip(_ span: Span) { now = now + span }
+
     mutating func wakeAll() {
-        for host in hosts.indices where (hosts[host].sessions.deadline ?? .max) <= now {
+        for host in hosts.indices where (hosts[host].sessions.deadline ?? .never) <= now {
             carryOut(hosts[host].sessions.wake(at: now, using: &random), at: host)
         }
     }

@@ -150,7 +150,7 @@ struct StrangerTests {
         #expect(town.hosts[0].established.count == 1)
         #expect(town.hosts[0].sessions.halfOpen.count == 63)
         // After five seconds all of these handshakes are forgotten.
-        town.now += 5_000_000_000
+        town.skip(.seconds(5))
         play(from: source)
         #expect(town.hosts[0].sessions.halfOpen.count == 1)
     }
@@ -173,7 +173,7 @@ struct StrangerTests {
         for host in 1...3 {
             town.begin(host, with: 0)
             town.deliver()
-            town.now += 1_000
+            town.skip(.microseconds(1))
         }
         town.say("me again", from: 2, to: 0)
         town.deliver()

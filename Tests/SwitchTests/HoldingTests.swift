@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Control
 import Testing
 
@@ -27,48 +28,59 @@ struct HoldingTests {
         "by default units are stopped in the last third of the lease, and killed at its end"
     )
     func third() throws {
-        let holding = try #require(Holding(page(), guardTime: nil, now: 1_000))
-        #expect(holding.stopAt == 1_600)
-        #expect(holding.killAt == 1_788)
+        let holding = try #require(Holding(page(), stopGuard: nil, now: Instant(1_000)))
+        #expect(holding.stopAt == Instant(1_600))
+        #expect(holding.killAt == Instant(1_788))
         #expect(holding.epoch == 7)
-        #expect(Holding(page(), guardTime: nil, now: 1_787) != nil)
-        #expect(Holding(page(), guardTime: nil, now: 1_788) == nil)
+        #expect(Holding(page(), stopGuard: nil, now: Instant(1_787)) != nil)
+        #expect(Holding(page(), stopGuard: nil, now: Instant(1_788)) == nil)
     }
 
     @Test("StopGuard= replaces the default")
     func configured() throws {
-        let holding = try #require(Holding(page(), guardTime: 90, now: 1_000))
-        #expect(holding.stopAt == 1_810)
-        #expect(holding.killAt == 1_870)
-        #expect(try #require(Holding(page(), guardTime: 0, now: 1_899)).killAt == 1_900)
-        #expect(Holding(page(), guardTime: 0, now: 1_900) == nil)
+        let holding = try #require(
+            Holding(page(), stopGuard: Span(nanoseconds: 90), now: Instant(1_000))
+        )
+        #expect(holding.stopAt == Instant(1_810))
+        #expect(holding.killAt == Instant(1_870))
+        #expect(
+            try #require(Holding(page(), stopGuard: Span(nanoseconds: 0), now: Instant(1_899)))
+                .killAt == Instant(1_900)
+        )
+        #expect(Holding(page(), stopGuard: Span(nanoseconds: 0), now: Instant(1_900)) == nil)
     }
 
     @Test("at most three fifths of the lease are used, so that one late heartbeat stops no unit")
     func tooLong() throws {
-        #expect(try #require(Holding(page(), guardTime: 900, now: 1_000)).stopAt == 1_360)
-        #expect(try #require(Holding(page(), guardTime: .max, now: 0)).stopAt == 1_360)
+        #expect(
+            try #require(Holding(page(), stopGuard: Span(nanoseconds: 900), now: Instant(1_000)))
+                .stopAt == Instant(1_360)
+        )
+        #expect(
+            try #require(Holding(page(), stopGuard: Span(nanoseconds: .max), now: Instant(0)))
+                .stopAt == Instant(1_360)
+        )
     }
 
     @Test("killing begins at most 250 ms before the end of a long lease")
     func longLease() throws {
         var page = page()
         page.validUntil = 60_000_001_000
-        let holding = try #require(Holding(page, guardTime: nil, now: 1_000))
-        #expect(holding.stopAt == 40_000_001_000)
-        #expect(holding.killAt == 59_750_001_000)
+        let holding = try #require(Holding(page, stopGuard: nil, now: Instant(1_000)))
+        #expect(holding.stopAt == Instant(40_000_001_000))
+        #expect(holding.killAt == Instant(59_750_001_000))
     }
 
     @Test("only a leader has a lease", arguments: [LeaseAnswer.unsure, .follower, .closed])
     func others(_ answer: LeaseAnswer) {
-        #expect(Holding(page(answer), guardTime: nil, now: 1_000) == nil)
+        #expect(Holding(page(answer), stopGuard: nil, now: Instant(1_000)) == nil)
     }
 
     @Test("a page that was written after its own end counts as no lease")
     func backwards() {
         var page = page()
         page.writtenAt = 5_000
-        #expect(Holding(page, guardTime: nil, now: 2_000) == nil)
-        #expect(Holding(page, guardTime: nil, now: 1_800)?.stopAt == 1_900)
+        #expect(Holding(page, stopGuard: nil, now: Instant(2_000)) == nil)
+        #expect(Holding(page, stopGuard: nil, now: Instant(1_800))?.stopAt == Instant(1_900))
     }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 @testable import electd_switch
 
 /// A host around the real supervisor: its files, its daemon, and a systemd that does things late and
@@ -20,7 +22,7 @@ struct ModelHost {
     static let follower = "follow.service"
     static let members = [job, mount, promotion]
     private static let leaderUnits = members + [timed]
-    private static let tick: Int64 = 250_000_000
+    private static let tick = Span.milliseconds(250)
 
     var seen = Observation()
     var hasFaults = true
@@ -31,8 +33,8 @@ struct ModelHost {
     private(set) var isPrimary = false
 
     private var chance: Chance
-    private var supervisor = Supervisor(holdLimit: 90_000_000_000)
-    private var now: Int64 = 1
+    private var supervisor = Supervisor(holdLimit: .seconds(90))
+    private var now = Instant(1)
     private var epoch: UInt64 = 0
     private var handsOver = false
     private var isCutOff = false
@@ -62,7 +64,7 @@ struct ModelHost {
     }
 
     mutating func advance() {
-        now += Self.tick
+        now = now + Self.tick
         runDaemon()
         runCompanion()
         runSystemd()
@@ -73,7 +75,7 @@ struct ModelHost {
     }
 
     private mutating func require(_ holds: Bool, _ promise: String) {
-        if !holds { violations.append("tick \(now / Self.tick): \(promise)") }
+        if !holds { violations.append("after \(now - Instant.zero): \(promise)") }
     }
 
     private mutating func runDaemon() {
@@ -88,8 +90,8 @@ struct ModelHost {
         if let lease = seen.lease, lease.killAt <= now { return follow() }
         if !isCutOff || seen.lease == nil {
             seen.lease = Holding(
-                stopAt: now + 2 * Self.tick,
-                killAt: now + 4 * Self.tick,
+                stopAt: now + Self.tick * 2,
+                killAt: now + Self.tick * 4,
                 epoch: epoch
             )
         }
@@ -132,7 +134,7 @@ struct ModelHost {
 
     private mutating func crash() {
         reached.insert("crashed")
-        (supervisor, requests) = (Supervisor(holdLimit: 90_000_000_000), [])
+        (supervisor, requests) = (Supervisor(holdLimit: .seconds(90)), [])
         (seen.hold, seen.units) = (.none, [:])
     }
 
@@ -160,7 +162,7 @@ struct ModelHost {
                     "\(unit) runs for another leader"
                 )
             }
-            now += 1
+            now.nanoseconds += 1
             seen.files.grants[side] = Grant(epoch: epoch, since: UInt64(now))
         case .close(let side): seen.files.grants[side] = nil
         case .start(let unit): requests.append((unit, "start"))

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Control
 import Glibc
 import Testing
@@ -9,11 +10,14 @@ import Testing
 @Suite("the supervisor of the units")
 struct SupervisorTests {
     private let target = Side.leader.target
-    private let second: Int64 = 1_000_000_000
+    private func second(_ count: Int) -> Instant { .zero + .seconds(count) }
 
     /// A leader on which these members run.
     private func leading(_ members: [String: UnitFacts]) -> Observation {
-        var seen = Observation(lease: Holding(stopAt: .max, killAt: .max, epoch: 7), hold: .held)
+        var seen = Observation(
+            lease: Holding(stopAt: .never, killAt: .never, epoch: 7),
+            hold: .held
+        )
         seen.set = UnitSet(
             members.merging([target: UnitFacts(needs: members.keys.sorted())]) { $1 }
         )
@@ -25,8 +29,8 @@ struct SupervisorTests {
     }
 
     private func step(_ seen: Observation) -> [Supervisor.Action] {
-        var supervisor = Supervisor(holdLimit: 90 * second)
-        return supervisor.step(seen, at: 0)
+        var supervisor = Supervisor(holdLimit: .seconds(90))
+        return supervisor.step(seen, at: .zero)
     }
 
     @Test("with late, failed and reordered jobs and with crashes, units end in time and run again")
@@ -77,9 +81,9 @@ struct SupervisorTests {
         ])
         (seen.hold, seen.files.grants) = (.letGo, [:])
         seen.units["a.service"]?.active = "activating"
-        var supervisor = Supervisor(holdLimit: 90 * second)
-        #expect(supervisor.step(seen, at: 0) == [])
-        #expect(supervisor.step(seen, at: 10 * second).first == .stop(target, alone: false))
+        var supervisor = Supervisor(holdLimit: .seconds(90))
+        #expect(supervisor.step(seen, at: .zero) == [])
+        #expect(supervisor.step(seen, at: second(10)).first == .stop(target, alone: false))
     }
 
     @Test(
@@ -89,19 +93,19 @@ struct SupervisorTests {
         var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts(before: ["a.service"])])
         (seen.isEnding, seen.files.grants) = (true, [:])
         seen.units[Observation.shutdown] = UnitState(job: "start")
-        var supervisor = Supervisor(holdLimit: 90 * second)
+        var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(
-            supervisor.step(seen, at: 0) == [
+            supervisor.step(seen, at: .zero) == [
                 .stop(target, alone: true), .stop("a.service", alone: true),
             ]
         )
         (seen.units[target], seen.units["a.service"]) = (nil, nil)
         #expect(
-            supervisor.step(seen, at: second) == [
+            supervisor.step(seen, at: second(1)) == [
                 .stop("b.mount", alone: true), .list(["b.mount"]),
             ]
         )
-        #expect(supervisor.step(seen, at: 96 * second).suffix(2) == [.list(nil), .exit])
+        #expect(supervisor.step(seen, at: second(96)).suffix(2) == [.list(nil), .exit])
     }
 
     @Test("a unit that was stopped by hand is reported, but is not started and is not a failure")
@@ -115,12 +119,12 @@ struct SupervisorTests {
 
     @Test("a unit that was stopped before it joined starts once, but a finished task does not")
     func joined() {
-        var supervisor = Supervisor(holdLimit: 90 * second)
-        #expect(supervisor.step(leading([:]), at: 0) == [])
+        var supervisor = Supervisor(holdLimit: .seconds(90))
+        #expect(supervisor.step(leading([:]), at: .zero) == [])
         var seen = leading(["a.service": UnitFacts(), "task.service": UnitFacts(isOneshot: true)])
         for unit in seen.set.leader.units { seen.units[unit]?.active = "inactive" }
-        #expect(supervisor.step(seen, at: second) == [.start("a.service")])
-        #expect(supervisor.step(seen, at: 9 * second) == [])
+        #expect(supervisor.step(seen, at: second(1)) == [.start("a.service")])
+        #expect(supervisor.step(seen, at: second(9)) == [])
     }
 
     @Test("a follower stops a stray unit, unless it ran before an upgrade")

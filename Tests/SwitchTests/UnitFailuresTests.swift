@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Testing
 
 @testable import electd_switch
 
 @Suite struct UnitFailuresTests {
-    private static let second: Int64 = 1_000_000_000
-
     /// The seconds in which the host is not ready with `MoveAfter=3s`. It leads until the first one.
     private func unready(_ state: (Int) -> UnitState) -> [Int] {
-        var failures = UnitFailures(moveAfter: 3 * Self.second)
+        var failures = UnitFailures(moveAfter: .seconds(3))
         var seen = Observation()
         seen.set = UnitSet([
             Side.leader.target: UnitFacts(dependents: ["job.service"], needs: ["job.service"]),
@@ -19,7 +18,7 @@ import Testing
         seen.isCurrent = true
         return (0..<400).filter { time in
             seen.units["job.service"] = state(time)
-            if failures.step(seen, at: Int64(time) * Self.second) == nil { return false }
+            if failures.step(seen, at: .zero + .seconds(time)) == nil { return false }
             seen.files.grants[.leader] = nil
             return true
         }

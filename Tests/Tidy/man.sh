@@ -351,8 +351,8 @@ plain man/electd.conf.5 >"$work/text"
     code Config | sed -n \
         -e 's/.*\(clusterKeyPath\|stateDirectory\|runtimeDirectory\|defaultPath\) = "\(.*\)"/\2/p' \
         -e 's/.*public var priority = \([0-9]*\)$/Default: \1./p' \
-        -e 's/.*public var restartGrace = Duration.seconds(\([0-9]*\))/\1s/p' \
-        -e 's/.*public var \(lease\|heartbeat\) = Duration.milliseconds(\([0-9]*\))/\2ms/p' \
+        -e 's/.*public var restartGrace = Span.seconds(\([0-9]*\))/\1s/p' \
+        -e 's/.*public var \(lease\|heartbeat\) = Span.milliseconds(\([0-9]*\))/\2ms/p' \
         -e 's/.*defaultListen = \["\(.*\)", "\(.*\)"\].*/\1 \2/p'
 } >"$work/defaults"
 while read -r default; do

@@ -61,7 +61,7 @@ struct History: ~Copyable {
     }
 
     private mutating func setClock(_ seconds: Int, at now: Instant) {
-        func uptime(_ at: Instant) -> Int { Int(at.nanoseconds / 1_000_000_000) }
+        func uptime(_ at: Instant) -> Int { Int((at - Instant.zero).wholeSeconds) }
         let old = bootTime
         let new = seconds - uptime(now)
         bootTime = new
@@ -253,5 +253,5 @@ struct DecreeChange {
 
 /// As electctl writes it: `5min`.
 private func timeSpan(_ milliseconds: some BinaryInteger) -> String {
-    Duration.milliseconds(Int64(clamping: milliseconds)).timeSpan
+    Span.milliseconds(milliseconds).timeSpan
 }

@@ -51,7 +51,7 @@ struct RecordWriter: ~Copyable {
     /// The watchdog checks this: the worker thread should always run.
     var isAlive: Bool { worker.isAlive }
 
-    var busySince: Instant? { worker.busySince.map(Instant.init(nanoseconds:)) }
+    var busySince: Instant? { worker.busySince }
 
     var isBusy: Bool { underWay != nil }
 
@@ -90,7 +90,7 @@ struct RecordWriter: ~Copyable {
             } else if completion.id != Self.mirrorJob {
                 outcomes.append(.stored(RecordID(completion.id)))
                 underWay = nil
-                syncs.note(Span(nanoseconds: completion.durationNanoseconds))
+                syncs.note(completion.duration)
                 mirrorAt = .now() + Self.quiet
             }
         }

@@ -32,10 +32,10 @@ struct AddressBook {
 
     /// The most addresses of a name that are used. More are probably a mistake.
     static let addressesMax = 4
-    static let refresh = Span.milliseconds(60_000)
+    static let refresh = Span.seconds(60)
     /// The time after a first failure. It doubles up to `refresh`.
-    static let retry = Span.milliseconds(1_000)
-    static let searchInterval = Span.milliseconds(1_000)
+    static let retry = Span.seconds(1)
+    static let searchInterval = Span.seconds(1)
 
     init() {}
 

@@ -44,7 +44,7 @@ struct Network: ~Copyable {
 
     let remarks: [String]
 
-    private static let zoneInterval = Span.milliseconds(5_000)
+    private static let zoneInterval = Span.seconds(5)
 
     /// - Parameter hosts: the addresses of `listen` as configured, without ports.
     init(
@@ -143,7 +143,7 @@ struct Network: ~Copyable {
         let effects = sessions.receive(
             datagram,
             from: source,
-            at: now.nanoseconds,
+            at: now,
             using: &random
         )
         notices.note(before, sessions.drops, from: source, at: now)
@@ -192,11 +192,11 @@ struct Network: ~Copyable {
             bytes,
             number: firstNumber &+ envelope.number,
             to: key,
-            at: now.nanoseconds
+            at: now
         )
         send(sealed.outgoing)
         if envelope.doubtsSession {
-            carryOut(sessions.suspect(key, at: now.nanoseconds, using: &random))
+            carryOut(sessions.suspect(key, at: now, using: &random))
         }
     }
 
@@ -205,7 +205,7 @@ struct Network: ~Copyable {
         otherNumber += 1
         let number = firstNumber &- otherNumber
         let key = node.key
-        send(sessions.seal(bytes, number: number, to: key, at: now.nanoseconds).outgoing)
+        send(sessions.seal(bytes, number: number, to: key, at: now).outgoing)
     }
 
     /// Returns a message for each invalid address.
@@ -230,10 +230,10 @@ struct Network: ~Copyable {
         if let key = contact.node?.key {
             sessions.setEndpoints(endpoints, of: key)
             guard sessions.session(with: key) == nil else { return }
-            carryOut(sessions.begin(at: [], expecting: key, at: now.nanoseconds, using: &random))
+            carryOut(sessions.begin(at: [], expecting: key, at: now, using: &random))
         } else if !endpoints.isEmpty {
             carryOut(
-                sessions.begin(at: endpoints, expecting: nil, at: now.nanoseconds, using: &random)
+                sessions.begin(at: endpoints, expecting: nil, at: now, using: &random)
             )
         }
     }
@@ -280,13 +280,12 @@ struct Network: ~Copyable {
     var listening: [String] { ports.map { "\($0.local)" } }
 
     var deadline: Instant? {
-        let session = sessions.deadline.map { Instant(nanoseconds: $0) }
-        return earlier(earlier(session, book.deadline), lookAtZones)
+        earlier(earlier(sessions.deadline, book.deadline), lookAtZones)
     }
 
     mutating func wake(at now: Instant) {
-        if let due = sessions.deadline, due <= now.nanoseconds {
-            carryOut(sessions.wake(at: now.nanoseconds, using: &random))
+        if let due = sessions.deadline, due <= now {
+            carryOut(sessions.wake(at: now, using: &random))
         }
         if let due = book.deadline, due <= now { lookUp(at: now) }
     }
@@ -297,7 +296,7 @@ struct Network: ~Copyable {
     }
 
     mutating func replaceRing(_ ring: KeyRing, at now: Instant) {
-        carryOut(sessions.replaceRing(ring, at: now.nanoseconds, using: &random))
+        carryOut(sessions.replaceRing(ring, at: now, using: &random))
     }
 
     mutating func dueNotices(at now: Instant) -> [String] { notices.due(at: now) }

@@ -103,7 +103,7 @@ struct PeerMeasurements {
     func results(for members: [NodeID], me: NodeID) -> [MeasuredHost] {
         func ways(_ trips: [ProbeReply.Trip]) -> [Way] {
             trips.filter { members.contains($0.node) }.map { trip in
-                Way(to: trip.node.name, roundTrip: UInt64(clamping: trip.span.nanoseconds))
+                Way(to: trip.node.name, roundTrip: UInt64(trip.span))
             }
         }
         return members.map { node in

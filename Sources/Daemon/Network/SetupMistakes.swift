@@ -23,7 +23,7 @@ struct Obstacle: Equatable {
     var seenAt: Instant
 
     /// How long an obstacle is reported after it was last seen.
-    static let life = Span.milliseconds(60_000)
+    static let life = Span.seconds(60)
 
     func isOver(at now: Instant) -> Bool { seenAt + Self.life <= now }
 
@@ -181,7 +181,7 @@ struct DropNotices {
     private var quietUntil = Instant.zero
     private(set) var otherKeySender: (source: SocketAddress, at: Instant)?
 
-    static let interval = Span.milliseconds(10_000)
+    static let interval = Span.seconds(10)
 
     init() {}
 
@@ -235,8 +235,8 @@ struct JoinNotice {
     private var sayAt: Instant?
 
     /// The time before the first warning, because the other host may still be starting.
-    static let patience = Span.milliseconds(3_000)
-    static let interval = Span.milliseconds(60_000)
+    static let patience = Span.seconds(3)
+    static let interval = Span.seconds(60)
 
     init() {}
 

@@ -77,24 +77,23 @@ struct FileWatcher {
     private let files: [WatchedFile]
     private let results: CheckResults
     private var reported: [WatchedFile.State]
-    private var checkAt: Int64
+    private var checkAt: Instant
     /// It grows, because each check wakes the worker.
     private var interval = Self.intervalMin
 
-    /// In nanoseconds.
-    static let intervalMin: Int64 = 5_000_000_000
-    static let intervalMax: Int64 = 60_000_000_000
+    static let intervalMin = Span.seconds(5)
+    static let intervalMax = Span.seconds(60)
 
-    init(_ files: [WatchedFile], at now: Int64) {
+    init(_ files: [WatchedFile], at now: Instant) {
         self.files = files
         results = CheckResults()
         reported = files.map { _ in .unchanged }
         checkAt = now + interval
     }
 
-    mutating func look(at now: Int64) -> Worker.Job? {
+    mutating func look(at now: Instant) -> Worker.Job? {
         guard checkAt <= now, results.begin() else { return nil }
-        interval = min(2 * interval, Self.intervalMax)
+        interval = min(interval * 2, Self.intervalMax)
         checkAt = now + interval
         let (files, results) = (files, results)
         return { () throws(SystemError) in results.end(files.map { $0.check() }) }

@@ -79,21 +79,11 @@ struct LeasePage: ~Copyable {
         let sequence = mapping.load32(at: LeasePageLayout.sequenceOffset, .acquire)
         guard sequence & 1 == 0, let decided, decided.leader == node else { return nil }
         let found = standing
-        let written = Instant(nanoseconds: Int64(clamping: found.writtenAt))
-        var expected = Self.fields(
-            Answer(
-                standing: .leader,
-                decree: decided,
-                validUntil: Instant(nanoseconds: Int64(clamping: found.validUntil))
-            ),
-            as: .leader,
-            of: identity,
-            at: written
-        )
-        expected.validUntil = found.validUntil
+        let deadline = Instant(found.validUntil)
+        let answer = Answer(standing: .leader, decree: decided, validUntil: deadline)
+        var expected = Self.fields(answer, as: .leader, of: identity, at: Instant(found.writtenAt))
         guard found.clock.agrees(with: expected.clock) else { return nil }
         (expected.timeNamespace, expected.clockShift) = (found.timeNamespace, found.clockShift)
-        let deadline = Instant(nanoseconds: Int64(clamping: found.validUntil))
         return found == expected && now < deadline ? deadline : nil
     }
 
@@ -121,10 +111,8 @@ struct LeasePage: ~Copyable {
     /// This happens ten times a second, so only two fields are written.
     private func renew(until end: Instant, at now: Instant) {
         let odd = beginWriting()
-        let end = UInt64(clamping: end.nanoseconds)
-        mapping.store64(end, at: LeasePageLayout.validUntilOffset, .relaxed)
-        let written = UInt64(clamping: now.nanoseconds)
-        mapping.store64(written, at: LeasePageLayout.writtenAtOffset, .relaxed)
+        mapping.store64(UInt64(end), at: LeasePageLayout.validUntilOffset, .relaxed)
+        mapping.store64(UInt64(now), at: LeasePageLayout.writtenAtOffset, .relaxed)
         mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)
     }
 
@@ -157,8 +145,8 @@ struct LeasePage: ~Copyable {
             bootID: identity.bootID,
             epoch: decree?.epoch ?? 0,
             decree: decree?.slot ?? 0,
-            validUntil: UInt64(clamping: answer.validUntil.nanoseconds),
-            writtenAt: UInt64(clamping: now.nanoseconds),
+            validUntil: UInt64(answer.validUntil),
+            writtenAt: UInt64(now),
             leader: answer.standing == .unsure ? "" : decree?.leader.name ?? "",
             selfName: identity.name,
             clusterID: (decree?.cluster ?? .none).bytes,

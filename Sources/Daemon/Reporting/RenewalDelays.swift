@@ -13,7 +13,7 @@ struct RenewalDelays {
 
     /// A delay that is longer than this and than the lease is an outage. It says nothing about the
     /// lease to set.
-    private static let outage = Span.milliseconds(5000)
+    private static let outage = Span.seconds(5)
     private static let hour: Int64 = 3_600_000_000_000
 
     mutating func note(_ answer: Answer, renewedAt: Instant, at now: Instant) {

@@ -28,11 +28,7 @@ final class ServiceManager {
 
     init(_ notifier: Notifier = Notifier()) {
         self.notifier = notifier
-        interval = notifier.watchdogInterval.map { wanted in
-            let (seconds, attoseconds) = wanted.components
-            let nanoseconds: Int64 = seconds * 1_000_000_000 + attoseconds / 1_000_000_000
-            return Span.microseconds(nanoseconds / 2000)
-        }
+        interval = notifier.watchdogInterval.map { $0 / 2 }
     }
 
     var deadline: Instant? { interval.map { _ in feedAt } }
@@ -75,7 +71,7 @@ final class ServiceManager {
     func stopping(within span: Span) {
         guard !isStopping else { return }
         isStopping = true
-        let microseconds = span.nanoseconds / 1_000 + 1_000_000
+        let microseconds = (span + .seconds(1)).wholeMicroseconds
         notifier.say("STOPPING=1", "EXTEND_TIMEOUT_USEC=\(microseconds)")
     }
 }

@@ -55,7 +55,7 @@ struct StatusReport {
             epoch: decree?.epoch ?? 0,
             decree: decree?.slot ?? 0,
             bootID: bootID,
-            validUntil: UInt64(clamping: answer.validUntil.nanoseconds)
+            validUntil: UInt64(answer.validUntil)
         )
     }
 
@@ -70,7 +70,7 @@ struct StatusReport {
         let known = answer.decree.map { facts(of: $0) }
         let reason = lasting.reason ?? explanation(view, obstacle, at: now)
         var reply = lasting.reply
-        reply.validUntil = UInt64(clamping: answer.validUntil.nanoseconds)
+        reply.validUntil = UInt64(answer.validUntil)
         return Status(
             version: version,
             cluster: known?.decree.state.name ?? clusterName,
@@ -79,14 +79,14 @@ struct StatusReport {
             answer: reply,
             sequence: sequence,
             since: timestamp(unixSeconds: lasting.sinceTime),
-            sinceBoottime: UInt64(clamping: lasting.since.nanoseconds),
+            sinceBoottime: UInt64(lasting.since),
             quorum: Status.Quorum(
                 needed: view.needed,
                 reachable: view.reachable,
                 voters: known?.decree.quorum.voters.count ?? 0
             ),
             members: known.map { members($0, view) } ?? [],
-            pausedUntil: view.pauseLeft.map { UInt64(clamping: (now + $0).nanoseconds) } ?? 0,
+            pausedUntil: view.pauseLeft.map { UInt64(now + $0) } ?? 0,
             cause: reason.word,
             text: reason.sentence + Self.waiting(view)
         )
@@ -96,7 +96,7 @@ struct StatusReport {
         let key = AnswerKey(answer)
         if let last, last.key == key {
             // The wall clock may have been set since. One second is rounding.
-            let started = wallClock() - Int((now - last.since).nanoseconds / 1_000_000_000)
+            let started = wallClock() - Int((now - last.since).wholeSeconds)
             if abs(started - last.sinceTime) > 1 { self.last?.sinceTime = started }
             return self.last ?? last
         }
@@ -139,7 +139,7 @@ struct StatusReport {
         for (index, member) in known.decree.state.members.enumerated() {
             guard let seen = view.members.first(where: { $0.id == member.id }) else { continue }
             members[index].reachable = seen.isReachable
-            members[index].lastHeard = seen.heardAt.map { UInt64(clamping: $0.nanoseconds) }
+            members[index].lastHeard = seen.heardAt.map(UInt64.init)
         }
         return members
     }
@@ -196,7 +196,7 @@ struct StatusReport {
         }
         // The last leader may lead in spite of a pause, so the other voters do not matter.
         if let left = view.pauseLeft, let leader = view.decree?.leader, leader.name != name {
-            let seconds = left.nanoseconds / 1_000_000_000
+            let seconds = left.wholeSeconds
             return (
                 "paused",
                 "paused for another \(seconds) s: only \(leader), which led last, may lead; next: "
@@ -301,7 +301,7 @@ extension View {
         var parts: [String] = []
         // The shortest silence, which is true for all of them.
         if let last = heard.compactMap(\.heardAt).max() {
-            let seconds = max(0, (now - last).nanoseconds / 1_000_000_000)
+            let seconds = max(0, (now - last).wholeSeconds)
             parts.append("\(names(heard)) silent for \(seconds) s")
         }
         if !deaf.isEmpty {

@@ -81,12 +81,12 @@ struct TimingReport {
             lease: settings.lease,
             heartbeat: settings.heartbeat,
             roundTrip: roundTrips.max() ?? .zero,
-            stopGuard.map { .stopGuard($0.nanoseconds) } ?? .standard
+            stopGuard.map { .stopGuard($0) } ?? .standard
         )
     }
 
     private func bound(_ name: String, _ formula: String, _ span: Span) -> Bound {
-        Bound(name: name, formula: formula, time: UInt64(clamping: span.nanoseconds))
+        Bound(name: name, formula: formula, time: UInt64(span))
     }
 }
 
@@ -116,8 +116,8 @@ struct Measurements {
         return Measured(
             name: name,
             count: spans.count,
-            typical: spans.isEmpty ? nil : UInt64(clamping: sorted[spans.count / 2].nanoseconds),
-            worst: sorted.last.map { UInt64(clamping: $0.nanoseconds) }
+            typical: spans.isEmpty ? nil : UInt64(sorted[spans.count / 2]),
+            worst: sorted.last.map(UInt64.init)
         )
     }
 }

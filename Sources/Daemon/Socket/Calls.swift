@@ -8,7 +8,7 @@ internal import Linux
 internal import Paxos
 
 extension ControlServer {
-    private static let keyTrial = Span.milliseconds(1_000)
+    private static let keyTrial = Span.seconds(1)
 
     func begin(_ call: Call, of connection: Connection) {
         let now = Instant.now()
@@ -20,7 +20,7 @@ extension ControlServer {
             say(StatusReply(status: host.status(at: now)).reply(), to: connection)
         case .waitLeader(let wait):
             let until = deadline(wait.timeoutMilliseconds, from: now)
-            if wait.isSatisfied(by: host.leader(at: now), now: UInt64(clamping: now.nanoseconds)) {
+            if wait.isSatisfied(by: host.leader(at: now), now: UInt64(now)) {
                 say(host.leaderBytes(at: now), to: connection)
             } else {
                 connection.waitsFor = .leader(wait, until: until)
@@ -37,7 +37,7 @@ extension ControlServer {
                 objection: transfer.objection,
                 .transfer(from: host.leader(at: now).leader ?? ""),
                 of: connection,
-                until: deadline(transfer.timeoutMilliseconds ?? 0, from: now)
+                until: deadline(transfer.timeoutMilliseconds, from: now)
             )
         case .change(let asked):
             begin(
@@ -47,7 +47,7 @@ extension ControlServer {
                     ?? asked.change.objection(among: host.status(at: now).members),
                 .change,
                 of: connection,
-                until: deadline(asked.timeoutMilliseconds ?? 0, from: now)
+                until: deadline(asked.timeoutMilliseconds, from: now)
             )
         case .getHistory(let limit):
             say(host.historyBytes(limit: Int(clamping: limit ?? .max)), to: connection)
@@ -167,9 +167,7 @@ extension ControlServer {
             }
             guard case .leader(let wait, _) = connection.waitsFor else { continue }
             let now = Instant.now()
-            let answer = host.leader(at: now)
-            let time = UInt64(clamping: now.nanoseconds)
-            guard wait.isSatisfied(by: answer, now: time) else { continue }
+            guard wait.isSatisfied(by: host.leader(at: now), now: UInt64(now)) else { continue }
             finish(connection, host.leaderBytes(at: now))
         }
     }
@@ -221,10 +219,9 @@ extension ControlServer {
         }
     }
 
-    /// Returns nil for 0 and for times beyond the clock's range.
-    private func deadline(_ milliseconds: UInt64, from now: Instant) -> Instant? {
-        guard milliseconds > 0, milliseconds < UInt64(Int64.max / 1_000_000) else { return nil }
-        return now + .milliseconds(milliseconds)
+    /// A call without a timeout, or with 0, waits forever.
+    private func deadline(_ milliseconds: UInt64?, from now: Instant) -> Instant? {
+        milliseconds.flatMap { $0 > 0 ? now + .milliseconds($0) : nil }
     }
 }
 

@@ -51,7 +51,7 @@ final class Connection {
 
     /// With more unread bytes, the connection is closed.
     static let outputMax = 256 << 10
-    static let patience = Span.milliseconds(10_000)
+    static let patience = Span.seconds(10)
 
     init(token: UInt64, user: UInt32?, stream: consuming UnixStream) {
         self.token = token

@@ -335,7 +335,7 @@ extension ControlServer {
     static let reserve = 16
     static let acceptsPerTurn = 64
     static let acceptPause = Span.milliseconds(250)
-    static let quiet = Span.milliseconds(60_000)
+    static let quiet = Span.seconds(60)
 
     /// Programs beyond `acceptsPerTurn` follow in the next turn, because the poller is
     /// level-triggered.

@@ -52,10 +52,10 @@ extension ControlServer {
     }
 
     /// How long the daemon waits for killed units when it stops.
-    static let killLimit = Span.milliseconds(5_000)
+    static let killLimit = Span.seconds(5)
     private static let unitsLook = Span.milliseconds(5)
     /// Clients try to connect every 100 ms.
-    private static let returnLimit = Span.milliseconds(1_000)
+    private static let returnLimit = Span.seconds(1)
 
     /// Must be called at the start of a run that continues the lease of the last one.
     func expectHolders(at now: Instant) {
@@ -159,7 +159,7 @@ extension ControlServer {
             epoch: epoch,
             bootID: answer.bootID,
             validUntil: answer.validUntil,
-            letGoBy: phase.until.map { UInt64(clamping: $0.nanoseconds) }
+            letGoBy: phase.until.map(UInt64.init)
         )
         connection.waitsFor = .hold(phase)
         switch phase {

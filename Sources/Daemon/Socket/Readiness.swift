@@ -3,6 +3,7 @@
 internal import Config
 internal import Control
 internal import Election
+internal import Linux
 
 /// Decides from the statements of local programs whether this host is ready.
 ///
@@ -35,9 +36,9 @@ struct Readiness {
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
 
-    private static let waits = Span.milliseconds(2_000)...Span.milliseconds(60_000)
+    private static let waits = Span.seconds(2)...Span.seconds(60)
     /// A failure within this time after the last one is a relapse.
-    private static let memory = Span.milliseconds(600_000)
+    private static let memory = Span.seconds(600)
     private static let reasonLimit = 200
 
     /// When `update` must be called even if nothing happens.
@@ -53,7 +54,7 @@ struct Readiness {
         for condition in new.conditions where isWorking && !settings.conditions.contains(condition)
         {
             let grace = condition.kind == .program ? ReadySettings.grace : new.validity
-            statements.append(Statement(name: condition.name, until: now + grace.span))
+            statements.append(Statement(name: condition.name, until: now + grace))
         }
         settings = new
         statements = statements.filter { counts($0.name) }
@@ -98,7 +99,7 @@ struct Readiness {
         if phase == .failing { phase = .recovering(until: now + wait) }
         if case .recovering(let until) = phase, now < until, !staysLeader {
             reasons = [
-                "it has just recovered, and must stay well for \(wait.millisecondsUp / 1000) s"
+                "it has just recovered, and must stay well for \(wait.wholeSeconds) s"
             ]
         } else {
             phase = .ready

@@ -13,9 +13,7 @@ package struct JobMargin: Sendable {
     package let timeToStop: Span
 
     /// The leases that are advised to operators.
-    package static let roundLeases = [1, 2, 3, 5, 10, 20, 30, 60].map {
-        Span.milliseconds($0 * 1000)
-    }
+    package static let roundLeases: [Span] = [1, 2, 3, 5, 10, 20, 30, 60].map(Span.seconds)
 
     package init(
         lease: Span,
@@ -23,14 +21,12 @@ package struct JobMargin: Sendable {
         roundTrip: Span = .zero,
         _ warning: JobEnd.Warning = .standard
     ) {
-        let end = JobEnd(
-            writtenAt: roundTrip.nanoseconds,
-            validUntil: ClockBound.slewed.counted(lease).nanoseconds,
-            warning
-        )
+        let sent = Instant.zero
+        let validUntil = sent + ClockBound.slewed.counted(lease)
+        let end = JobEnd(writtenAt: sent + roundTrip, validUntil: validUntil, warning)
         interval = ClockBound.slewed.shortened(heartbeat)
         let retry = RoundTrip.shortest + roundTrip * 2
-        silence = max(.zero, Span(nanoseconds: end.stopAt) - interval - retry)
-        timeToStop = Span(nanoseconds: end.killAt - end.stopAt)
+        silence = max(.zero, end.stopAt - sent - interval - retry)
+        timeToStop = end.killAt - end.stopAt
     }
 }

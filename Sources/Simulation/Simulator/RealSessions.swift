@@ -50,7 +50,7 @@ extension World {
     mutating func seal(_ host: Int, _ envelope: Envelope, _ bytes: [UInt8]) {
         guard let process = hosts[host].process, let line = process.sessionLayer else { return }
         let key = envelope.to.key
-        let at = local(host).nanoseconds
+        let at = local(host)
         let sealed = process.sessionLayer?.sessions.seal(
             bytes,
             number: line.firstNumber &+ envelope.number,
@@ -106,7 +106,7 @@ extension World {
         let effects = hosts[host].process?.sessionLayer?.sessions.receive(
             datagram.bytes,
             from: Place(packet.from, packet.source).endpoint,
-            at: local(host).nanoseconds,
+            at: local(host),
             using: &keyDice
         )
         guard let effects else { return }
@@ -134,7 +134,7 @@ extension World {
                 if let place = Place(source) { notePlace(host, of: node, place) }
                 guard let process = hosts[host].process, process.run == run, !process.isPaused
                 else { return }
-                read(host, bytes, from: node, Instant(nanoseconds: session.begun))
+                read(host, bytes, from: node, session.begun)
             case .established(let session, _), .repeatHello(let session):
                 let node = NodeID(session.peer)
                 trace.note(now, host, 29, session.generation, "has a session with \(node)")
@@ -159,7 +159,7 @@ extension World {
         else {
             return
         }
-        let at = max(now + 1000, hosts[host].clock.moment(of: Instant(nanoseconds: due)))
+        let at = max(now + 1000, hosts[host].clock.moment(of: due))
         if let set = process.sessionLayer?.wakeAt, set <= at { return }
         process.sessionLayer?.wakeAt = at
         queue.plan(.line(host: host, run: process.run), at: at)
@@ -174,7 +174,7 @@ extension World {
             process.sessionLayer?.wakeAt = now + plan.lease / 10
             return queue.plan(.line(host: host, run: run), at: now + plan.lease / 10)
         }
-        let at = local(host).nanoseconds
+        let at = local(host)
         let effects = process.sessionLayer?.sessions.wake(at: at, using: &keyDice)
         if let effects { attend(host, effects, nil) }
         setSessionTimer(host)
@@ -244,7 +244,7 @@ extension World {
 
     private mutating func begin(_ host: Int, with contact: Contact) {
         guard let process = hosts[host].process else { return }
-        let at = local(host).nanoseconds
+        let at = local(host)
         var endpoints = contact.endpoints
         let key = contact.node?.key
         if let key {

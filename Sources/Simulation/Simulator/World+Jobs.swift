@@ -10,7 +10,7 @@ import Paxos
 ///                                └──── not renewed, or withdrawn ─▶ lives until SIGKILL
 struct Service {
     /// By the last page that showed its lease.
-    var end = JobEnd(writtenAt: 0, validUntil: 0)
+    var end = JobEnd(writtenAt: .zero, validUntil: .zero)
     var renewedAt = Instant.zero
     /// The decree under which it was started; nil if it has ended.
     var decree: Decree?
@@ -23,7 +23,7 @@ extension World {
     func runsJob(_ host: Int) -> Bool {
         let job = hosts[host].service
         return job.decree != nil
-            && local(host) < job.goneAt ?? Instant(nanoseconds: job.end.killAt)
+            && local(host) < job.goneAt ?? job.end.killAt
     }
 
     /// Called before a page is published. As in the daemon, a renewal writes the page even if its
@@ -32,29 +32,26 @@ extension World {
         guard plan.hasJobs, let process = hosts[host].process else { return }
         let job = hosts[host].service
         if let decree = job.decree, job.goneAt == nil {
-            let killAt = Instant(nanoseconds: job.end.killAt)
+            let killAt = job.end.killAt
             if page.standing != .leader || page.decree?.epoch != decree.epoch
-                || local(host).nanoseconds >= job.end.stopAt
+                || local(host) >= job.end.stopAt
             {
                 stopJob(host, by: killAt)
             } else if process.handsOver {
-                stopJob(host, by: local(host) + Span(nanoseconds: job.end.killAt - job.end.stopAt))
+                stopJob(host, by: local(host) + (job.end.killAt - job.end.stopAt))
             }
         }
         guard page.standing == .leader else { return }
         if page != hosts[host].page || process.renewedAt > job.renewedAt {
             hosts[host].service.renewedAt = process.renewedAt
-            hosts[host].service.end = JobEnd(
-                writtenAt: local(host).nanoseconds,
-                validUntil: page.validUntil.nanoseconds
-            )
+            hosts[host].service.end = JobEnd(writtenAt: local(host), validUntil: page.validUntil)
         }
         if job.decree == nil { queue.plan(.job(host: host), at: now) }
     }
 
     private mutating func stopJob(_ host: Int, by end: Instant) {
         trace.note(now, host, 60, 0, "the job is asked to stop")
-        hosts[host].service.goneAt = min(end, Instant(nanoseconds: hosts[host].service.end.killAt))
+        hosts[host].service.goneAt = min(end, hosts[host].service.end.killAt)
         queue.plan(.job(host: host), at: now)
     }
 
@@ -71,7 +68,7 @@ extension World {
         }
         if !runsJob(host), leads(host), !process.handsOver,
             process.answer(at: local(host)).standing == .leader,
-            local(host).nanoseconds < hosts[host].service.end.stopAt
+            local(host) < hosts[host].service.end.stopAt
         {
             startJob(host)
         }

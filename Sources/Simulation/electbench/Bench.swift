@@ -32,7 +32,7 @@ struct Bench: ~Copyable {
     }
 
     private mutating func measureFailover() throws {
-        for (lease, bound) in [(500, 520), (20, 30)] as [(Int64, Double)] {
+        for (lease, bound) in [(500, 520), (20, 30)] as [(Int, Double)] {
             let name = "failover after SIGKILL, lease \(lease) ms"
             guard isWanted(name) else { continue }
             let cluster = try newCluster("failover-\(lease)", lease: lease)
@@ -133,7 +133,7 @@ struct Bench: ~Copyable {
         add(name, .milliseconds, taken, bound: bound, sync: Spread(syncs).median)
     }
 
-    private func newCluster(_ name: String, lease: Int64?) throws -> Cluster {
+    private func newCluster(_ name: String, lease: Int?) throws -> Cluster {
         let cluster = try Cluster(name, at: options.site, leaseMilliseconds: lease)
         try cluster.start()
         return cluster

@@ -48,7 +48,7 @@ final class Child {
     }
 
     @discardableResult
-    func end(within seconds: Int64) throws -> Int32 {
+    func end(within seconds: Int) throws -> Int32 {
         try waitFor("the end of process \(pid)", within: seconds) {
             if let status { return status }
             var word: Int32 = 0
@@ -67,15 +67,15 @@ final class Child {
 @discardableResult
 func waitFor<Seen>(
     _ what: @autoclosure () -> String,
-    within seconds: Int64,
+    within seconds: Int,
     _ look: () throws -> Seen?
 ) throws -> Seen {
-    let end = BootClock.now() + seconds * 1_000_000_000
+    let end = Instant.now() + .seconds(seconds)
     while true {
         if let seen = try look() { return seen }
-        guard BootClock.now() < end else {
+        guard Instant.now() < end else {
             throw BenchFailure("\(what()) did not come within \(seconds) s")
         }
-        usleep(50)
+        sleep(for: .microseconds(50))
     }
 }

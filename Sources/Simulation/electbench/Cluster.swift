@@ -8,7 +8,7 @@ import Linux
 final class Cluster {
     let hosts: [Host]
     /// In nanoseconds.
-    private let lease: Int64
+    private let lease: Span
 
     /// The leader at a moment at which all hosts agree.
     struct Leadership {
@@ -20,10 +20,10 @@ final class Cluster {
 
     /// Prepares the hosts, and starts no daemon. Without `leaseMilliseconds` the settings are the
     /// defaults.
-    init(_ name: String, at site: Site, leaseMilliseconds: Int64? = nil) throws {
+    init(_ name: String, at site: Site, leaseMilliseconds: Int? = nil) throws {
         let key = "\(site.disk)/\(name).key"
         hosts = try ["n1", "n2", "n3"].map { host in try Host(host, of: name, at: site) }
-        lease = (leaseMilliseconds ?? 500) * 1_000_000
+        lease = .milliseconds(leaseMilliseconds ?? 500)
         let election =
             leaseMilliseconds.map { "Lease=\($0)ms\nHeartbeat=\($0 / 5)ms" } ?? ""
         let ports = try freePorts(hosts.count)
@@ -66,15 +66,15 @@ final class Cluster {
     /// Before that it waits for the end of all hold-offs (R7), so that a run does not depend on the
     /// one before it.
     func settled(phase: Double) throws -> Leadership {
-        let free = (hosts.map(\.startedAt).max() ?? 0) + lease + lease / 10
-        try waitFor("the end of all hold-offs", within: 30) { BootClock.now() >= free ? () : nil }
+        let free = (hosts.map(\.startedAt).max() ?? .zero) + lease + lease / 10
+        try waitFor("the end of all hold-offs", within: 30) { Instant.now() >= free ? () : nil }
         let leadership = try settled()
         let renewed = try waitFor("a renewal", within: 30) {
             leadership.leader.look().flatMap { $0.sequence != leadership.page.sequence ? $0 : nil }
         }
-        let moment = renewed.writtenAt + Int64(Double(lease / 5) * phase)
+        let moment = renewed.writtenAt + lease / 5 * Int(phase * 1000) / 1000
         try waitFor("a moment between two heartbeats", within: 30) {
-            BootClock.now() >= moment ? () : nil
+            Instant.now() >= moment ? () : nil
         }
         return try settled()
     }
@@ -107,7 +107,7 @@ final class Host {
     private let runtime: String
     private let programs: String
     private var child: Child?
-    private(set) var startedAt: Int64 = 0
+    private(set) var startedAt = Instant.zero
     private var page: PageView?
 
     init(_ name: String, of cluster: String, at site: Site) throws {
@@ -149,8 +149,8 @@ final class Host {
 
     /// Returns the time just before.
     @discardableResult
-    func start() throws -> Int64 {
-        startedAt = BootClock.now()
+    func start() throws -> Instant {
+        startedAt = .now()
         child = try Child(
             "\(programs)/electd",
             ["--config", "\(directory)/electd.conf"],
@@ -164,8 +164,8 @@ final class Host {
     }
 
     /// Returns the time just before.
-    func send(_ signal: Int32) -> Int64 {
-        let now = BootClock.now()
+    func send(_ signal: Int32) -> Instant {
+        let now = Instant.now()
         child?.send(signal)
         return now
     }
@@ -201,10 +201,10 @@ struct PageLook {
     /// Grows by two with each write.
     var sequence: UInt32
     var epoch: UInt64
-    var validUntil: Int64
+    var validUntil: Instant
     /// On the clock that this program reads as well.
-    var writtenAt: Int64
-    var seenAt: Int64
+    var writtenAt: Instant
+    var seenAt: Instant
 
     var isValid: Bool {
         (answer == .leader || answer == .follower) && epoch > 0 && seenAt < validUntil
@@ -231,14 +231,14 @@ final class PageView {
             epoch: mapping.load64(at: LeasePageLayout.epochOffset, .relaxed),
             validUntil: time(LeasePageLayout.validUntilOffset),
             writtenAt: time(LeasePageLayout.writtenAtOffset),
-            seenAt: BootClock.now()
+            seenAt: .now()
         )
         SharedMapping.fence(.acquire)
         let after = mapping.load32(at: LeasePageLayout.sequenceOffset, .relaxed)
         return before == after && before & 1 == 0 ? look : nil
     }
 
-    private func time(_ offset: Int) -> Int64 {
-        Int64(clamping: mapping.load64(at: offset, .relaxed))
+    private func time(_ offset: Int) -> Instant {
+        Instant(mapping.load64(at: offset, .relaxed))
     }
 }

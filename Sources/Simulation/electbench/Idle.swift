@@ -21,11 +21,11 @@ func watchIdle(_ cluster: Cluster, seconds: Int) throws -> IdleCosts {
     let leadership = try cluster.settled()
     var costs = IdleCosts()
     for _ in 0..<7 {
-        let start = BootClock.now()
+        let start = Instant.now()
         let traffic = try loopbackTraffic()
         let times = try cluster.hosts.map { try ProcessFiles(pid: $0.pid).processorTime() }
         usleep(UInt32(seconds * 1_000_000 / 7))
-        let taken = Double(BootClock.now() - start)
+        let taken = Double((.now() - start).nanoseconds)
         for (host, before) in zip(cluster.hosts, times) {
             let process = ProcessFiles(pid: host.pid)
             let share = 100 * Double(try process.processorTime() - before) / taken

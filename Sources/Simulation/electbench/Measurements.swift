@@ -12,7 +12,7 @@ func failover(_ cluster: Cluster, phase: Double) throws -> Double {
     let next = try leadership.successor()
     try leadership.leader.ended(with: 128 + SIGKILL)
     try leadership.leader.start()
-    return Double(next.writtenAt - killed) / 1e6
+    return milliseconds(next.writtenAt - killed)
 }
 
 func handOverByStop(_ cluster: Cluster, phase: Double) throws -> Double {
@@ -39,12 +39,12 @@ func handOverByTransfer(_ cluster: Cluster, phase: Double) throws -> Double {
 private func timeOfHandOver(_ leadership: Cluster.Leadership) throws -> Double {
     var last = leadership.page
     let withdrawn = try waitFor("the withdrawal of \(leadership.leader.name)", within: 30) {
-        guard let look = leadership.leader.look() else { return nil as Int64? }
+        guard let look = leadership.leader.look() else { return nil as Instant? }
         defer { last = look }
         if look.answer == .leader { return nil }
         return look.sequence == last.sequence &+ 2 ? look.writtenAt : last.seenAt
     }
-    return Double(try leadership.successor().writtenAt - withdrawn) / 1e6
+    return milliseconds(try leadership.successor().writtenAt - withdrawn)
 }
 
 /// From the start of the last of three new daemons to the third page that names the leader, in
@@ -52,9 +52,9 @@ private func timeOfHandOver(_ leadership: Cluster.Leadership) throws -> Double {
 func coldStart(_ name: String, at site: Site) throws -> Double {
     let cluster = try Cluster(name, at: site)
     defer { cluster.end() }
-    var last: Int64 = 0
+    var last = Instant.zero
     for host in cluster.hosts { last = try host.start() }
-    var valid = cluster.hosts.map { _ in nil as Int64? }
+    var valid = cluster.hosts.map { _ in nil as Instant? }
     let third = try waitFor("the third page", within: 30) {
         for (index, host) in cluster.hosts.enumerated() where valid[index] == nil {
             if let look = host.look(), look.isValid { valid[index] = look.writtenAt }
@@ -62,7 +62,7 @@ func coldStart(_ name: String, at site: Site) throws -> Double {
         let moments = valid.compactMap { $0 }
         return moments.count == valid.count ? moments.max() : nil
     }
-    return Double(third - last) / 1e6
+    return milliseconds(third - last)
 }
 
 enum RestartKind {
@@ -81,14 +81,14 @@ func restart(_ cluster: Cluster, _ kind: RestartKind, phase: Double) throws -> D
     let started = try leadership.leader.start()
     let renewed = try waitFor("a leader after the restart", within: 30) {
         let looks = cluster.hosts.compactMap { $0.look() }
-        if looks.contains(where: { $0.epoch > leadership.epoch }) { return Int64.max }
+        if looks.contains(where: { $0.epoch > leadership.epoch }) { return Instant.never }
         let own = leadership.leader.look()
         return own.flatMap { $0.leads && $0.writtenAt > started ? $0.writtenAt : nil }
     }
     let after = try cluster.settled()
     let isKept =
-        renewed != .max && after.epoch == leadership.epoch && after.leader === leadership.leader
-    return isKept ? Double(renewed - began) / 1e6 : nil
+        renewed != .never && after.epoch == leadership.epoch && after.leader === leadership.leader
+    return isKept ? milliseconds(renewed - began) : nil
 }
 
 /// The median, in microseconds.
@@ -103,9 +103,9 @@ func costOfGetLeader(_ leader: Host, calls: Int) throws -> Double {
     var electd = try Electd(socket: leader.socket)
     var taken: [Double] = []
     for _ in 0..<calls {
-        let start = BootClock.now()
+        let start = Instant.now()
         _ = try electd.leader()
-        taken.append(Double(BootClock.now() - start) / 1e3)
+        taken.append(milliseconds(.now() - start) * 1000)
     }
     return Spread(taken).median
 }
@@ -114,20 +114,22 @@ func costOfGetLeader(_ leader: Host, calls: Int) throws -> Double {
 func costOfLeasePage(_ path: String, looks: Int) throws -> Double {
     var page = try LeasePageReader(path: path)
     var led = 0
-    let start = BootClock.now()
+    let start = Instant.now()
     for _ in 0..<looks where page.lease() != nil { led += 1 }
-    let taken = BootClock.now() - start
+    let taken = Instant.now() - start
     guard led == looks else {
         throw BenchFailure("the leader's page said \(looks - led) times that it does not lead")
     }
-    return Double(taken) / Double(looks)
+    return Double(taken.nanoseconds) / Double(looks)
 }
 
 /// From start to exit, in milliseconds.
 func costOfCommand(_ host: Host) throws -> Double {
-    let start = BootClock.now()
+    let start = Instant.now()
     let status = try host.control(["leader", "--socket", host.socket]).end()
-    let taken = BootClock.now() - start
+    let taken = Instant.now() - start
     guard status == 0 else { throw BenchFailure("electctl leader exits with \(status)") }
-    return Double(taken) / 1e6
+    return milliseconds(taken)
 }
+
+func milliseconds(_ span: Span) -> Double { Double(span.nanoseconds) / 1e6 }

@@ -48,7 +48,7 @@ private final class Writer {
     func finished() throws -> [Double] {
         try worker.completions().map { completion in
             if let error = completion.error { throw error }
-            return Double(completion.durationNanoseconds) / 1e6
+            return milliseconds(completion.duration)
         }
     }
 }

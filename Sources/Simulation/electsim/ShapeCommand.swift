@@ -126,16 +126,12 @@ struct ShapeCommand: ParsableCommand {
     private func text(_ span: Span?) -> String {
         guard let span else { return "never" }
         let step: Int64 = span < .milliseconds(10) ? 10_000 : 1_000_000
-        return Duration.nanoseconds(span.nanoseconds / step * step).timeSpan
+        return Span(nanoseconds: span.nanoseconds / step * step).timeSpan
     }
 }
 
 @Sendable private func span(_ text: String) throws -> Span {
-    do {
-        return Span(nanoseconds: try Duration(timeSpan: text).nanosecondsClamped)
-    } catch {
-        throw ValidationError(error.description)
-    }
+    do { return try Span(timeSpan: text) } catch { throw ValidationError(error.description) }
 }
 
 /// Reads a share such as `2%` or `0.5%`, in parts per million.

@@ -119,7 +119,7 @@ extension Diagnosis {
         }
         let units = UnitFigures.here(
             runtime: configuration?.runtimeDirectory ?? SwitchFile.defaultRuntime,
-            stopGuard: configuration?.stopGuard ?? .milliseconds(Int64(clamping: timing.lease / 3))
+            stopGuard: configuration?.stopGuard ?? .milliseconds(timing.lease / 3)
         )
         if let units {
             examinations.append(units.examined())
@@ -191,11 +191,10 @@ extension Diagnosis {
             addresses.lookForFloating()
         }
         examinations.append(addresses.examined())
-        let settings = (configuration.lease, configuration.heartbeat)
         examinations.append(
             TimingFigures(
-                lease: UInt64(clamping: settings.0.nanosecondsClamped / 1_000_000),
-                heartbeat: UInt64(clamping: settings.1.nanosecondsClamped / 1_000_000),
+                lease: UInt64(clamping: configuration.lease.wholeMilliseconds),
+                heartbeat: UInt64(clamping: configuration.heartbeat.wholeMilliseconds),
                 measured: sync.map { [$0] } ?? []
             ).examined()
         )

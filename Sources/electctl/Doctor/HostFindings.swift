@@ -113,7 +113,7 @@ enum ClockRate {
     /// In parts per billion. The measurement takes 250 ms.
     static func measured() -> Int64 {
         let before = readings()
-        usleep(250_000)
+        sleep(for: .milliseconds(250))
         let after = readings()
         let raw = after.raw - before.raw
         return ((after.boot - before.boot) - raw) * 1_000_000_000 / max(raw, 1)
@@ -201,9 +201,9 @@ struct TimingFigures {
         do throws(SystemError) {
             for turn in 0..<count {
                 try file.write([UInt8](repeating: UInt8(turn), count: 4096), at: 0)
-                let before = BootClock.now()
+                let before = Instant.now()
                 try file.sync()
-                spans.append(UInt64(max(0, BootClock.now() - before)))
+                spans.append(UInt64(.now() - before))
             }
         } catch {
             try? directory.removeIfPresent(".doctor.new")

@@ -10,23 +10,22 @@ struct LateRenewal: Finding, Equatable {
     let delay: UInt64
     let limit: UInt64
     /// The shortest round lease with room for twice the delay.
-    let lease: Duration?
+    let lease: Span?
 
-    init?(_ timing: TimingReply, stopGuard: Duration?) {
+    init?(_ timing: TimingReply, stopGuard: Span?) {
         guard let delay = timing.job?.delay, let limit = timing.job?.silence, delay > limit / 2
         else {
             return nil
         }
-        let lease = JobMargin.roundLeases.first { lease in
+        lease = JobMargin.roundLeases.first { lease in
             let margin = JobMargin(
                 lease: lease,
                 heartbeat: .milliseconds(timing.heartbeat),
-                stopGuard.map { .stopGuard($0.nanosecondsClamped) } ?? .standard
+                stopGuard.map { .stopGuard($0) } ?? .standard
             )
-            return lease.millisecondsUp > timing.lease && margin.silence.nanoseconds / 2 >= delay
+            return lease.millisecondsUp > timing.lease && UInt64(margin.silence / 2) >= delay
         }
         (self.delay, self.limit) = (delay, limit)
-        self.lease = lease.map { .milliseconds($0.millisecondsUp) }
     }
 
     var word: String {
@@ -49,7 +48,7 @@ struct LateRenewal: Finding, Equatable {
 
 extension TimingReply {
     /// Returns nil if this host has not led lately, or electd is of an older release.
-    func examineRenewals(stopGuard: Duration?) -> Examination? {
+    func examineRenewals(stopGuard: Span?) -> Examination? {
         guard let job, let delay = job.delay else { return nil }
         return Examination(
             "lease",

@@ -141,7 +141,7 @@ extension UnitReport {
 enum UnitFinding: Finding, Equatable {
     case noCompanion(state: String)
     /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
-    case slowToStop(unit: String, timeout: String, stopGuard: Duration)
+    case slowToStop(unit: String, timeout: String, stopGuard: Span)
 
     var word: String {
         switch self {
@@ -176,7 +176,7 @@ struct UnitFigures {
     var companion: String
     /// `Id=` and `TimeoutStopUSec=` of units without a guard, as systemctl(1) prints them.
     var unguarded = ""
-    var stopGuard: Duration
+    var stopGuard: Span
 
     func examined() -> Examination {
         var findings: [UnitFinding] = []
@@ -188,7 +188,7 @@ struct UnitFigures {
                 let timeout = Look.value("TimeoutStopUSec", in: part, "=")
             else { continue }
             // `infinity` is not a time span.
-            if (try? Duration(timeSpan: timeout)).map({ $0 > stopGuard }) ?? true {
+            if (try? Span(timeSpan: timeout)).map({ $0 > stopGuard }) ?? true {
                 findings.append(.slowToStop(unit: unit, timeout: timeout, stopGuard: stopGuard))
             }
         }
@@ -198,7 +198,7 @@ struct UnitFigures {
     }
 
     /// Returns nil if there is no systemctl(1), or no such target.
-    static func here(runtime: String, stopGuard: Duration) -> UnitFigures? {
+    static func here(runtime: String, stopGuard: Span) -> UnitFigures? {
         guard let members = show("ConsistsOf", of: "electd-leader.target"),
             let companion = show("ActiveState", of: "electd-switch.service")?.first
         else { return nil }

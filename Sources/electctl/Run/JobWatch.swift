@@ -56,12 +56,12 @@ struct JobWatch: ~Copyable {
     private var hold: Hold?
     var readiness: ReadyReporter?
     /// When to claim leadership again after electd refused it.
-    private var claimAt: Int64 = 0
+    private var claimAt = Instant.zero
     private let signals: SignalSource
     private var timer: BootTimer
     /// The time until the next SIGKILL. It grows, because this process may lack the permission to
     /// end a descendant.
-    private var killPause: Int64 = 2_000_000
+    private var killPause = Span.milliseconds(2)
 
     private let callerGroup = getpgrp()
     /// With a terminal, the command stays in the process group of the caller, so that keys and job
@@ -71,7 +71,7 @@ struct JobWatch: ~Copyable {
 
     /// How long the processes that a command leaves behind may finish their work before SIGTERM,
     /// such as a filter that still writes the log.
-    private static let linger: Int64 = 1_000_000_000
+    private static let linger = Span.seconds(1)
 
     /// Signals that stop a process are missing: they stop electctl itself, as a shell expects.
     private static let passed =
@@ -137,7 +137,7 @@ struct JobWatch: ~Copyable {
         readiness = nil
         // The lease may have ended since electctl saw it.
         look()
-        if case .end = tenure.order(at: BootClock.now()) {
+        if case .end = tenure.order(at: .now()) {
             record.cause = tenure.cause
             return
         }
@@ -165,18 +165,19 @@ struct JobWatch: ~Copyable {
             let hasStarted = record.process != 0 || record.status != nil
             if hasStarted { try passSignals() }
             look()
-            let now = BootClock.now()
+            let now = Instant.now()
             switch tenure.order(at: now) {
-            case .run(let until): try wait(until: hasStarted ? until : now + 1_000_000, hasStarted)
+            case .run(let until):
+                try wait(until: hasStarted ? until : now + .milliseconds(1), hasStarted)
             case .end(let killAt):
                 var due = killAt + tenure.tolerance
                 if record.cause == nil {
                     // A hand-over can wait for a guard that is late; the end of a lease cannot.
-                    let patience = tenure.cause == .handOver ? 1_000_000_000 : tenure.tolerance
+                    let patience = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
                     due = min(due, tenure.endingSince + patience)
                 }
                 if now >= due { kill(guardian, SIGKILL) }
-                try wait(until: max(due, now + 5_000_000), hasStarted)
+                try wait(until: max(due, now + .milliseconds(5)), hasStarted)
             }
         }
     }
@@ -186,11 +187,11 @@ struct JobWatch: ~Copyable {
     /// - Parameter electctl: the process ID of electctl. If electctl has ended, the guard ends the
     ///   command. Nil if electctl itself calls this.
     private mutating func endInTime(for electctl: Int32?) throws(SystemError) {
-        var lingerUntil = Int64.max
+        var lingerUntil = Instant.never
         while try reap(electctl) {
             while try signals.next() != nil {}
             look()
-            let now = BootClock.now()
+            let now = Instant.now()
             if let status = record.status {
                 // A signal that has ended a wrapper was meant for its children too.
                 lingerUntil = min(lingerUntil, status > 128 ? now : now + Self.linger)
@@ -206,7 +207,7 @@ struct JobWatch: ~Copyable {
                 } else {
                     if try !signalAll(SIGKILL) { Children.killHidden() }
                     try wait(until: now + killPause)
-                    killPause = min(2 * killPause, 200_000_000)
+                    killPause = min(killPause * 2, .milliseconds(200))
                 }
             }
         }
@@ -214,7 +215,7 @@ struct JobWatch: ~Copyable {
 
     /// Sends SIGTERM to all descendants, and then SIGCONT, so that stopped processes handle it.
     private mutating func endAll(_ cause: Tenure.Cause) throws(SystemError) {
-        tenure.end(cause, at: BootClock.now())
+        tenure.end(cause, at: .now())
         record.cause = record.status == nil ? tenure.cause : .leftBehind
         for signal in [SIGTERM, SIGCONT] { _ = try signalAll(signal) }
     }
@@ -255,15 +256,15 @@ struct JobWatch: ~Copyable {
 
     private mutating func look() {
         readiness?.renew()
-        let now = BootClock.now()
+        let now = Instant.now()
         if hold == nil, now >= claimAt {
-            claimAt = now + 1_000_000_000
+            claimAt = now + .seconds(1)
             hold = try? Hold(socket: socket, timeout: .zero)
         }
         do throws(ClientError) {
             while let notice = try hold?.next(timeout: .zero) {
                 switch notice {
-                case .letGo(let reply): tenure.letGoBy = reply.letGoBy.map { Int64(clamping: $0) }
+                case .letGo(let reply): tenure.letGoBy = reply.letGoBy.map { Instant($0) }
                 case .lost(let reply) where reply.epoch == tenure.epoch: tenure.lose(at: now)
                 case .held, .lost, .gap: break
                 }
@@ -277,13 +278,14 @@ struct JobWatch: ~Copyable {
         if let fields = page.read() { tenure.see(fields, at: now) }
     }
 
-    private mutating func wait(until instant: Int64, _ forSignals: Bool = true) throws(SystemError)
+    private mutating func wait(until instant: Instant, _ forSignals: Bool = true)
+        throws(SystemError)
     {
-        let instant = min(instant, readiness?.due ?? .max)
+        let instant = min(instant, readiness?.due ?? .never)
         // Without a connection only the page shows that a lease was given up.
         let daemon = hold?.descriptor
         let isBlind = daemon == nil
-        try timer.arm(at: isBlind ? min(instant, BootClock.now() + 20_000_000) : instant)
+        try timer.arm(at: isBlind ? min(instant, .now() + .milliseconds(20)) : instant)
         let watched = [forSignals ? signals.descriptor : nil, timer.descriptor, daemon]
         var polled = watched.map {
             pollfd(fd: $0?.rawValue ?? -1, events: Int16(POLLIN), revents: 0)

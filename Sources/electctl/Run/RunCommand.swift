@@ -27,7 +27,7 @@ struct RunCommand: ParsableCommand {
         ),
         transform: timeSpan
     )
-    var grace: Duration?
+    var grace: Span?
     @Option(
         name: .customLong("as"),
         help: ArgumentHelp("The name of this job for Program= in electd.conf.", valueName: "name")
@@ -114,12 +114,12 @@ struct RunCommand: ParsableCommand {
                 let state = isBlocked(beside: socket.path) ? "not ready" : "giving up leadership"
                 throw Failure(.no, "this host is \(state), so the command was not run")
             }
-            usleep(100_000)
+            sleep(for: .milliseconds(100))
         }
     }
 
     private func waitForLeadership(_ readiness: ReadyReporter) throws(Failure) {
-        var waited = Duration.zero
+        var waited = Span.zero
         while true {
             readiness.renew()
             do throws(ClientError) {
@@ -130,7 +130,7 @@ struct RunCommand: ParsableCommand {
                 )
                 return
             } catch .answered(.timedOut) {
-                waited += .seconds(1)
+                waited = waited + .seconds(1)
                 if waited == silence { reportWait(for: "this host to lead", at: socket.path) }
             } catch {
                 throw Failure(error)
@@ -168,8 +168,6 @@ struct RunCommand: ParsableCommand {
         unsafe setenv("ELECTD_EPOCH", "\(epoch)", 1)
         unsafe setenv("ELECTD_LEADER", status.selfName, 1)
         unsafe setenv("ELECTD_CLUSTER", status.cluster, 1)
-        // The limit prevents an overflow when a time is added.
-        let grace = grace.map { min($0.nanosecondsClamped, .max / 4) }
         let tenure = Tenure(epoch: epoch, grace: grace)
         var watch: JobWatch
         do { watch = try JobWatch(exactCommand, socket: socket.path, tenure, page, hold) } catch {

@@ -6,8 +6,7 @@ import ElectTypes
 /// How long the command may run under one epoch, and how it ends. `JobEnd` has the times for a
 /// lease that is not renewed.
 ///
-/// This type reads no clock and no lease page, so tests can play any history. Times are of
-/// `BootClock`.
+/// This type reads no clock and no lease page, so tests can play any history.
 struct Tenure {
     enum Cause: UInt32 {
         /// The lease is about to end, and electd has not renewed it.
@@ -19,55 +18,55 @@ struct Tenure {
     }
 
     enum Order: Equatable {
-        case run(until: Int64)
+        case run(until: Instant)
         /// SIGTERM now, SIGKILL at this instant.
-        case end(killAt: Int64)
+        case end(killAt: Instant)
     }
 
     let epoch: UInt64
-    /// From SIGTERM to SIGKILL, in nanoseconds; nil for the default.
-    let grace: Int64?
-    var letGoBy: Int64?
+    /// From SIGTERM to SIGKILL; nil for the default.
+    let grace: Span?
+    var letGoBy: Instant?
     /// The first reason counts even if the lease is renewed later, because the command has already
     /// got SIGTERM.
     private(set) var cause: Cause?
-    private(set) var endingSince: Int64 = 0
-    private var lostAt: Int64?
-    private var validUntil: Int64 = 0
-    private var writtenAt: Int64 = 0
+    private(set) var endingSince = Instant.zero
+    private var lostAt: Instant?
+    private var validUntil = Instant.zero
+    private var writtenAt = Instant.zero
 
-    init(epoch: UInt64, grace: Int64?) {
+    init(epoch: UInt64, grace: Span?) {
         self.epoch = epoch
         self.grace = grace
     }
 
     /// How late one of the two processes may be before the other one acts.
-    var tolerance: Int64 { killAhead / 3 }
+    var tolerance: Span { killAhead / 3 }
 
-    private var killAhead: Int64 { validUntil - jobEnd.killAt }
+    private var killAhead: Span { validUntil - jobEnd.killAt }
 
     private var jobEnd: JobEnd {
         JobEnd(writtenAt: writtenAt, validUntil: validUntil, grace.map { .grace($0) } ?? .standard)
     }
 
     /// From SIGTERM to SIGKILL if only one process still watches: it may be killed too.
-    private static let loneWatch: Int64 = 100_000_000
+    private static let loneWatch = Span.milliseconds(100)
     /// From SIGTERM to SIGKILL while the lease is renewed.
-    private static let timeToStop: Int64 = 10_000_000_000
+    private static let timeToStop = Span.seconds(10)
 
-    mutating func see(_ page: LeaseFields, at now: Int64) {
+    mutating func see(_ page: LeaseFields, at now: Instant) {
         guard page.answer == .leader, page.epoch == epoch else { return lose(at: now) }
-        validUntil = Int64(clamping: page.validUntil)
-        writtenAt = Int64(clamping: page.writtenAt)
+        validUntil = Instant(page.validUntil)
+        writtenAt = Instant(page.writtenAt)
     }
 
-    mutating func lose(at now: Int64) { lostAt = lostAt ?? now }
+    mutating func lose(at now: Instant) { lostAt = lostAt ?? now }
 
-    mutating func end(_ cause: Cause, at now: Int64) {
+    mutating func end(_ cause: Cause, at now: Instant) {
         if self.cause == nil { (self.cause, endingSince) = (cause, now) }
     }
 
-    mutating func order(at now: Int64) -> Order {
+    mutating func order(at now: Instant) -> Order {
         if let lostAt {
             end(.lost, at: now)
             return .end(killAt: lostAt)

@@ -24,10 +24,10 @@ extension HostSetup {
                 "\(name) is prepared: start '\(command)', and repeat this command to see how many "
                 + "hosts may fail"
         }
-        let (began, limit) = (boottime(), options.timeout ?? .seconds(30))
+        let (began, limit) = (Instant.now(), options.timeout ?? .seconds(30))
         var reported = ""
         while true {
-            let waited = Duration.nanoseconds(boottime() - began)
+            let waited = Instant.now() - began
             let isLate = limit != .zero && waited >= limit
             let (status, state) = (status(), try configuration.hostState())
             if let status, let state, status.answer.role != .unsure, state.member != nil,
@@ -43,7 +43,7 @@ extension HostSetup {
                 standardError("waiting: \(reason)")
                 reported = words
             }
-            usleep(100_000)
+            sleep(for: .milliseconds(100))
         }
     }
 

@@ -25,7 +25,7 @@ struct SetupOptions: ParsableArguments {
         ),
         transform: timeSpan
     )
-    var timeout: Duration?
+    var timeout: Span?
     @OptionGroup var file: ConfigurationOption
 }
 

@@ -13,14 +13,14 @@ struct HostReadiness: ~Copyable {
     /// The last known interface of each address unit. A network manager may remove the addresses of
     /// an interface that has lost its carrier.
     private var interfaces: [String: String] = [:]
-    private var searchAt: Int64 = 0
-    private var silentSince: Int64?
+    private var searchAt = Instant.zero
+    private var silentSince: Instant?
 
     /// systemd does not answer during a reload, which can take seconds.
-    private static let patience: Int64 = 10_000_000_000
-    private static let searchPause: Int64 = 2_000_000_000
+    private static let patience = Span.seconds(10)
+    private static let searchPause = Span.seconds(2)
 
-    init(socket: String, moveAfter: Int64) {
+    init(socket: String, moveAfter: Span) {
         reporter = ReadyReporter(socket: socket)
         failures = UnitFailures(moveAfter: moveAfter)
     }
@@ -28,7 +28,7 @@ struct HostReadiness: ~Copyable {
     /// Readable when a link has changed.
     var descriptor: Int32? { mutating get { links?.descriptor.rawValue } }
 
-    mutating func update(_ seen: Observation, isSystemdSilent: Bool, at now: Int64) {
+    mutating func update(_ seen: Observation, isSystemdSilent: Bool, at now: Instant) {
         silentSince = isSystemdSilent ? silentSince ?? now : nil
         let isLost = now - (silentSince ?? now) >= Self.patience
         let addresses = seen.set.leader.members.filter { $0.floatingAddress != nil }.sorted()
@@ -37,7 +37,7 @@ struct HostReadiness: ~Copyable {
         reporter.report(isLost ? "electd-switch cannot reach systemd" : link ?? unit, of: "switch")
     }
 
-    private mutating func linkFailure(of units: [String], at now: Int64) -> String? {
+    private mutating func linkFailure(of units: [String], at now: Instant) -> String? {
         if units.isEmpty {
             links = nil
             return nil

@@ -7,21 +7,15 @@ import Linux
 
 /// The lease of this host, with the times of `JobEnd`.
 struct Holding: Equatable {
-    var stopAt: Int64
-    var killAt: Int64
+    var stopAt: Instant
+    var killAt: Instant
     var epoch: UInt64
 }
 
 extension Holding {
     /// Returns nil if this host does not lead, or `killAt` has passed.
-    ///
-    /// - Parameter guardTime: `StopGuard=` in nanoseconds.
-    init?(_ page: LeaseFields, guardTime: Int64?, now: Int64) {
-        let end = JobEnd(
-            writtenAt: Int64(clamping: page.writtenAt),
-            validUntil: Int64(clamping: page.validUntil),
-            guardTime.map { .stopGuard($0) } ?? .standard
-        )
+    init?(_ page: LeaseFields, stopGuard: Span?, now: Instant) {
+        let end = page.jobEnd(stopGuard.map { .stopGuard($0) } ?? .standard)
         guard page.answer == .leader, now < end.killAt else { return nil }
         self.init(stopAt: end.stopAt, killAt: end.killAt, epoch: page.epoch)
     }
@@ -29,15 +23,15 @@ extension Holding {
 
 struct LeaseWatch: ~Copyable {
     private let runtime: String
-    private let guardTime: Int64?
+    private let stopGuard: Span?
     private var page: LeasePageReader?
     private var status: Status?
     private var clusterID: [UInt8]?
-    private var askAt: Int64 = 0
+    private var askAt = Instant.zero
 
-    init(runtime: String, guardTime: Int64?) {
+    init(runtime: String, stopGuard: Span?) {
         self.runtime = runtime
-        self.guardTime = guardTime
+        self.stopGuard = stopGuard
     }
 
     /// Returns nil if this host has no lease or the page is unreadable.
@@ -45,22 +39,22 @@ struct LeaseWatch: ~Copyable {
         if page == nil { page = try? LeasePageReader(path: "\(runtime)/lease") }
         // `lease()` opens a replaced page again, and checks boot and clock.
         guard page?.lease() != nil, let fields = page?.read() else { return nil }
-        return Holding(fields, guardTime: guardTime, now: BootClock.now())
+        return Holding(fields, stopGuard: stopGuard, now: .now())
     }
 
     /// Asks electd for the names that the page does not have: once for the cluster, and after each
     /// decree for the address of the leader if `follows` is set.
     mutating func learnNames(follows: Bool) {
-        guard let fields = page?.read(), askAt <= BootClock.now(),
-            BootClock.now() < fields.validUntil
+        guard let fields = page?.read(), askAt <= .now(),
+            Instant.now() < Instant(fields.validUntil)
         else { return }
         let isOld = status?.answer.decree != fields.decree || status?.answer.leader != fields.leader
         guard clusterID != fields.clusterID || (follows && fields.answer == .follower && isOld),
             var electd = try? Electd(socket: "\(runtime)/electd.sock")
         else { return }
-        electd.timeout = UnitWatch.limit
+        electd.timeout = Duration(UnitWatch.limit)
         if let new = try? electd.status() { (status, clusterID) = (new, fields.clusterID) }
-        askAt = BootClock.now() + 50_000_000
+        askAt = .now() + .milliseconds(50)
     }
 
     /// The variables for the units of this host; none while it is unsure.
@@ -75,7 +69,7 @@ struct LeaseWatch: ~Copyable {
                     "\(cluster)ELECTD_LEADER=\(fields.selfName)\nELECTD_EPOCH=\(holding.epoch)\n"
             ]
         }
-        guard fields.answer == .follower, BootClock.now() < fields.validUntil,
+        guard fields.answer == .follower, .now() < Instant(fields.validUntil),
             status.answer.leader == fields.leader
         else { return [:] }
         let address = status.answer.leaderAddress ?? ""

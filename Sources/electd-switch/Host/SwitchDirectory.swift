@@ -89,7 +89,7 @@ struct SwitchDirectory: ~Copyable {
                     "a demotion has failed or is late: killed \(units.joined(separator: " "))"
                 )
             }
-            rest(2_000_000)
+            sleep(for: .milliseconds(2))
         }
     }
 

@@ -9,14 +9,14 @@ import Systemd
 struct UnitWatch: ~Copyable {
     /// The service manager usually replies within milliseconds. A longer wait could miss the end of
     /// a lease.
-    static let limit = Duration.milliseconds(200)
+    static let limit = Span.milliseconds(200)
     /// Long work is spread over turns of this length, for the same reason.
-    private static let turn: Int64 = 50_000_000
+    private static let turn = Span.milliseconds(50)
     /// While the job runs, states are read no more often than this, so that systemd starts it first.
-    private static let pause: Int64 = 100_000_000
+    private static let pause = Span.milliseconds(100)
 
     /// A service manager that hangs sends no event, so it is asked after this time.
-    private static let probePause: Int64 = 5_000_000_000
+    private static let probePause = Span.seconds(5)
 
     private(set) var set: UnitSet
     private(set) var states: [String: UnitState] = [:]
@@ -36,9 +36,9 @@ struct UnitWatch: ~Copyable {
     private var grants: [Side: Grant] = [:]
     private var isSetStale = true
     private var areStatesStale = true
-    private var readAt: Int64 = 0
-    private var probeAt: Int64 = 0
-    private var turnEnd: Int64 = 0
+    private var readAt = Instant.zero
+    private var probeAt = Instant.zero
+    private var turnEnd = Instant.zero
 
     init(target: String, fence: [String]) {
         self.set = UnitSet([:], target: target)
@@ -57,7 +57,7 @@ struct UnitWatch: ~Copyable {
 
     mutating func start(_ unit: String) {
         try? bus?.start(unit)
-        (areStatesStale, readAt) = (true, BootClock.now())
+        (areStatesStale, readAt) = (true, .now())
     }
 
     mutating func stop(_ unit: String, alone: Bool) {
@@ -72,7 +72,7 @@ struct UnitWatch: ~Copyable {
 
     /// Returns whether `set` and `states` are current.
     mutating func update(_ files: SwitchState) -> Bool {
-        turnEnd = BootClock.now() + Self.turn
+        turnEnd = .now() + Self.turn
         if files.grants != grants { (grants, details, areStatesStale) = (files.grants, [:], true) }
         do throws(BusError) {
             let isCurrent = try read(files)
@@ -89,8 +89,8 @@ struct UnitWatch: ~Copyable {
             bus = try UnitBus(limit: Self.limit)
             forget()
         }
-        if !hasWork, !set.leader.units.isEmpty, probeAt <= BootClock.now() {
-            probeAt = BootClock.now() + Self.probePause
+        if !hasWork, !set.leader.units.isEmpty, probeAt <= .now() {
+            probeAt = .now() + Self.probePause
             _ = try bus?.text("ActiveState", of: set.leader.target)
         }
         try readEvents()
@@ -98,7 +98,7 @@ struct UnitWatch: ~Copyable {
             if states.values.contains(where: { $0.isDown && $0.runs }) { readEvidence() }
             return true
         }
-        if grants[.leader] != nil, BootClock.now() < readAt + Self.pause { return false }
+        if grants[.leader] != nil, .now() < readAt + Self.pause { return false }
         if isSetStale, try !readSet(files) { return false }
         try readStates()
         // A reload or a job that came before these states may have changed the set.
@@ -107,7 +107,7 @@ struct UnitWatch: ~Copyable {
             areStatesStale = true
             return false
         }
-        readAt = BootClock.now()
+        readAt = .now()
         try readEvents()
         return true
     }
@@ -140,7 +140,7 @@ struct UnitWatch: ~Copyable {
         var unread = configuredFence + (listed + GateFiles().units).filter { !$0.isTemplate }
         while true {
             for unit in unread where facts[unit] == nil {
-                guard BootClock.now() < turnEnd else { return false }
+                guard Instant.now() < turnEnd else { return false }
                 try readFacts(of: unit)
             }
             let fence = configuredFence.map { realNames[$0] ?? $0 }
@@ -175,7 +175,7 @@ struct UnitWatch: ~Copyable {
         // A shutdown gives every unit a job, and starts none of ours.
         if states[Observation.shutdown]?.job == "start" { newcomers = [] }
         while let unit = newcomers.first {
-            guard BootClock.now() < turnEnd else { return false }
+            guard Instant.now() < turnEnd else { return false }
             if facts[unit] == nil {
                 try readFacts(of: unit)
                 if watched.isDisjoint(with: facts[unit]?.dependsOn ?? []) {
@@ -227,7 +227,7 @@ struct UnitWatch: ~Copyable {
                     (state.triedAt, state.result) = (known.triedAt, known.result)
                     state.restarts = known.restarts
                 } else {
-                    guard BootClock.now() < turnEnd else { return false }
+                    guard Instant.now() < turnEnd else { return false }
                     try readDetails(of: unit, into: &state)
                 }
                 (states[unit], details[unit]) = (state, state)

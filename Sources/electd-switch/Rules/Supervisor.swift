@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 // Decides when units start, stop and are killed. It has no clock, no bus and no file: observations
 // and time go in, and actions come out in the order in which they must be done.
 //
@@ -46,22 +48,22 @@ struct Supervisor {
     }
 
     /// The pause before a start, stop or kill is repeated. It gives `ExecStopPost=` time to run.
-    static let retryTime: Int64 = 1_000_000_000
+    static let retryTime = Span.seconds(1)
     /// From SIGTERM to SIGKILL: for follower units at a promotion, and for the processes that a
     /// stopped unit leaves behind.
-    static let shortStop: Int64 = 1_000_000_000
+    static let shortStop = Span.seconds(1)
     /// How long a planned stop waits for a promotion. systemd does not undo an interrupted one.
-    static let promotionTime: Int64 = 10_000_000_000
+    static let promotionTime = Span.seconds(10)
     /// How long an ending companion waits for killed units.
-    static let killTime: Int64 = 5_000_000_000
+    static let killTime = Span.seconds(5)
 
-    private let holdLimit: Int64
+    private let holdLimit: Span
     private var actions: [Action] = []
-    private var attempts: [Attempt: Int64] = [:]
-    private var terminatedAt: [String: Int64] = [:]
-    private var stoppingSince: Int64?
-    private var endingSince: Int64?
-    private var leadingSince: Int64?
+    private var attempts: [Attempt: Instant] = [:]
+    private var terminatedAt: [String: Instant] = [:]
+    private var stoppingSince: Instant?
+    private var endingSince: Instant?
+    private var leadingSince: Instant?
     /// These units start again if the hand-over is called off.
     private var ranBefore: [String] = []
     private var knownStrays: [String] = []
@@ -69,10 +71,10 @@ struct Supervisor {
     /// Whether the last step waits for something that causes no event.
     private(set) var isPolling = false
 
-    init(holdLimit: Int64) { self.holdLimit = holdLimit }
+    init(holdLimit: Span) { self.holdLimit = holdLimit }
 
     /// If there are actions, the caller must do them, observe again, and take the next step.
-    mutating func step(_ seen: Observation, at now: Int64) -> [Action] {
+    mutating func step(_ seen: Observation, at now: Instant) -> [Action] {
         (actions, isPolling) = ([], false)
         attempts = attempts.filter { now < $1 + Self.retryTime }
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
@@ -95,7 +97,7 @@ struct Supervisor {
 
     // The units of the leader.
 
-    private mutating func stepWhileDown(_ seen: Observation, at now: Int64) {
+    private mutating func stepWhileDown(_ seen: Observation, at now: Instant) {
         if seen.hold == .letGo { actions.append(.letGo) }
         if seen.isEnding { return actions.append(.exit) }
         guard seen.isCurrent else { return }
@@ -104,7 +106,7 @@ struct Supervisor {
         if seen.hold == .held || seen[seen.set.leader.target].runs { open(seen, at: now) }
     }
 
-    private mutating func open(_ seen: Observation, at now: Int64) {
+    private mutating func open(_ seen: Observation, at now: Instant) {
         guard let lease = seen.lease, let environment = seen.environments[.leader],
             seen.files.grants[.follower] == nil,
             seen.set.follower.units.isEmpty
@@ -122,11 +124,11 @@ struct Supervisor {
     }
 
     /// A busy mount of a follower cannot be killed, and must not keep the job from starting.
-    private func isGivenUp(_ unit: String, at now: Int64) -> Bool {
+    private func isGivenUp(_ unit: String, at now: Instant) -> Bool {
         unit.isMount && now >= (leadingSince ?? now) + Self.shortStop
     }
 
-    private mutating func stepWhileUp(_ seen: Observation, _ grant: Grant, at now: Int64) {
+    private mutating func stepWhileUp(_ seen: Observation, _ grant: Grant, at now: Instant) {
         var reason = seen.reasonToStop(at: now)
         if seen.lease?.epoch != grant.epoch || seen.files.isFenced {
             reason = reason ?? "the lease of this host was interrupted"
@@ -152,7 +154,7 @@ struct Supervisor {
         startMissing(.leader, seen, at: now)
     }
 
-    private mutating func stepWhileStopping(_ seen: Observation, at now: Int64) {
+    private mutating func stepWhileStopping(_ seen: Observation, at now: Instant) {
         let since = stoppingSince ?? now
         stoppingSince = since
         let all = seen.all(.leader)
@@ -166,9 +168,9 @@ struct Supervisor {
             // At a shutdown, a service has its whole TimeoutStopSec=.
             endingSince = endingSince.map { _ in now }
         }
-        let overdue = endingSince.map { now - $0 - holdLimit } ?? 0
+        let overdue = endingSince.map { now - $0 - holdLimit } ?? .zero
         // Another host may lead now, or will do so without waiting any longer.
-        let isOver = seen.lease == nil || seen.hold == .lost || seen.hasNewEpoch || overdue > 0
+        let isOver = seen.lease == nil || seen.hold == .lost || seen.hasNewEpoch || overdue > .zero
 
         if seen.isCurrent, seen.hold == .held, seen.reasonToStop(at: now) == nil {
             // Under a new epoch or after a fence, all units must start afresh. A busy mount cannot.
@@ -227,7 +229,7 @@ struct Supervisor {
 
     /// Stops units that were started before they had a gate. A queued start is left to the gate,
     /// because cancelling it would make `systemctl start` fail on a follower.
-    private mutating func stopStrays(_ seen: Observation, at now: Int64) {
+    private mutating func stopStrays(_ seen: Observation, at now: Instant) {
         let running = seen.all(.leader).filter { seen[$0].runs }
         let inherited = running.filter {
             seen.files.isUpgraded || seen.files.inherited.contains($0)
@@ -245,7 +247,7 @@ struct Supervisor {
 
     // The units of a follower.
 
-    private mutating func stepFollower(_ seen: Observation, at now: Int64) {
+    private mutating func stepFollower(_ seen: Observation, at now: Instant) {
         let target = seen.set.follower.target
         let mayFollow = seen.lease == nil && seen.files.listed == nil && !seen.isEnding
         let environment = seen.environments[.follower]
@@ -285,7 +287,7 @@ struct Supervisor {
 
     // Both.
 
-    private mutating func startMissing(_ side: Side, _ seen: Observation, at now: Int64) {
+    private mutating func startMissing(_ side: Side, _ seen: Observation, at now: Instant) {
         let group = seen.set[side]
         // A stop by hand from before a unit joined does not count. A task that `enable --now` has
         // just run must not run twice.
@@ -300,8 +302,12 @@ struct Supervisor {
     }
 
     /// Asks systemd to stop these units, and ends the processes that it leaves behind.
-    private mutating func stop(_ units: [String], _ side: Side, _ seen: Observation, at now: Int64)
-    {
+    private mutating func stop(
+        _ units: [String],
+        _ side: Side,
+        _ seen: Observation,
+        at now: Instant
+    ) {
         // At a shutdown, systemd would stop mounts and sockets only after this companion. And it
         // would pass a stop on to a vital unit. In both cases the order is kept here.
         let alone = seen.isShuttingDown || !seen.set[side].vital.isEmpty
@@ -318,13 +324,13 @@ struct Supervisor {
         }
     }
 
-    private mutating func endLeftovers(of unit: String, at now: Int64) {
+    private mutating func endLeftovers(of unit: String, at now: Instant) {
         if let last = terminatedAt[unit], now < last + Self.shortStop { return }
         actions.append(terminatedAt[unit] == nil ? .terminate(unit) : .kill([unit]))
         terminatedAt[unit] = now
     }
 
-    private mutating func isDue(_ attempt: Attempt, at now: Int64) -> Bool {
+    private mutating func isDue(_ attempt: Attempt, at now: Instant) -> Bool {
         guard attempts[attempt] == nil else { return false }
         attempts[attempt] = now
         return true
@@ -333,7 +339,7 @@ struct Supervisor {
 
 extension Observation {
     /// Nil if the units of the leader may run.
-    fileprivate func reasonToStop(at now: Int64) -> String? {
+    fileprivate func reasonToStop(at now: Instant) -> String? {
         if hold == .letGo { return "this host is about to hand over leadership" }
         if isEnding { return "electd-switch stops" }
         guard let lease, hold != .lost else { return "this host no longer leads" }

@@ -1,34 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides when failing units make this host unready (`MoveAfter=`). Times are in nanoseconds.
+import ElectTypes
+
+/// Decides when failing units make this host unready (`MoveAfter=`).
 ///
 ///     fails ── restarts ── fails ── restarts ── fails ────────────────────────────────▶ ready
 ///       '────────── MoveAfter= ──────────────────'──── unready, ten times as long ────'
 ///
 /// Only a leader can see whether the units work, so the verdict must expire.
 struct UnitFailures {
-    private let moveAfter: Int64
+    private let moveAfter: Span
     private var grant: Grant?
     private var restarts: [String: UInt64] = [:]
     /// The first of the present failures, and when they are forgotten unless another one follows.
-    private var series: (since: Int64, until: Int64)?
-    private var verdict: (reason: String, until: Int64)?
+    private var series: (since: Instant, until: Instant)?
+    private var verdict: (reason: String, until: Instant)?
 
-    init(moveAfter: Int64) { self.moveAfter = moveAfter }
+    init(moveAfter: Span) { self.moveAfter = moveAfter }
 
     /// A service that crashes again and again runs in between.
-    private var memory: Int64 { max(moveAfter, 60_000_000_000) }
+    private var memory: Span { max(moveAfter, .seconds(60)) }
 
     /// Returns why this host is not ready; nil if it is.
-    mutating func step(_ seen: Observation, at now: Int64) -> String? {
+    mutating func step(_ seen: Observation, at now: Instant) -> String? {
         if seen.files.grants[.leader] != grant {
             (grant, restarts, series) = (seen.files.grants[.leader], [:], nil)
         }
-        if moveAfter > 0, grant != nil, seen.isCurrent { count(seen, at: now) }
+        if moveAfter > .zero, grant != nil, seen.isCurrent { count(seen, at: now) }
         return verdict.flatMap { now < $0.until ? $0.reason : nil }
     }
 
-    private mutating func count(_ seen: Observation, at now: Int64) {
+    private mutating func count(_ seen: Observation, at now: Instant) {
         var failure = seen.failure
         var isStarting = false
         for unit in seen.set.leader.members where !seen[unit].isDown {
@@ -47,7 +49,7 @@ struct UnitFailures {
             guard now - since >= moveAfter else { return }
             let unit = failure.prefix { $0 != " " }
             let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"
-            verdict = (reason, now + 10 * moveAfter)
+            verdict = (reason, now + moveAfter * 10)
         } else if let until = series?.until, until <= now {
             (series, verdict) = (nil, nil)
         } else if isStarting {
