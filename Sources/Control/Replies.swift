@@ -260,19 +260,6 @@ public struct RotateKeyReply: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
-struct RotateKeyParameters: Parameters {
-    static let names = ["key", "force"]
-    var key: String?
-    var force: Bool?
-
-    func request() throws(ControlError) -> RotateKey {
-        guard let bytes = key.flatMap({ Data(base64Encoded: $0) }), bytes.count == 32 else {
-            throw .invalidParameter("key")
-        }
-        return RotateKey(key: Array(bytes), force: force ?? false)
-    }
-}
-
 /// Returns a Unix time for people, in the form of RFC 3339: `2026-11-21T01:20:01Z`.
 public func timestamp(unixSeconds seconds: Int) -> String {
     var time = seconds

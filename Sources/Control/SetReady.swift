@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import FoundationEssentials
-
 /// The call SetReady. It is not a case of `Request` and `Method`, because a new case would break
 /// each `switch` over them in an application.
 package struct SetReady: Hashable, Sendable {
@@ -25,15 +23,6 @@ package struct SetReady: Hashable, Sendable {
         self.milliseconds = milliseconds
     }
 
-    init(parsing message: Data) throws(ControlError) {
-        let given = try parameters(SetReadyParameters.self, message)
-        guard let name = given.name else { throw .invalidParameter("name") }
-        guard let isReady = given.ready else { throw .invalidParameter("ready") }
-        let time = try natural(given.for_ms, "for_ms")
-        if let time, !(1...86_400_000).contains(time) { throw .invalidParameter("for_ms") }
-        self.init(name: name, isReady: isReady, reason: given.reason, milliseconds: time)
-    }
-
     /// The whole Varlink call, including its NUL.
     package func bytes() -> [UInt8] {
         var writer = JSONWriter()
@@ -51,14 +40,6 @@ package struct SetReady: Hashable, Sendable {
         writer.append(0)
         return writer.bytes
     }
-}
-
-private struct SetReadyParameters: Parameters {
-    static let names = ["name", "ready", "reason", "for_ms"]
-    var name: String?
-    var ready: Bool?
-    var reason: String?
-    var for_ms: Int64?
 }
 
 package struct SetReadyReply: Decodable, JSONWritable {

@@ -153,6 +153,14 @@ struct CallTests {
                 .invalidParameter("host")
             ),
             (#"{"method":"io.electd.Transfer","parameters":{"to":1}}"#, .invalidParameter("to")),
+            (
+                #"{"method":"io.electd.Transfer","parameters":{"timeout_ms":1.5}}"#,
+                .invalidParameter("timeout_ms")
+            ),
+            (
+                #"{"method":"io.electd.SetMember","parameters":{"name":"a","addresses":[1]}}"#,
+                .invalidParameter("addresses")
+            ),
             (#"{"method":"io.electd.AddMember"}"#, .invalidParameter("name")),
             (
                 #"{"method":"io.electd.AddMember","parameters":{"name":"a","role":"boss"}}"#,
