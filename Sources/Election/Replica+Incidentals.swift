@@ -16,11 +16,11 @@ extension Replica {
         recordState.forgetIncidentals()
         candidate.forgetIncidentals(promised: voter.promised, at: now)
         leader.forgetIncidentals(at: now)
-        (maintenance, joining) = (Maintenance(), Joining())
+        (maintenance, joining) = (Maintenance(), Joining(wasMember: joining.wasMember))
         queue.forgetIncidentals()
-        if let heardLeader, heardLeader.until <= now { self.heardLeader = nil }
+        heardLeader = heardLeader(at: now)
         if case .canvassing(var canvassing) = phase {
-            canvassing.replies.sort { $0.node < $1.node }
+            canvassing.forgetIncidentals()
             phase = .canvassing(canvassing)
         }
         for at in peers.indices { peers[at].forgetIncidentals() }

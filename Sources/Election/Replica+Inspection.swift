@@ -35,6 +35,6 @@ extension Replica {
     /// Until when this run counts the grants of a node.
     package func counted(_ node: NodeID) -> [(ballot: Ballot, until: Instant)] {
         let alone = Quorum(of: [node])
-        return leader.ballots.map { ($0.ballot, $0.heldUntil(by: alone) ?? .zero) }
+        return leader.ballots.map { ($0.ballot, $0.grantedUntil(by: alone) ?? .zero) }
     }
 }

@@ -2,32 +2,6 @@
 
 import Paxos
 
-struct Outgoing: Hashable, Sendable {
-    var effects = Effects()
-    var toSelf: [Envelope] = []
-    var transcript: Effects?
-    private var lastNumber: UInt64 = 0
-
-    mutating func begin() {
-        effects = Effects()
-        if transcript != nil { transcript = Effects() }
-    }
-
-    mutating func envelope(to node: NodeID, _ message: Message) -> Envelope {
-        lastNumber += 1
-        return Envelope(to: node, number: lastNumber, message: message)
-    }
-
-    mutating func deliver(_ envelope: Envelope, from me: NodeID) {
-        if envelope.to == me { toSelf.append(envelope) } else { effects.messages.append(envelope) }
-    }
-
-    mutating func forgetIncidentals() {
-        begin()
-        lastNumber = 0
-    }
-}
-
 // Receiving.
 
 extension Replica {
@@ -53,7 +27,7 @@ extension Replica {
         if case .hello(let hello) = message.body {
             greeted(hello, by: node, session: session, at: now)
         } else if isCopied(node, at: now), !message.body.isDecided {
-            if message.body.wantsAnswer { refuse(node, .zero, .copied, at: now) }
+            if message.body.wantsAnswer { refuse(node, .zero, .copied) }
         } else if message.cluster != nil || learner.decided == nil || message.body.isQuestion {
             // A node without a decree may canvass. It gets the newest decree in any case.
             dispatch(message.body, from: node, at: now)
@@ -84,7 +58,7 @@ extension Replica {
     private mutating func pull(from node: NodeID, at now: Instant) {
         let lately = lately
         let isDue = withPeer(node) { $0.pull(longPause: lately, at: now) }
-        if isDue { refuse(node, .zero, .behind, at: now) }
+        if isDue { refuse(node, .zero, .behind) }
     }
 
     private mutating func dispatch(_ body: Message.Body, from node: NodeID, at now: Instant) {
@@ -111,8 +85,8 @@ extension Replica {
     /// Handles the next message from this node to itself, by the same rules as those
     /// of other nodes (R4).
     mutating func hearItself(at now: Instant) -> Bool {
-        guard !outgoing.toSelf.isEmpty else { return false }
-        dispatch(outgoing.toSelf.removeFirst().message.body, from: me, at: now)
+        guard let next = outgoing.nextToSelf() else { return false }
+        dispatch(next.message.body, from: me, at: now)
         return true
     }
 
@@ -128,7 +102,7 @@ extension Replica {
     ) {
         var envelope = envelope(to: node, body, isInDoubt: isInDoubt)
         if isRetry { envelope.attempt = 1 }
-        post(envelope, after: after)
+        outgoing.post(envelope, from: me, after: after, &recordState)
     }
 
     private mutating func envelope(
@@ -142,15 +116,6 @@ extension Replica {
         return envelope
     }
 
-    private mutating func post(_ envelope: Envelope, after: RecordID?) {
-        outgoing.transcript?.messages.append(envelope)
-        if let after {
-            recordState.hold(envelope, until: after)
-        } else {
-            outgoing.deliver(envelope, from: me)
-        }
-    }
-
     /// Sends a request, and repeats it until it is answered or no longer needed (RFC 6298).
     mutating func ask(
         _ node: NodeID,
@@ -161,7 +126,7 @@ extension Replica {
     ) {
         if node == me { return send(to: me, body, after: after) }
         let envelope = envelope(to: node, body, isInDoubt: isSilent(node, at: now))
-        post(envelope, after: after)
+        outgoing.post(envelope, from: me, after: after, &recordState)
         let sync = recordState.syncTime
         withPeer(node) { $0.requests.ask(kind, envelope, after: after, sync: sync, at: now) }
         if kind == .canvass { withPeer(node) { $0.canvassed(at: now) } }
@@ -171,7 +136,7 @@ extension Replica {
     /// has greeted this run.
     mutating func greet(_ node: NodeID, at now: Instant) {
         let envelope = envelope(to: node, .hello(hello(to: node)))
-        outgoing.effects.messages.append(envelope)
+        outgoing.deliver(envelope, from: me)
         withPeer(node) { peer in
             peer.requests.stopResending(.hello)
             if peer.copies.run == nil { peer.requests.ask(.hello, envelope, sync: .zero, at: now) }
@@ -203,20 +168,13 @@ extension Replica {
     }
 
     mutating func tell(_ event: Event, after: RecordID? = nil) {
-        outgoing.transcript?.events.append(event)
-        if let after {
-            recordState.hold(event, until: after)
-        } else {
-            outgoing.effects.events.append(event)
-        }
+        outgoing.tell(event, after: after, &recordState)
     }
 
     mutating func resend(at now: Instant) {
         for at in peers.indices where !peers[at].requests.wanted.isEmpty {
-            outgoing.effects.messages += peers[at].requests.resend(
-                sync: recordState.syncTime,
-                at: now
-            )
+            let late = peers[at].requests.resend(sync: recordState.syncTime, at: now)
+            for envelope in late { outgoing.deliver(envelope, from: me) }
             guard peers[at].requests.wanted.contains(where: \.isExhausted) else { continue }
             // A host that no voter has greeted may not answer and sends no other requests. So it
             // never gives up its greetings.
@@ -283,8 +241,8 @@ extension Replica {
         node == me ? own.versions : peer(node)?.versions
     }
 
-    func isHeard(_ node: NodeID, at now: Instant) -> Bool {
-        node == me || peer(node)?.isHeard(within: lately, at: now) ?? false
+    func isHeard(_ node: NodeID, within span: Span? = nil, at now: Instant) -> Bool {
+        node == me || peer(node)?.isHeard(within: span ?? lately, at: now) ?? false
     }
 
     func isMember(_ node: NodeID) -> Bool {

@@ -27,6 +27,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var joining = Joining()
     var queue = CommandQueue()
     var isLeaving = false
+    var isReady = true
 
     var random: SplitMix64
     var lastStep = Instant.zero
@@ -59,9 +60,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         lastStep = now
         // If the lease expired since the last step, report that first. This input may start a new
         // lease, and watchers must see both changes.
-        if publishing.announced.standing != .unsure, publishing.announced.validUntil <= now {
-            announce(answer(at: now), at: now)
-        }
+        if publishing.deadline <= now { announce(at: now) }
         switch input {
         case .started(let recovered): start(recovered, at: now)
         case .connected(let node): greet(node, at: now)
@@ -89,12 +88,12 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             // Handle the messages from this node to itself before looking again at what is due. So
             // a leader grants its own heartbeat in the same turn.
             while hearItself(at: now) { hasHeard = true }
-            announce(answer(at: now), at: now)
+            announce(at: now)
             deadline = soonest
         } while hasHeard || (deadline ?? .never) <= now
-        if beginWrite(at: now) { deadline = soonest }
-        outgoing.effects.withdraw = publishing.published.exceeds(publishing.announced)
-        publishing.published = publishing.announced
+        let record = beginWrite(at: now)
+        if record != nil { deadline = soonest }
+        outgoing.finish(withdraw: publishing.publish(), write: record)
         leader.notePublished(publishing.published)
     }
 
@@ -125,18 +124,10 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     private var soonest: Instant? {
         // A halted run waits for nothing. Without this, something would be due forever.
         guard !isHalted else { return nil }
-        var next = Instant.never
-        let announced = publishing.announced
-        if announced.standing != .unsure { next = min(next, announced.validUntil) }
+        var next = min(publishing.deadline, queue.deadline)
+        next = min(next, min(phaseDue ?? .never, leader.releaseUntil ?? .never))
         // Each peer is read in place, because it is large.
-        for at in peers.indices {
-            for index in peers[at].requests.wanted.indices {
-                next = min(next, peers[at].requests.wanted[index].due)
-            }
-        }
-        if let due = phaseDue { next = min(next, due) }
-        if let end = leader.releaseUntil { next = min(next, end) }
-        next = min(next, queue.deadline)
+        for at in peers.indices { next = min(next, peers[at].requests.deadline) }
         return next == .never ? nil : next
     }
 
@@ -166,8 +157,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             return Answer(standing: .leader, decree: held, validUntil: end)
         }
         // A removed host follows no leader.
-        if let heard = heardLeader, heard.until > now, heard.leader == held.leader,
-            phase != .departing,
+        if let heard = heardLeader(at: now), heard.leader == held.leader, phase != .departing,
             held.epoch == learner.decided?.epoch, held.leader != me,
             let floor = publishing.floor, held.slot >= floor
         {
@@ -176,33 +166,22 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         return Answer(standing: .unsure, decree: held, validUntil: .zero)
     }
 
+    /// The leader that this host follows, while its lease lasts.
+    func heardLeader(at now: Instant) -> HeardLeader? {
+        heardLeader.flatMap { $0.until > now ? $0 : nil }
+    }
+
     /// Nil if this node does not lead (R14, who leads).
     func leaseEnd(at now: Instant) -> Instant? {
         guard let decided = learner.decided, decided.leader == me, !isHalted else { return nil }
         return leader.leaseEnd(by: decided, at: now)
     }
 
-    /// Reports a change of the answer as events. A renewal is not a change.
-    private mutating func announce(_ new: Answer, at now: Instant) {
-        let old = publishing.announced
-        publishing.announced = new
-        // The reason counts for this step only.
-        defer { publishing.ceaseReason = nil }
-        if old.standing == new.standing && old.decree?.epoch == new.decree?.epoch { return }
-        if old.standing == .leader, let decree = old.decree {
-            let why = publishing.ceaseReason ?? .expired
-            tell(.ceased(epoch: decree.epoch, why))
-            if why == .expired { leaseRanOut(at: now) }
-        }
-        guard let decree = new.decree else { return }
-        switch new.standing {
-        case .leader:
-            tell(.leads(epoch: decree.epoch))
-            // The next heartbeat is due now, so the other hosts learn at once who leads.
-            leader.scheduleHeartbeat(at: now)
-            beginMaintenance(epoch: decree.epoch, at: now)
-        case .follower: tell(.follows(decree.leader, epoch: decree.epoch))
-        case .unsure: if old.standing != .unsure { tell(.unsure) }
+    private mutating func announce(at now: Instant) {
+        for event in publishing.announce(answer(at: now)) {
+            tell(event)
+            if case .ceased(_, .expired) = event { leaseRanOut(at: now) }
+            if case .leads(let epoch) = event { beginLeading(epoch: epoch, at: now) }
         }
     }
 
@@ -215,12 +194,11 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         founding = Founding(record, Hash.self)
         voter.start(record, at: now)
         recordState = RecordState(written: record.id.number, decided: record.decided)
-        publishing.floor = record.decided.map(\.slot)
         candidate.contactRetry.postpone(until: now + settings.lease)
         if let end = recovered.inherited, let decided = record.decided, decided.leader == me {
             leader.inherit(until: end, by: decided)
-            publishing.published = answer(at: now)
         }
+        publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
         candidate.notePause(record.decided?.state.pause, at: now)
         meetMembers()
         tell(
@@ -232,12 +210,12 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         )
         // A host that never was a member asks to join. One that was removed may still be needed: a
         // decree that it missed may have made it a voter (R22, leaving).
-        own.wasMember = record.isRemoved || isMember(me)
-        if record.decided != nil, own.wasMember, !isMember(me) { depart(at: now) }
+        joining = Joining(wasMember: record.isRemoved || isMember(me))
+        if record.decided != nil, joining.wasMember, !isMember(me) { depart(at: now) }
     }
 
-    private mutating func beginWrite(at now: Instant) -> Bool {
-        guard !isHalted, let id = recordState.due else { return false }
+    private mutating func beginWrite(at now: Instant) -> Record? {
+        guard !isHalted, let id = recordState.due else { return nil }
         let record = Record(
             id: id,
             node: me,
@@ -246,17 +224,15 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             promised: voter.promised,
             accepted: voter.acceptor.accepted,
             maxLease: voter.longestLease,
-            isRemoved: own.wasMember && learner.decided != nil && !isMember(me)
+            isRemoved: joining.wasMember && learner.decided != nil && !isMember(me)
         )
         recordState.begin(record, at: now)
-        outgoing.effects.records.append(record)
-        return true
+        return record
     }
 
     private mutating func stored(_ id: RecordID, at now: Instant) {
         let ready = recordState.release(id)
-        // These events come first, because they happened before this step.
-        outgoing.effects.events.insert(contentsOf: ready.events, at: 0)
+        outgoing.tellFirst(ready.events)
         guard !isHalted else { return }
         for envelope in ready.messages { outgoing.deliver(envelope, from: me) }
         let isBallotPending = recordState.after(.promised) != nil
@@ -279,12 +255,11 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     }
 
     mutating func halt() {
-        publishing.ceaseReason = publishing.ceaseReason ?? .halted
+        publishing.mayCease(.halted)
         phase = .halted
         leader.abandonBallots()
         leader.disinherit()
-        outgoing.toSelf = []
-        recordState.dropMessages()
+        outgoing.dropMessages(&recordState)
         heardLeader = nil
         for at in peers.indices { peers[at].requests.stopAll() }
         turnAwayCommands()
@@ -304,6 +279,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         get { outgoing.transcript }
         set { outgoing.transcript = newValue }
     }
+
     package var holdsEvents: Bool { recordState.holdsEvents }
     package var released: Ballot { voter.voterGuard.released }
     package var longestLease: Span { voter.longestLease }
@@ -318,6 +294,7 @@ enum Phase: Hashable, Sendable {
     case halted
 }
 
+/// The facts of this run, which do not change after its start.
 struct OwnHost: Hashable, Sendable {
     /// For the first decree, or a request to join.
     private(set) var member = Member(id: .nobody)
@@ -329,8 +306,6 @@ struct OwnHost: Hashable, Sendable {
     /// The number of this run's first write. A node that reports this number or a later one has
     /// heard this run.
     private(set) var firstWrite: UInt64 = 0
-    var wasMember = false
-    var isReady = true
 
     init() {}
 
@@ -358,18 +333,6 @@ struct HeardLeader: Hashable, Sendable {
     let slot: Slot
     let until: Instant
     var applicants: [String] = []
-}
-
-struct Publishing: Hashable, Sendable {
-    /// The answer that was published after the last step.
-    var published = Answer.unsure
-    /// The last answer that was reported as an event.
-    var announced = Answer.unsure
-    /// The reason why this host stops leading in this step; nil if its lease only expires.
-    var ceaseReason: Event.Ceased?
-    /// A follower answers from no slot below this one. Nil in a run that started without a decree
-    /// and has not heard a leader yet (R5, learned decrees).
-    var floor: Slot?
 }
 
 extension Input {

@@ -8,6 +8,8 @@ struct Retransmission: Hashable, Sendable {
     /// Requests are not repeated sooner, however short the round trip is.
     private var shortestTimeout = Span.zero
 
+    var deadline: Instant { wanted.indices.reduce(.never) { min($0, wanted[$1].due) } }
+
     mutating func pace(atLeast wait: Span) { shortestTimeout = wait }
 
     /// Heartbeats measure round trips for leaders only, so a host that never led has only this

@@ -61,7 +61,7 @@ extension Replica {
     public func view(at now: Instant) -> View {
         let held = recordState.decided
         let leads = leaseEnd(at: now) != nil
-        let follows = !leads && (heardLeader.map { $0.until > now } ?? false)
+        let follows = !leads && heardLeader(at: now) != nil
         // Without a leader, hosts send messages only when they canvass.
         let lately = leads || follows ? lately : contactPause * 2
         func isReachable(_ node: NodeID) -> Bool {
@@ -105,7 +105,7 @@ extension Replica {
         if isLeaving { return "stopping" }
         switch phase {
         case .resting:
-            if let heard = heardLeader, heard.until > now { return "following \(heard.leader)" }
+            if let heard = heardLeader(at: now) { return "following \(heard.leader)" }
             if learner.decided == nil {
                 return isFounder
                     ? "waiting for the initial members" : "waiting for a decree"

@@ -22,12 +22,14 @@ import Testing
         return Decree(state, digest: ToyDigest.self)
     }
 
-    private func forwarded(_ number: UInt64, until: Int, latest: Int) -> ForwardedCommand {
-        ForwardedCommand(
-            ask: Ask(id: RequestID(number), command: .resume),
-            leader: ThreeVoters.n1,
-            until: at(until),
-            latest: at(latest)
+    private mutating func add(_ number: UInt64) -> Bool { queue.add(order(number), until: .never) }
+
+    private mutating func forward(_ number: UInt64) {
+        queue.forward(
+            order(number).ask,
+            to: ThreeVoters.n1,
+            patience: .milliseconds(100),
+            at: .zero
         )
     }
 
@@ -41,7 +43,7 @@ import Testing
 
     @Test("one command is in hand at a time, and waits again if another value was chosen")
     mutating func inHand() throws {
-        let areAdded = [queue.add(order(1)), queue.add(order(2))]
+        let areAdded = [add(1), add(2)]
         #expect(areAdded == [true, true])
         let first = try begin()
         let second = queue.next()
@@ -56,16 +58,16 @@ import Testing
     @Test("sixteen commands wait at most")
     mutating func full() {
         for number in 1...16 {
-            let isAdded = queue.add(order(UInt64(number)))
+            let isAdded = add(UInt64(number))
             #expect(isAdded)
         }
-        let isAdded = queue.add(order(17))
+        let isAdded = add(17)
         #expect(!isAdded && queue.waiting.count == 16)
     }
 
     @Test("a copy of a command is known while the command waits, and after it was answered")
     mutating func copies() throws {
-        _ = queue.add(order(1))
+        _ = add(1)
         #expect(queue.contains(RequestID(1)))
         _ = try begin()
         #expect(queue.contains(RequestID(1)))
@@ -82,7 +84,7 @@ import Testing
 
     @Test("a forwarded command in doubt is not sent again")
     mutating func inDoubt() {
-        for number: UInt64 in 1...3 { queue.forward(forwarded(number, until: 100, latest: 100)) }
+        for number: UInt64 in 1...3 { forward(number) }
         let isOver = queue.settle(
             by: AskAnswer(id: RequestID(1), outcome: .noLeader),
             until: at(100)
@@ -93,9 +95,10 @@ import Testing
 
     @Test("commands that wait for programs are called off, except a stop")
     mutating func callOff() {
-        var (held, stop) = (order(1), order(2))
-        (held.waitsForHolders, stop.waitsForHolders, stop.isStop) = (true, true, true)
-        for order in [held, stop, order(3)] { _ = queue.add(order) }
+        var stop = order(2)
+        stop.isStop = true
+        for order in [stop, order(1)] { queue.waitForHolders(order, thenUntil: .never) }
+        _ = add(3)
         let calledOff = queue.callOff()
         #expect(calledOff.map(\.id.number) == [1])
         #expect(queue.waiting.map(\.id.number) == [2, 3])
@@ -106,20 +109,21 @@ import Testing
         arguments: [true, false]
     )
     mutating func doubt(isDone: Bool) {
-        queue.forward(forwarded(1, until: 100, latest: 1000))
+        forward(1)
         let answer = AskAnswer(id: RequestID(1), outcome: .noLeader)
         let isOver = queue.settle(by: answer, until: at(500))
         #expect(!isOver && queue.deadline == at(500))
         let answers = queue.settleForwarded(by: decree(isDone ? 1 : 2))
         #expect(answers.map(\.outcome) == [isDone ? .done(slot: 5) : .noLeader])
-        #expect(queue.forwarded.isEmpty)
+        #expect(!queue.isForwarding)
     }
 
     @Test("a decree settles the command that it has carried out, and no other")
     mutating func carriedOut() {
-        for id in [UInt64(1), 2] { queue.forward(forwarded(id, until: 100, latest: 1000)) }
+        for id in [UInt64(1), 2] { forward(id) }
         #expect(queue.settleForwarded(by: decree(2)).map(\.outcome) == [.done(slot: 5)])
-        #expect(queue.forwarded.map(\.ask.id.number) == [1])
+        #expect(queue.next(for: ThreeVoters.n1, after: RequestID(0))?.id == RequestID(1))
+        #expect(queue.next(for: ThreeVoters.n1, after: RequestID(1)) == nil)
     }
 
     private func heard(until: Int) -> HeardLeader {
@@ -128,12 +132,12 @@ import Testing
 
     @Test("a forwarded command has time while the leader is heard, but not forever")
     mutating func patience() {
-        queue.forward(forwarded(1, until: 100, latest: 300))
+        forward(1)
         let early = queue.expire(at: at(100), leader: heard(until: 200))
         #expect(early.isEmpty && queue.deadline == at(200))
-        let later = queue.expire(at: at(200), leader: heard(until: 900))
-        #expect(later.isEmpty && queue.deadline == at(300))
-        let end = queue.expire(at: at(300), leader: heard(until: 900))
-        #expect(end == [RequestID(1)] && queue.forwarded.isEmpty)
+        let later = queue.expire(at: at(200), leader: heard(until: 9_000_000))
+        #expect(later.isEmpty && queue.deadline == at(3_605_000))
+        let end = queue.expire(at: at(3_605_000), leader: heard(until: 9_000_000))
+        #expect(end == [RequestID(1)] && !queue.isForwarding)
     }
 }

@@ -52,16 +52,16 @@ import Testing
     @Test("the lease lasts as long as a majority's grants, and no longer")
     func majority() {
         var ballot = LeaderBallot(ballot: Ballot(round: 1, owner: ThreeVoters.n1))
-        #expect(ballot.heldUntil(by: quorum) == nil)
+        #expect(ballot.grantedUntil(by: quorum) == nil)
         ballot.count(ThreeVoters.n1, until: .zero + .milliseconds(30))
-        #expect(ballot.heldUntil(by: quorum) == nil)
+        #expect(ballot.grantedUntil(by: quorum) == nil)
         ballot.count(ThreeVoters.n3, until: .zero + .milliseconds(10))
-        #expect(ballot.heldUntil(by: quorum) == .zero + .milliseconds(10))
+        #expect(ballot.grantedUntil(by: quorum) == .zero + .milliseconds(10))
         ballot.count(ThreeVoters.n2, until: .zero + .milliseconds(20))
-        #expect(ballot.heldUntil(by: quorum) == .zero + .milliseconds(20))
+        #expect(ballot.grantedUntil(by: quorum) == .zero + .milliseconds(20))
         // A late, older ack changes nothing, and each voter counts once.
         ballot.count(ThreeVoters.n2, until: .zero + .milliseconds(5))
-        #expect(ballot.heldUntil(by: quorum) == .zero + .milliseconds(20))
+        #expect(ballot.grantedUntil(by: quorum) == .zero + .milliseconds(20))
     }
 
     @Test("a voter that has promised no longer counts as bound to another node")

@@ -219,7 +219,7 @@ struct Leader: Hashable, Sendable {
     func giveUpDue(_ quorum: Quorum?) -> Instant {
         guard let at = ballots.indices.last else { return .never }
         guard let quorum else { return ballots[at].deadline }
-        return max(ballots[at].deadline, ballots[at].heldUntil(by: quorum) ?? .zero)
+        return max(ballots[at].deadline, ballots[at].grantedUntil(by: quorum) ?? .zero)
     }
 }
 
@@ -238,8 +238,8 @@ struct LeaderBallot: Hashable, Sendable {
     /// When the ballot is given up, unless a majority grants a lease under it (R17). The time
     /// begins when the ballot is on disk. It begins again with the first Accept or Heartbeat, and
     /// with a decree that names this host or new voters.
-    var deadline = Instant.never
-    var hasAsked = false
+    fileprivate(set) var deadline = Instant.never
+    fileprivate var hasAsked = false
     /// Voters that are bound to another node. If too few others remain, the ballot cannot succeed.
     private(set) var refusedBy: [NodeID] = []
     /// The grant that lasts longest comes first.
@@ -271,7 +271,7 @@ struct LeaderBallot: Hashable, Sendable {
     }
 
     /// Until when a majority of these voters has granted a lease (R14, ii).
-    func heldUntil(by quorum: Quorum) -> Instant? {
+    func grantedUntil(by quorum: Quorum) -> Instant? {
         var missing = quorum.needed
         for grant in grants where quorum.contains(grant.voter) {
             missing -= 1
@@ -282,7 +282,7 @@ struct LeaderBallot: Hashable, Sendable {
 
     /// Nil if this ballot gives no lease (R14).
     func leaseEnd(by decree: Decree) -> Instant? {
-        guard let end = heldUntil(by: decree.quorum),
+        guard let end = grantedUntil(by: decree.quorum),
             proposer.isClear(for: decree.slot + 1, by: decree.quorum)
         else { return nil }
         return end
@@ -304,5 +304,5 @@ struct Restarting: Hashable, Sendable {
     /// The process ends then, even if the grace is not granted.
     let until: Instant
     /// Whether the other hosts have been sent the end of the grace.
-    var isTold = false
+    fileprivate(set) var isTold = false
 }

@@ -62,26 +62,24 @@ struct JoinBurst: Hashable, Sendable {
     }
 }
 
+/// The time that a lease needs by what was measured. Two heartbeats may be lost, and the third takes
+/// a round trip. A new leader also needs two syncs, for its first grants and its decree.
+struct LeaseNeeds {
+    var trip = Span.zero
+    var syncs = Span.zero
+    /// Both, and an allowance for slewed clocks.
+    var total = Span.zero
+
+    func shortestLease(by settings: Settings) -> Span { settings.heartbeat * 2 + total }
+}
+
 // A leader returns to the lease that was set (R15), so that one bad hour does not slow down
 // every later failover.
-
 extension Replica {
-    struct LeaseNeeded {
-        var trip = Span.zero
-        var sync = Span.zero
-        var total = Span.zero
-    }
-
-    /// The shortest lease that can be held, by what was measured. Two heartbeats may be lost,
-    /// and the third takes a round trip. A new leader also needs two syncs, for its first
-    /// grants and its decree.
-    ///
     /// - Parameter byAll: Whether every voter must answer in time, not only a majority.
-    func leaseNeeded(by settings: Settings, byAll: Bool = false) -> LeaseNeeded {
-        var needed = LeaseNeeded(trip: voterTrip(byAll: byAll), sync: recordState.syncTime * 2)
-        needed.total =
-            settings.heartbeat * 2 + own.clocks.grant(counting: needed.trip + needed.sync)
-        return needed
+    func leaseNeeds(byAll: Bool = false) -> LeaseNeeds {
+        let (trip, syncs) = (voterTrip(byAll: byAll), recordState.syncTime * 2)
+        return LeaseNeeds(trip: trip, syncs: syncs, total: own.clocks.grant(counting: trip + syncs))
     }
 
     private func voterTrip(byAll: Bool = false) -> Span {
@@ -115,16 +113,15 @@ extension Replica {
     ) -> Bool {
         if state.settings == decided.state.settings {
             let set = state.settings.withSetLease ?? state.settings
-            let parts = leaseNeeded(by: set)
+            let needs = leaseNeeds()
             // Syncs do not count here: until the next decree, the last ones are those of the burst.
-            if set.heartbeat * 2 + parts.trip * 2 > set.lease {
+            if set.heartbeat * 2 + needs.trip * 2 > set.lease {
                 leader.joins.noteSlowNetwork(at: now)
             }
-            let calm = leader.joins.hasJustPassed(at: now)
             let new = maintenance.adapt(
                 state.settings,
-                needed: parts.total,
-                afterBurst: calm,
+                needed: needs.shortestLease(by: set),
+                afterBurst: leader.joins.hasJustPassed(at: now),
                 at: now
             )
             guard let new else { return false }

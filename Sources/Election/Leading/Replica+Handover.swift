@@ -22,12 +22,8 @@ extension Replica {
 
     /// Returns whether a command that names another leader must wait for programs of this host.
     mutating func waitForHolders(_ order: Order, at now: Instant) -> Bool {
-        guard leader.isHeld else { return false }
-        var order = order
-        // The patience for other conditions begins after that.
-        (order.waitsForHolders, order.patience) = (true, now + settings.heartbeat * 4)
-        queue.putBack(order)
-        return true
+        if leader.isHeld { queue.waitForHolders(order, thenUntil: now + orderPatience) }
+        return leader.isHeld
     }
 
     mutating func callOffHandover(_ why: String, at now: Instant) {
@@ -47,7 +43,7 @@ extension Replica {
             promised: voter.promised,
             isPending: recordState.after(.promised) != nil
         )
-        publishing.ceaseReason = learner.decided?.leader == me ? .released : .succeeded
+        publishing.mayCease(learner.decided?.leader == me ? .released : .succeeded)
         leader.disinherit()
         abandonBallots()
         guard highest > .zero else { return }
@@ -113,7 +109,7 @@ extension Replica {
         at now: Instant
     ) -> Bool {
         let best =
-            own.isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now)
+            isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now)
         let wanted = pauseEnd(at: now) == nil ? best : nil
         guard let better = maintenance.handOver(to: wanted, isHeld: leader.isHeld) else {
             return false

@@ -140,7 +140,7 @@ extension Replica {
         settleOrder(decree, at: now)
         let isHandedOver = before?.leader == me && decree.leader != me
         let hasNewVoters = before?.quorum.voters != decree.quorum.voters
-        if !isHandedOver, hasNewVoters { publishing.ceaseReason = .votersChanged }
+        if !isHandedOver, hasNewVoters { publishing.mayCease(.votersChanged) }
         if hasNewVoters || before?.leader != me { giveTime(at: now) }
         if isHandedOver || !mayStand(by: decree) {
             // This decree ends the lease of this host, so Decided and Release are sent together
@@ -198,7 +198,7 @@ extension Replica {
                 return Heartbeat.TableEntry(
                     writeNumber: node == me ? recordState.written : peer?.copies.writeNumber ?? 0,
                     isHeard: node == me || isHeard,
-                    isReady: node == me ? own.isReady : peer?.isReady ?? true
+                    isReady: node == me ? isReady : peer?.isReady ?? true
                 )
             },
             applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now)
@@ -243,7 +243,7 @@ extension Replica {
 
     private mutating func failedToHold(at now: Instant) {
         let asked = leader.demand.length
-        let needed = leaseNeeded(by: settings).total
+        let needed = leaseNeeds().shortestLease(by: settings)
         leader.demand.failed(by: settings, needed: needed, trial: patience, at: now)
         // The ballot gets new time with the longer lease (R17).
         if leader.demand.length != asked { giveTime(at: now) }

@@ -6,7 +6,9 @@ import Paxos
 // after the commands of operators.
 
 extension Replica {
-    mutating func beginMaintenance(epoch: UInt64, at now: Instant) {
+    mutating func beginLeading(epoch: UInt64, at now: Instant) {
+        // The next heartbeat is due now, so the other hosts learn at once who leads.
+        leader.scheduleHeartbeat(at: now)
         maintenance.begin(epoch: epoch, at: now)
         for at in peers.indices { peers[at].heartbeatHistory.begin() }
     }
@@ -33,20 +35,14 @@ extension Replica {
             return nil
         }
         dropJoiners(at: now)
-        guard let state = nextState(nextState(after: decided), after: decided, at: now) else {
-            return nil
-        }
+        guard let state = maintained(decided, at: now) else { return nil }
         return Decree(ifAny: state, within: Decree.roomLimit, digest: Hash.self)
     }
 
-    private mutating func nextState(
-        _ next: ClusterState,
-        after decided: Decree,
-        at now: Instant
-    ) -> ClusterState? {
-        var state = next
+    private mutating func maintained(_ decided: Decree, at now: Instant) -> ClusterState? {
+        var state = nextState(after: decided)
         if changeView(&state, at: now) { return state }
-        if let state = newMembers(next, after: decided, at: now) { return state }
+        if let state = newMembers(state, after: decided, at: now) { return state }
         let isChanged =
             moveMembers(&state, at: now) || endPause(&state, at: now)
             || adaptLease(&state, after: decided, at: now)

@@ -15,9 +15,9 @@ extension Replica {
 
     /// The members that are up and were last reported as not ready, in the order of the decree.
     public var unreadyMembers: [NodeID] {
-        if own.isReady, peers.indices.allSatisfy({ peers[$0].isReady }) { return [] }
+        if isReady, peers.indices.allSatisfy({ peers[$0].isReady }) { return [] }
         return (recordState.decided?.state.members ?? []).filter { member in
-            member.id == me ? !own.isReady : member.isUp && peer(member.id)?.isReady == false
+            member.id == me ? !isReady : member.isUp && peer(member.id)?.isReady == false
         }.map(\.id)
     }
 
@@ -26,13 +26,13 @@ extension Replica {
     /// The voters become free up to a heartbeat apart. A host that was named as the leader does not
     /// wait, because the others wait for it.
     func waitForReadyHosts(by decided: Decree) -> Span {
-        if own.isReady || decided.leader == me || candidate.successor == me { return .zero }
+        if isReady || decided.leader == me || candidate.successor == me { return .zero }
         return successionStep * decided.quorum.voters.count + settings.heartbeat
     }
 
     /// The service of an unready leader is down, so its hand-over does not wait for a heartbeat.
     mutating func hurryIfUnready(at now: Instant) {
-        if !own.isReady, leaseEnd(at: now) != nil { maintenance.hurry(at: now) }
+        if !isReady, leaseEnd(at: now) != nil { maintenance.hurry(at: now) }
     }
 
     /// The hosts that have told this leader that they are ready, and can take over now.

@@ -3,7 +3,8 @@
 import Paxos
 
 /// A chosen decree that its proposer has not taken yet, because that would shorten the published
-/// lease (R24, change of voters).
+/// lease (R24, change of voters). A decree that names a successor also passes through here, in case a
+/// program still holds the leadership.
 ///
 /// No other host can know that the decree is chosen (R12), so to wait is as safe as a late reply.
 /// Meanwhile the proposer leads by the old voters, and asks the new ones for promises and grants.

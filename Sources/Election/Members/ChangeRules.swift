@@ -51,17 +51,7 @@ struct ChangeRules {
     let decided: Decree
     let hosts: [HostHealth]
     var joiners: [Joiner] = []
-    var renewal = Renewal()
-
-    /// The time that a lease needs in addition to two heartbeats, by what was measured.
-    struct Renewal {
-        /// The longest round trip to a voter.
-        var trip = Span.zero
-        /// Two syncs.
-        var syncs = Span.zero
-        /// Both, and an allowance for slewed clocks.
-        var total = Span.zero
-    }
+    var needs = LeaseNeeds()
 
     func health(of node: NodeID) -> HostHealth {
         hosts.first { $0.id == node } ?? HostHealth(id: node)
@@ -374,12 +364,7 @@ struct ChangeRules {
     }
 
     func hasQuorum(_ state: ClusterState) -> Bool {
-        do throws(Refused) {
-            try demandQuorum(for: state, force: true)
-            return true
-        } catch {
-            return false
-        }
+        (try? demandQuorum(for: state, force: true)) != nil
     }
 
     /// Of three or more voters, at least two must be able to lead. If the only one failed, there
@@ -398,14 +383,14 @@ struct ChangeRules {
     }
 
     private func demandTime(_ new: Settings) throws(Refused) {
-        let needed = new.heartbeat * 2 + renewal.total
+        let needed = needs.shortestLease(by: new)
         guard needed > new.lease else { return }
-        let forClocks = renewal.total - renewal.trip - renewal.syncs
+        let forClocks = needs.total - needs.trip - needs.syncs
         throw Refused(
             "a lease of \(new.leaseMilliseconds) ms is too short for what was measured: use at least "
                 + "\(needed.millisecondsUp) ms (\(new.heartbeatMilliseconds * 2) ms for 2 heartbeats, "
-                + "\(renewal.trip.millisecondsUp) ms for the longest round trip, "
-                + "\(renewal.syncs.millisecondsUp) ms for 2 syncs, \(forClocks.millisecondsUp) ms for "
+                + "\(needs.trip.millisecondsUp) ms for the longest round trip, "
+                + "\(needs.syncs.millisecondsUp) ms for 2 syncs, \(forClocks.millisecondsUp) ms for "
                 + "slewed clocks); see 'electctl timing'"
         )
     }

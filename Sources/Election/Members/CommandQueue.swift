@@ -8,9 +8,9 @@ struct Order: Hashable, Sendable {
     let from: NodeID
     /// Until then, the command waits for a condition that may come true, such as a late
     /// report of a voter.
-    var patience = Instant.zero
+    fileprivate(set) var patience = Instant.zero
     /// Whether it waits until the programs that hold this host's leadership have ended.
-    var waitsForHolders = false
+    fileprivate(set) var waitsForHolders = false
     /// Whether this host gave the command to itself, in order to stop.
     var isStop = false
     /// A whole list of members, in place of the command.
@@ -19,7 +19,7 @@ struct Order: Hashable, Sendable {
     var id: RequestID { ask.id }
 }
 
-struct ForwardedCommand: Hashable, Sendable {
+private struct Forwarded: Hashable, Sendable {
     let ask: Ask
     let leader: NodeID
     /// When to give up. A leader that is still heard gets more time, because it is still
@@ -47,16 +47,19 @@ struct CommandQueue: Hashable, Sendable {
     private(set) var waiting: [Order] = []
     private(set) var inHand: Order?
     private var answers: [AskAnswer] = []
-    private(set) var forwarded: [ForwardedCommand] = []
+    private var forwarded: [Forwarded] = []
+
+    var isForwarding: Bool { !forwarded.isEmpty }
 
     private static let waitingLimit = 16
     private static let answersLimit = 64
 
     // The leader.
 
-    mutating func add(_ order: Order) -> Bool {
+    mutating func add(_ order: Order, until end: Instant) -> Bool {
         guard waiting.count < Self.waitingLimit else { return false }
         waiting.append(order)
+        waiting[waiting.count - 1].patience = end
         return true
     }
 
@@ -77,6 +80,12 @@ struct CommandQueue: Hashable, Sendable {
     }
 
     mutating func putBack(_ order: Order) { waiting.insert(order, at: 0) }
+
+    /// The patience for other conditions begins when the holders have ended.
+    mutating func waitForHolders(_ order: Order, thenUntil end: Instant) {
+        putBack(order)
+        (waiting[0].waitsForHolders, waiting[0].patience) = (true, end)
+    }
 
     mutating func begin(_ order: Order) { inHand = order }
 
@@ -111,7 +120,15 @@ struct CommandQueue: Hashable, Sendable {
 
     // Any other host.
 
-    mutating func forward(_ command: ForwardedCommand) { forwarded.append(command) }
+    mutating func forward(_ ask: Ask, to leader: NodeID, patience: Span, at now: Instant) {
+        let latest = now + Forwarded.longest
+        forwarded.append(Forwarded(ask: ask, leader: leader, until: now + patience, latest: latest))
+    }
+
+    /// This host no longer leads, and waits for a decree that may carry out its own command.
+    mutating func doubt(_ ask: Ask, of me: NodeID, until end: Instant) {
+        forwarded.append(Forwarded(ask: ask, leader: me, until: end, latest: end, isInDoubt: true))
+    }
 
     func next(for leader: NodeID, after id: RequestID) -> Ask? {
         forwarded.first { !$0.isInDoubt && $0.leader == leader && $0.ask.id != id }?.ask
@@ -150,9 +167,5 @@ struct CommandQueue: Hashable, Sendable {
         return forwarded.filter { $0.until <= now }.map(\.ask.id)
     }
 
-    var deadline: Instant {
-        var next = Instant.never
-        for command in forwarded { next = min(next, command.until) }
-        return next
-    }
+    var deadline: Instant { forwarded.reduce(.never) { min($0, $1.until) } }
 }

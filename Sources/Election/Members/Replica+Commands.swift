@@ -3,6 +3,10 @@
 import Paxos
 
 extension Replica {
+    /// How long a leader waits for a condition of a command, and a follower for a silent leader.
+    var orderPatience: Span { settings.heartbeat * 4 }
+    private var forwardPatience: Span { settings.lease * 4 }
+
     func carriesOut(at now: Instant) -> Bool {
         leaseEnd(at: now) != nil && phase == .holdingBallot
     }
@@ -15,7 +19,7 @@ extension Replica {
             leader.hold(held)
             hurryIfUnready(at: now)
         case .ready(let ready):
-            own.isReady = ready
+            isReady = ready
             hurryIfUnready(at: now)
         case .callOff(let why): callOffHandover(why, at: now)
         case .members(let members, let id):
@@ -28,15 +32,8 @@ extension Replica {
                 take(Order(ask: request, from: me), at: now)
             } else if let objection = request.command.objection {
                 tell(.answered(request.id, .refused(objection)))
-            } else if let heard = heardLeader, heard.until > now, !isHalted {
-                queue.forward(
-                    ForwardedCommand(
-                        ask: request,
-                        leader: heard.leader,
-                        until: now + settings.lease * 4,
-                        latest: now + ForwardedCommand.longest
-                    )
-                )
+            } else if let heard = heardLeader(at: now), !isHalted {
+                queue.forward(request, to: heard.leader, patience: forwardPatience, at: now)
                 ask(heard.leader, .ask, .ask(request), at: now)
             } else {
                 tell(.answered(request.id, .noLeader))
@@ -49,10 +46,8 @@ extension Replica {
     mutating func handleAsk(_ ask: Ask, from node: NodeID, at now: Instant) {
         let order = Order(ask: ask, from: node)
         guard isMember(node) else {
-            let refusal = Outcome.refused(
-                "\(node) is not a member of this cluster; ask on a host that is"
-            )
-            return send(to: node, .answer(AskAnswer(id: ask.id, outcome: refusal)))
+            let why = "\(node) is not a member of this cluster; ask on a host that is"
+            return send(to: node, .answer(AskAnswer(id: ask.id, outcome: .refused(why))))
         }
         // A copy of a command gets the same answer. The last command that an earlier leader carried
         // out is in the decree.
@@ -73,8 +68,8 @@ extension Replica {
         if let next = queue.next(for: node, after: answer.id) {
             ask(node, .ask, .ask(next), at: now)
         }
-        guard queue.settle(by: answer, until: now + settings.lease * 4) else { return }
-        if queue.forwarded.isEmpty { stopResending(.ask) }
+        guard queue.settle(by: answer, until: now + forwardPatience) else { return }
+        if !queue.isForwarding { stopResending(.ask) }
         tell(.answered(answer.id, answer.outcome))
     }
 
@@ -83,21 +78,19 @@ extension Replica {
         for answer in queue.settleForwarded(by: decree) {
             tell(.answered(answer.id, answer.outcome), after: recordState.after(.decided))
         }
-        if queue.forwarded.isEmpty { stopResending(.ask) }
+        if !queue.isForwarding { stopResending(.ask) }
     }
 
     mutating func expireForwarded(at now: Instant) {
-        guard !queue.forwarded.isEmpty else { return }
+        guard queue.isForwarding else { return }
         for id in queue.expire(at: now, leader: heardLeader) { tell(.answered(id, .noLeader)) }
-        if queue.forwarded.isEmpty { stopResending(.ask) }
+        if !queue.isForwarding { stopResending(.ask) }
     }
 
     // The leader.
 
     private mutating func take(_ order: Order, at now: Instant) {
-        var order = order
-        order.patience = now + settings.heartbeat * 4
-        if queue.add(order) { return }
+        if queue.add(order, until: now + orderPatience) { return }
         reply(to: order, .postponed("too many commands wait; try again in a moment"))
     }
 
@@ -116,16 +109,7 @@ extension Replica {
         // A voter may have accepted the decree of this command, and another leader
         // may get it chosen.
         guard order.from == me, !order.isStop, !isHalted else { return reply(to: order, .noLeader) }
-        let until = lastStep + settings.lease * 4
-        queue.forward(
-            ForwardedCommand(
-                ask: order.ask,
-                leader: me,
-                until: until,
-                latest: until,
-                isInDoubt: true
-            )
-        )
+        queue.doubt(order.ask, of: me, until: lastStep + forwardPatience)
     }
 
     mutating func nextOrder(at now: Instant) -> Decree? {
@@ -178,20 +162,15 @@ extension Replica {
     }
 
     func rules(after decided: Decree, at now: Instant) -> ChangeRules {
-        let needed = leaseNeeded(by: settings, byAll: true)
         var own = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
         own.versions = self.own.versions
-        own.isReady = self.own.isReady
+        own.isReady = isReady
         return ChangeRules(
             leader: me,
             decided: decided,
             hosts: [own] + peers.map { health(of: $0, slot: decided.slot, at: now) },
             joiners: maintenance.joiners,
-            renewal: ChangeRules.Renewal(
-                trip: needed.trip,
-                syncs: needed.sync,
-                total: needed.total - settings.heartbeat * 2
-            )
+            needs: leaseNeeds(byAll: true)
         )
     }
 

@@ -21,7 +21,7 @@ extension Replica {
         let isCopy = withPeer(node) { $0.greeted(hello, session: session, quiet: quiet, at: now) }
         if isCopy {
             tell(.copied(node))
-            refuse(node, .zero, .copied, at: now)
+            refuse(node, .zero, .copied)
         } else if let older {
             tell(older)
         }
@@ -58,7 +58,7 @@ extension Replica {
     }
 
     /// Both copies halt, because neither knows which is right (R23b).
-    mutating func toldOfCopy(by node: NodeID, at now: Instant) {
+    mutating func toldOfCopy() {
         tell(.copied(me))
         halt()
     }

@@ -43,10 +43,14 @@ struct Applicant: Hashable, Sendable {
 
 /// Decides when a host asks to join, and which host it asks.
 struct Joining: Hashable, Sendable {
+    /// A host that was a member and is no longer one has been removed, and does not ask.
+    private(set) var wasMember: Bool
     private var nextAt = Instant.zero
     private var askedAt = Instant.zero
     private var attempts = 0
     var refusal = RepeatedNotice()
+
+    init(wasMember: Bool = false) { self.wasMember = wasMember }
 
     /// A refused host asks again after this time.
     private static var joinPatience: Span { .milliseconds(2000) }
@@ -71,7 +75,9 @@ struct Joining: Hashable, Sendable {
     }
 
     /// Asks again at once, because a new decree may name another leader, or this host.
-    mutating func restart() { (attempts, nextAt) = (0, .zero) }
+    mutating func restart(isMember: Bool) {
+        (attempts, nextAt, wasMember) = (0, .zero, wasMember || isMember)
+    }
 }
 
 /// Keeps a refusal that is repeated from filling the journal.
@@ -124,9 +130,7 @@ extension Replica {
     private var replacesByItself: Bool { settings.autoReplace && settings.admission == .open }
 
     func applicants(at now: Instant) -> [String] {
-        guard leaseEnd(at: now) != nil else {
-            return heardLeader.map { $0.until > now ? $0.applicants : [] } ?? []
-        }
+        guard leaseEnd(at: now) != nil else { return heardLeader(at: now)?.applicants ?? [] }
         // A member that is up again has its place: its host no longer runs with another identity.
         return maintenance.applicants.filter { applicant in
             let namesake = learner.decided?.state.member(named: applicant.id.name)
@@ -138,9 +142,7 @@ extension Replica {
 
     mutating func handleJoin(_ join: Join, from node: NodeID, at now: Instant) {
         guard let decided = learner.decided, join.member.id == node, !isMember(node) else { return }
-        guard leaseEnd(at: now) != nil, phase == .holdingBallot else {
-            return send(to: node, .joinAnswer(.notLeader))
-        }
+        guard carriesOut(at: now) else { return send(to: node, .joinAnswer(.notLeader)) }
         if let objection = objection(to: join, decided.state, at: now) {
             if isUnannounced(node.name, in: decided.state) {
                 maintenance.noteApplicant(node, at: now)
@@ -224,8 +226,7 @@ extension Replica {
     /// Whether a member is down, and neither this host nor a member that answers
     /// it hears the member.
     private func isAbsent(_ member: Member, at now: Instant) -> Bool {
-        if member.isUp || member.id == me { return false }
-        if peer(member.id)?.isHeard(within: settings.downAfter, at: now) ?? false { return false }
+        if member.isUp || isHeard(member.id, within: settings.downAfter, at: now) { return false }
         return !peers.contains { peer in
             peer.alsoHears.contains(member.id) && peer.isHeard(within: settings.downAfter, at: now)
         }

@@ -158,7 +158,7 @@ struct Canvassing: Hashable, Sendable {
 
     let slot: Slot
     let since: Instant
-    var replies: [Reply] = []
+    private(set) var replies: [Reply] = []
 
     mutating func note(_ reply: CanvassReply, of node: NodeID, at now: Instant) {
         replies.removeAll { $0.node == node }
@@ -175,11 +175,10 @@ struct Canvassing: Hashable, Sendable {
 
     /// When a majority will be free, or should be asked again; nil before a majority has answered.
     func freeAt(by quorum: Quorum, me: NodeID, ownWait: Span, askAgain: Span) -> Instant? {
-        quorum.reached { voter -> Later? in
-            voter == me
-                ? Later(instant: since + ownWait)
-                : freeAt(of: voter, askAgain: askAgain).map { Later(instant: $0) }
-        }?.instant
+        let times = quorum.voters.compactMap { voter in
+            voter == me ? since + ownWait : freeAt(of: voter, askAgain: askAgain)
+        }
+        return times.count < quorum.needed ? nil : times.sorted()[quorum.needed - 1]
     }
 
     func isServed(by quorum: Quorum, me: NodeID) -> Bool {
@@ -192,11 +191,7 @@ struct Canvassing: Hashable, Sendable {
         return nil
     }
 
-    /// The earlier time is greater, as `Quorum.reached` needs it.
-    private struct Later: Comparable {
-        let instant: Instant
-        static func < (a: Later, b: Later) -> Bool { a.instant > b.instant }
-    }
+    mutating func forgetIncidentals() { replies.sort { $0.node < $1.node } }
 }
 
 /// The order in which hosts try to lead, so that candidates do not block each other (hazard 4).

@@ -111,7 +111,7 @@ extension Replica {
 
     /// Whether the sender may found the cluster with this host. If its list or its founders do not
     /// fit, it is sent a refusal.
-    mutating func isFoundedBy(_ request: PrepareRequest, at now: Instant) -> Bool {
+    mutating func isFoundedBy(_ request: PrepareRequest) -> Bool {
         let (ballot, node) = (request.prepare.ballot, request.prepare.ballot.owner)
         guard isFounder, request.prepare.slot == 1, let genesis = request.genesis else {
             return false
@@ -120,7 +120,7 @@ extension Replica {
         if reason == .list {
             complain(of: node, .listsDiffer(node, theirs: [], ours: founding.names))
         }
-        refuse(node, ballot, reason, at: now)
+        refuse(node, ballot, reason)
         return false
     }
 

@@ -197,7 +197,7 @@ extension Replica {
 
     mutating func handleRefusal(_ refusal: Refusal, from node: NodeID, at now: Instant) {
         guard isElector(node) else { return }
-        if refusal.reason == .copied, node != me { return toldOfCopy(by: node, at: now) }
+        if refusal.reason == .copied, node != me { return toldOfCopy() }
         candidate.note(refusal.promised)
         guard phase == .holdingBallot, let newest = leader.ballots.last,
             refusal.ballot == newest.ballot
@@ -316,7 +316,7 @@ extension Replica {
     /// Whether the session with a node is in doubt: the node may have been restarted, and may look
     /// for this host at an old address.
     func isSilent(_ node: NodeID, at now: Instant) -> Bool {
-        node != me && !(peer(node)?.isHeard(within: settings.lease, at: now) ?? false)
+        !isHeard(node, within: settings.lease, at: now)
     }
 }
 

@@ -34,7 +34,7 @@ extension Replica {
             isMember(me)
             || (isFounder && voter.promised > .zero && decree.slot > 1
                 && decree.state.member(named: me.name) == nil)
-        if isExpected { own.wasMember = true }
+        joining.restart(isMember: isExpected)
         if !isExpected, let event = foundedBefore(decree, by: node) { tell(event) }
         decide(decree, at: now)
         if case .canvassing = phase { abandonBallots() }
@@ -47,7 +47,7 @@ extension Replica {
             // This host must now ask the voters of the newer decree.
             depart(at: now)
         } else if isExpected {
-            removed(at: now)
+            removed()
         }
         if decree.leader == me { candidate.nominated() } else { endRelease(at: now) }
     }
@@ -84,9 +84,7 @@ extension Replica {
         if let ours = learner.decided {
             invariant(decree.epoch >= ours.epoch, "epoch \(decree.epoch) after \(ours.epoch)")
         }
-        if learner.decided?.leader == me, decree.leader != me {
-            publishing.ceaseReason = .succeeded
-        }
+        if learner.decided?.leader == me, decree.leader != me { publishing.mayCease(.succeeded) }
         let before = learner.decided?.state
         guard learner.learn(decree) else { return }
         noteLease(decree.state.settings, after: before?.settings)
@@ -99,15 +97,14 @@ extension Replica {
         candidate.contactRetry.postpone(until: now + settings.lease)
         candidate.notePause(decree.state.pause, at: now)
         stopResending(.join)
-        joining.restart()
-        if isMember(me) { own.wasMember = true }
+        joining.restart(isMember: isMember(me))
         meetMembers()
         for at in peers.indices {
             // The members will report again whether this host has moved.
             peers[at].address.hearsThisHost(from: nil)
             if peers[at].shownSlot >= decree.slot { peers[at].requests.stopResending(.decided) }
         }
-        outgoing.effects.cause = decree.state.cause
+        outgoing.decided(decree)
         tell(.decided(decree), after: recordState.after(.decided))
         settleForwarded(by: decree)
     }
@@ -127,15 +124,15 @@ extension Replica {
 
     mutating func countDeparture(at now: Instant) {
         guard let decided = learner.decided else { return }
-        let isHeld = decided.quorum.isMet { node in
+        let isStored = decided.quorum.isMet { node in
             let slot = node == me ? recordState.decided?.slot : peer(node)?.durableSlot
             return slot ?? 0 >= decided.slot
         }
-        guard isHeld else { return }
-        if isMember(me) { stopped() } else { removed(at: now) }
+        guard isStored else { return }
+        if isMember(me) { stopped() } else { removed() }
     }
 
-    mutating func removed(at now: Instant) {
+    mutating func removed() {
         tell(.removed, after: recordState.after(.decided))
         // The decree must still reach the disk, because the tombstone rests on it. So the run does
         // not halt yet.

@@ -4,14 +4,8 @@ import Paxos
 
 extension Replica {
     /// This waits for no disk, because a refusal rests on no record (R4).
-    mutating func refuse(
-        _ node: NodeID,
-        _ ballot: Ballot,
-        _ reason: Refusal.Reason,
-        wait: Span = .zero,
-        at now: Instant
-    ) {
-        send(to: node, .refuse(voter.refusal(of: ballot, reason, wait: wait)))
+    mutating func refuse(_ node: NodeID, _ ballot: Ballot, _ reason: Refusal.Reason) {
+        send(to: node, .refuse(voter.refusal(of: ballot, reason)))
     }
 
     /// Whether this run may answer Prepare, Accept and Heartbeat: another voter
@@ -38,11 +32,11 @@ extension Replica {
         let (ballot, slot) = (request.prepare.ballot, request.prepare.slot)
         guard ballot.owner == node, isAwake else { return }
         if learner.decided == nil {
-            guard isFoundedBy(request, at: now) else { return }
+            guard isFoundedBy(request) else { return }
         } else {
             // If the sender knows a higher slot, `receive` asks it for its decree.
             guard slot == voter.slot, isVoter || request.isForFutureVoter else { return }
-            guard mayAsk(node) else { return refuse(node, ballot, .standing, at: now) }
+            guard mayAsk(node) else { return refuse(node, ballot, .standing) }
         }
         let wait = voter.waitOfPrepare(by: node, to: me, at: now)
         if let refusal = voter.refusal(of: ballot, wait: wait) {
@@ -76,7 +70,7 @@ extension Replica {
             guard isFounder, decree.quorum.contains(me) else { return }
         } else {
             guard isVoter else { return }
-            guard mayAsk(node) else { return refuse(node, ballot, .standing, at: now) }
+            guard mayAsk(node) else { return refuse(node, ballot, .standing) }
         }
         let wait = voter.voterGuard.wait(of: node, promised: voter.promised, at: now)
         if let refusal = voter.refusal(of: ballot, wait: wait) {
@@ -105,7 +99,7 @@ extension Replica {
         var after: RecordID?
         let grants = isVoter || heartbeat.isForFutureVoter
         if grants {
-            guard mayAsk(node) else { return refuse(node, heartbeat.ballot, .standing, at: now) }
+            guard mayAsk(node) else { return refuse(node, heartbeat.ballot, .standing) }
             let wait = voter.voterGuard.wait(of: node, promised: voter.promised, at: now)
             if let refusal = voter.refusal(of: heartbeat.ballot, wait: wait) {
                 return send(to: node, .refuse(refusal))
@@ -122,22 +116,17 @@ extension Replica {
             writeNumber: recordState.number(after),
             alsoHears: heardDown(of: decided, at: now),
             leaderAddress: newAddress(of: node, by: decided),
-            isReady: own.isReady
+            isReady: isReady
         )
         send(to: node, .ack(ack), after: after)
     }
 
     private func heardDown(of decree: Decree, at now: Instant) -> [NodeID] {
-        var heard: [NodeID] = []
-        for member in decree.state.members where !member.isUp && member.id != me {
-            if peer(member.id)?.isHeard(within: lately, at: now) ?? false {
-                heard.append(member.id)
-            }
-        }
-        return heard
+        decree.state.members.filter { !$0.isUp && $0.id != me && isHeard($0.id, at: now) }.map(\.id)
     }
 
-    /// Notes the leader, and what it knows of the members (R23).
+    /// Notes the leader, which ends this host's search for one and its Release. Halts if the leader's
+    /// table shows that this host runs on an old image of its disk (R23).
     private mutating func follow(_ heartbeat: Heartbeat, of node: NodeID, at now: Instant) {
         guard let decided = learner.decided else { return }
         if heartbeat.leaseLeft > .zero {
@@ -150,7 +139,7 @@ extension Replica {
                 until: now + heartbeat.leaseLeft,
                 applicants: heartbeat.applicants
             )
-            if publishing.floor == nil { publishing.floor = heartbeat.slot }
+            publishing.leaderHeard(in: heartbeat.slot)
             noteLeader(until: now + heartbeat.leaseLeft)
             candidate.leaderHeard()
             leader.demand.end()

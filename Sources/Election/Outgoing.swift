@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// Collects the effects of one step. A message or an event that rests on a write waits in
+/// `RecordState` until that write is on disk (R4, sync before reply).
+struct Outgoing: Hashable, Sendable {
+    private(set) var effects = Effects()
+    private(set) var toSelf: [Envelope] = []
+    /// Only for the simulator. Without a setter, each read there would copy the whole replica.
+    var transcript: Effects?
+    private var lastNumber: UInt64 = 0
+
+    mutating func begin() {
+        effects = Effects()
+        if transcript != nil { transcript = Effects() }
+    }
+
+    mutating func envelope(to node: NodeID, _ message: Message) -> Envelope {
+        lastNumber += 1
+        return Envelope(to: node, number: lastNumber, message: message)
+    }
+
+    mutating func post(
+        _ new: Envelope,
+        from me: NodeID,
+        after: RecordID?,
+        _ disk: inout RecordState
+    ) {
+        transcript?.messages.append(new)
+        if let after { disk.hold(new, until: after) } else { deliver(new, from: me) }
+    }
+
+    mutating func tell(_ event: Event, after: RecordID?, _ disk: inout RecordState) {
+        transcript?.events.append(event)
+        if let after { disk.hold(event, until: after) } else { effects.events.append(event) }
+    }
+
+    mutating func deliver(_ envelope: Envelope, from me: NodeID) {
+        if envelope.to == me { toSelf.append(envelope) } else { effects.messages.append(envelope) }
+    }
+
+    /// These events have waited for a write, so they happened before those of this step.
+    mutating func tellFirst(_ events: [Event]) { effects.events.insert(contentsOf: events, at: 0) }
+
+    mutating func nextToSelf() -> Envelope? { toSelf.isEmpty ? nil : toSelf.removeFirst() }
+
+    mutating func dropMessages(_ disk: inout RecordState) {
+        toSelf = []
+        disk.dropMessages()
+    }
+
+    mutating func decided(_ decree: Decree) { effects.cause = decree.state.cause }
+
+    mutating func finish(withdraw: Bool, write record: Record?) {
+        effects.withdraw = withdraw
+        if let record { effects.records.append(record) }
+    }
+
+    mutating func forgetIncidentals() {
+        begin()
+        lastNumber = 0
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// Compares each answer with the one before: which events report the change, and whether the
+/// published answer must be withdrawn.
+struct Publishing: Hashable, Sendable {
+    /// A follower answers from no slot below this one. Nil in a run that started without a decree
+    /// and has not heard a leader yet (R5, learned decrees).
+    private(set) var floor: Slot?
+    /// The answer that was published after the last step.
+    private(set) var published = Answer.unsure
+    /// The last answer that was reported as an event.
+    private(set) var announced = Answer.unsure
+    /// The reason to report if this host stops leading in this step.
+    private(set) var ceaseReason = Event.Ceased.expired
+
+    var deadline: Instant { announced.standing == .unsure ? .never : announced.validUntil }
+
+    mutating func leaderHeard(in slot: Slot) { floor = floor ?? slot }
+
+    /// A halt does not hide the release that came before it.
+    mutating func mayCease(_ why: Event.Ceased) {
+        if why != .halted || ceaseReason == .expired { ceaseReason = why }
+    }
+
+    /// A renewal is not a change, and has no event.
+    mutating func announce(_ new: Answer) -> [Event] {
+        let old = announced
+        defer { (announced, ceaseReason) = (new, .expired) }
+        if old.standing == new.standing && old.decree?.epoch == new.decree?.epoch { return [] }
+        var events: [Event] = []
+        if old.standing == .leader, let decree = old.decree {
+            events.append(.ceased(epoch: decree.epoch, ceaseReason))
+        }
+        guard let decree = new.decree else { return events }
+        switch new.standing {
+        case .leader: events.append(.leads(epoch: decree.epoch))
+        case .follower: events.append(.follows(decree.leader, epoch: decree.epoch))
+        case .unsure: if old.standing != .unsure { events.append(.unsure) }
+        }
+        return events
+    }
+
+    /// Returns whether the last published answer must be withdrawn first (R18, release).
+    mutating func publish() -> Bool {
+        defer { published = announced }
+        return published.exceeds(announced)
+    }
+}
