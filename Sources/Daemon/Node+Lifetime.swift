@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Config
 internal import Control
 internal import Election
 internal import Glibc
@@ -78,10 +79,12 @@ extension Node {
         step(.asked(.restart(grace: settings.restartGrace)), at: .now())
     }
 
-    func reload(join: [String], holdLimit: Span, restartGrace: Span) {
-        settings.join = join
-        settings.holdLimit = holdLimit
-        settings.restartGrace = restartGrace
+    func reload(_ configuration: Configuration) {
+        settings.join = configuration.join.map(\.description)
+        settings.holdLimit = configuration.holdLimit
+        settings.restartGrace = configuration.restartGrace
+        settings.stopGuard = configuration.stopGuard
+        configure(configuration.ready)
         connect(at: .now())
     }
 

@@ -19,7 +19,7 @@ internal import Wire
 final class Node {
     let me: NodeID
     var settings: NodeSettings
-    var replica: HeldReplica
+    var replica: CachedReplica
     var network: Network
     var writer: RecordWriter
     /// Holds the lock of the state directory.
@@ -52,7 +52,7 @@ final class Node {
     ) {
         me = state.record.node
         self.settings = settings
-        replica = HeldReplica(Replica(seed: seed))
+        replica = CachedReplica(Replica(seed: seed))
         requestIDs = SplitMix64(seed: ~seed)
         self.network = network
         self.writer = writer
@@ -315,7 +315,7 @@ struct NodeSettings {
 
 /// The replica and its current answer. The answer changes only in a step or when it expires, so it
 /// is computed once, even if programs ask 100,000 times a second.
-struct HeldReplica: ~Copyable {
+struct CachedReplica: ~Copyable {
     private var replica: Replica<SHA256Digest>
     private var known: Answer?
 

@@ -140,13 +140,7 @@ final class Reload {
                     + "'electctl set --help'"
             )
         }
-        node.settings.stopGuard = current.stopGuard
-        node.reload(
-            join: current.join.map(\.description),
-            holdLimit: current.holdLimit,
-            restartGrace: current.restartGrace
-        )
-        node.configure(current.ready)
+        node.reload(current)
         let isNewKey = isOtherFile && node.takeKey(read.key)
         let key =
             if Prerequisite.hasKey(credential) {

@@ -7,6 +7,23 @@ internal import Election
 internal import Linux
 internal import Paxos
 
+/// A command from the socket that has no reply yet.
+struct PendingCommand {
+    enum Stage {
+        case asked
+        /// Waits for a leader that can execute it. `refusal` is the reason if one refused it for now.
+        case postponed(refusal: String?)
+        /// The leader has executed it. The reply waits until this host has the decree too.
+        case decided(Slot)
+    }
+
+    var ask: Ask
+    let until: Instant?
+    var stage = Stage.asked
+    /// The leader that was asked last.
+    var leader = ""
+}
+
 extension ControlServer {
     private static let keyTrial = Span.seconds(1)
 
@@ -31,24 +48,14 @@ extension ControlServer {
         case .hold:
             connection.waitsFor = .hold(.waiting)
             updateHolds(at: now)
-        case .transfer(let transfer):
-            begin(
-                .transfer(to: transfer.to),
-                objection: transfer.objection,
-                .transfer(from: host.leader(at: now).leader ?? ""),
-                of: connection,
-                until: deadline(transfer.timeoutMilliseconds, from: now)
-            )
+        case .transfer(let asked):
+            guard allows(connection, unless: asked.to.flatMap(HostName.objection)) else { return }
+            begin(.transfer(to: asked.to), timeout: asked.timeoutMilliseconds, of: connection)
         case .change(let asked):
-            begin(
-                asked.change.command(here: host.name),
-                force: asked.force,
-                objection: asked.change.objection
-                    ?? asked.change.objection(among: host.status(at: now).members),
-                .change,
-                of: connection,
-                until: deadline(asked.timeoutMilliseconds, from: now)
-            )
+            let objection = asked.change.objection(among: host.status(at: now).members)
+            guard allows(connection, unless: objection) else { return }
+            let command = asked.change.command(here: host.name)
+            begin(command, force: asked.force, timeout: asked.timeoutMilliseconds, of: connection)
         case .getHistory(let limit):
             say(host.historyBytes(limit: Int(clamping: limit ?? .max)), to: connection)
         case .listMembers:
@@ -62,7 +69,7 @@ extension ControlServer {
                 host.measured(at: .now()).reply()
             }
         case .rotateKey(let asked):
-            guard mayChange(connection.stream) else { return refuseChange(to: connection) }
+            guard allows(connection) else { return }
             do throws(ControlError) {
                 let reply = try host.rotateKey(asked)
                 if reply.without.isEmpty { return say(reply.reply(), to: connection) }
@@ -96,29 +103,33 @@ extension ControlServer {
         return reply.reply(continues: true)
     }
 
+    /// Returns whether the program may make a change. Otherwise it gets the refusal.
+    func allows(_ connection: Connection, unless objection: String? = nil) -> Bool {
+        let denied = ControlError.permissionDenied(
+            "only root and members of the group \(AdminRights.groupName) may change anything: "
+                + "use sudo, or have yourself added to that group"
+        )
+        let error = mayChange(connection.stream) ? objection.map { .refused($0) } : denied
+        if let error { say(error.reply(), to: connection) }
+        return error == nil
+    }
+
     private func begin(
         _ command: Command,
         force: Bool = false,
-        objection: String?,
-        _ asked: Connection.CommandReply,
-        of connection: Connection,
-        until: Instant?
+        timeout: UInt64?,
+        of connection: Connection
     ) {
-        guard mayChange(connection.stream) else { return refuseChange(to: connection) }
-        if let objection {
-            return say(ControlError.refused(objection).reply(), to: connection)
-        }
-        let order = Ask(id: host.makeRequestID(), command: command, force: force)
-        connection.waitsFor = .outcome(order, asked, until: until)
-        host.ask(order)
+        let ask = Ask(id: host.makeRequestID(), command: command, force: force)
+        submit(PendingCommand(ask: ask, until: deadline(timeout, from: .now())), of: connection)
     }
 
-    func refuseChange(to connection: Connection) {
-        let text = """
-            only root and members of the group \(AdminRights.groupName) may change anything: \
-            use sudo, or have yourself added to that group
-            """
-        say(ControlError.permissionDenied(text).reply(), to: connection)
+    /// A repeat has the same ID, so a leader that has executed the command replies with the result.
+    private func submit(_ command: PendingCommand, of connection: Connection) {
+        var command = command
+        (command.stage, command.leader) = (.asked, host.leader(at: .now()).leader ?? "")
+        connection.waitsFor = .command(command)
+        host.ask(command.ask)
     }
 
     /// The reason why there will be no leader until an operator does something; nil if an election
@@ -140,30 +151,14 @@ extension ControlServer {
         )
     }
 
-    /// The ID stays the same, so a leader that has already executed the command replies with the
-    /// result.
-    private func askAgain(
-        _ order: Ask,
-        _ asked: Connection.CommandReply,
-        until: Instant?,
-        of connection: Connection
-    ) {
-        let leader = host.leader(at: .now())
-        guard leader.role != .unsure else { return }
-        var asked = asked
-        if case .transfer = asked { asked = .transfer(from: leader.leader ?? "") }
-        connection.waitsFor = .outcome(order, asked, until: until)
-        host.ask(order)
-    }
-
     func answerChanged() {
         updateHolds(at: .now())
         for connection in connections {
-            if case .decree(let slot, let asked, _) = connection.waitsFor {
-                finish(connection, asked, whenHere: slot)
-            }
-            if case .postponed(let order, let asked, let until, _) = connection.waitsFor {
-                askAgain(order, asked, until: until, of: connection)
+            if case .command(let command) = connection.waitsFor {
+                finishIfDecided(command, of: connection)
+                if case .postponed = command.stage, host.leader(at: .now()).role != .unsure {
+                    submit(command, of: connection)
+                }
             }
             guard case .leader(let wait, _) = connection.waitsFor else { continue }
             let now = Instant.now()
@@ -174,47 +169,34 @@ extension ControlServer {
 
     func answered(_ id: RequestID, _ outcome: Outcome) {
         for connection in connections {
-            guard case .outcome(let order, let asked, let until) = connection.waitsFor,
-                order.id == id
+            guard case .command(var command) = connection.waitsFor, case .asked = command.stage,
+                command.ask.id == id
             else { continue }
             switch outcome {
-            case .done(let slot):
-                connection.waitsFor = .decree(slot, asked, until: until)
-                finish(connection, asked, whenHere: slot)
-            case .refused(let why): finish(connection, ControlError.refused(why).reply())
-            case .postponed(let why):
-                guard until != nil else {
-                    finish(connection, ControlError.refused(why).reply())
-                    continue
-                }
+            case .done(let slot): command.stage = .decided(slot)
+            case .postponed(let why) where command.until != nil:
                 // Use a new ID: the leader replies to the old one as it did before.
-                var next = order
-                next.id = host.makeRequestID()
-                connection.waitsFor = .postponed(next, asked, until: until, refusal: why)
+                (command.ask.id, command.stage) = (host.makeRequestID(), .postponed(refusal: why))
+            case .refused(let why), .postponed(let why):
+                return finish(connection, ControlError.refused(why).reply())
             case .noLeader:
-                if let obstacle = lastingObstacle() {
-                    finish(connection, obstacle.reply())
-                } else {
-                    connection.waitsFor = .postponed(order, asked, until: until, refusal: nil)
-                }
+                if let obstacle = lastingObstacle() { return finish(connection, obstacle.reply()) }
+                command.stage = .postponed(refusal: nil)
             }
+            connection.waitsFor = .command(command)
+            finishIfDecided(command, of: connection)
         }
     }
 
-    /// The leader has executed the command. The reply waits until this host has the decree too.
-    private func finish(
-        _ connection: Connection,
-        _ asked: Connection.CommandReply,
-        whenHere slot: Slot
-    ) {
+    private func finishIfDecided(_ command: PendingCommand, of connection: Connection) {
+        guard case .decided(let slot) = command.stage else { return }
         let status = host.status(at: .now())
         let epoch = status.answer.epoch
         guard status.answer.decree >= slot else { return }
-        switch asked {
-        case .transfer(let from):
+        if case .transfer = command.ask.command {
             let to = status.members.first { $0.leader }?.name ?? ""
-            finish(connection, TransferReply(from: from, to: to, epoch: epoch).reply())
-        case .change:
+            finish(connection, TransferReply(from: command.leader, to: to, epoch: epoch).reply())
+        } else {
             finish(connection, ChangeReply(decree: slot, epoch: epoch).reply())
         }
     }
@@ -267,49 +249,31 @@ extension MemberRole {
 // Values in commands follow the rules of electd.conf. The replica checks their number and length.
 
 extension Change {
-    var objection: String? {
+    func objection(among members: [Control.Member]) -> String? {
         switch self {
         case .addMember(let name, _), .removeMember(let name): HostName.objection(to: name)
         case .replaceMember(let name, let other):
             HostName.objection(to: name) ?? HostName.objection(to: other)
         case .setMember(let name, let settings):
-            HostName.objection(to: name) ?? settings.objection
+            HostName.objection(to: name) ?? settings.objection(for: name, among: members)
         case .drain(let name), .undrain(let name): name.flatMap(HostName.objection(to:))
         case .pause, .resume, .set: nil
         }
     }
 }
 
-extension Change {
-    /// Another member may already have one of the addresses.
-    func objection(among members: [Control.Member]) -> String? {
-        guard case .setMember(let name, let settings) = self else { return nil }
-        for address in (settings.addresses ?? []).compactMap({ try? Endpoint($0) }) {
-            let owner = members.first { member in
-                member.name != name
-                    && member.addresses.contains {
-                        (try? Endpoint($0))?.isSame(as: address) ?? false
-                    }
-            }
-            if let owner {
-                return "\(owner.name) has \(address) already; name an address of \(name)"
-            }
-        }
-        return nil
-    }
-}
-
-extension Transfer {
-    var objection: String? { to.flatMap(HostName.objection(to:)) }
-}
-
 extension MemberSettings {
-    fileprivate var objection: String? {
-        for address in addresses ?? [] {
-            do throws(EndpointError) {
-                if let objection = try Endpoint(address).objection { return objection }
-            } catch {
-                return error.description
+    fileprivate func objection(for name: String, among members: [Control.Member]) -> String? {
+        for text in addresses ?? [] {
+            let address: Endpoint
+            do { address = try Endpoint(text) } catch { return error.description }
+            if let objection = address.objection { return objection }
+            for other in members where other.name != name {
+                if other.addresses.contains(where: {
+                    (try? Endpoint($0))?.isSame(as: address) ?? false
+                }) {
+                    return "\(other.name) has \(address) already; name an address of \(name)"
+                }
             }
         }
         for label in labels?.pairs ?? [] {

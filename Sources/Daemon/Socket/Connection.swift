@@ -16,19 +16,9 @@ final class Connection {
         case events
         /// See Holds.swift.
         case hold(HoldPhase)
-        case outcome(Ask, CommandReply, until: Instant?)
-        /// Waits for a leader that can execute the command. `refusal` is the reason if one refused
-        /// it for now.
-        case postponed(Ask, CommandReply, until: Instant?, refusal: String?)
-        /// Waits for what this host is finding out.
+        case command(PendingCommand)
+        /// Waits for the result of a measurement.
         case findings(until: Instant, reply: () -> [UInt8])
-        /// Waits for the decree of this slot, by which the leader has executed the command.
-        case decree(Slot, CommandReply, until: Instant?)
-    }
-
-    enum CommandReply {
-        case transfer(from: String)
-        case change
     }
 
     let token: UInt64
@@ -79,9 +69,8 @@ final class Connection {
         case .none: earlier(unread, incompleteSince.map { $0 + Self.patience })
         case .events: unread
         case .hold(let phase): earlier(unread, phase.until)
-        case .leader(_, let until), .outcome(_, _, let until), .postponed(_, _, let until, _),
-            .decree(_, _, let until):
-            earlier(unread, until)
+        case .leader(_, let until): earlier(unread, until)
+        case .command(let command): earlier(unread, command.until)
         case .findings(let until, _): earlier(unread, until)
         }
     }

@@ -149,7 +149,8 @@ final class ControlServer {
                 connection.isEnding = true
                 say(ControlError.malformed(Self.incompleteCallText).reply(), to: connection)
             case .findings(_, let reply): finish(connection, reply())
-            case .postponed(_, _, _, let refusal):
+            case .command(let command):
+                guard case .postponed(let refusal) = command.stage else { fallthrough }
                 let error = lastingObstacle() ?? refusal.map { .refused($0) }
                 finish(connection, (error ?? .timedOut(Self.timedOutText)).reply())
             default: finish(connection, ControlError.timedOut(Self.timedOutText).reply())
@@ -312,7 +313,7 @@ protocol ControlHost: AnyObject {
     /// Whether those units have ended, but one of them has failed to undo its promotion.
     var hasFailedDemotion: Bool { get }
 
-    /// Cancels the hand-over, because those units have not stopped in time.
+    /// Cancels the hand-over, because those units have not stopped in time, or a demotion has failed.
     func callOffHandover()
 
     func holdChanged(_ isHeld: Bool)

@@ -128,9 +128,7 @@ struct Readiness {
 
 extension ControlServer {
     func setReady(_ call: SetReady, of connection: Connection) {
-        guard readiness.isOpen(call.name) || mayChange(connection.stream) else {
-            return refuseChange(to: connection)
-        }
+        guard readiness.isOpen(call.name) || allows(connection) else { return }
         readiness.take(call, from: connection.token, at: .now())
         say(SetReadyReply(counts: readiness.counts(call.name)).reply(), to: connection)
     }
