@@ -47,7 +47,7 @@ extension Node {
         var recovered = recovered
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())
-        if isWorking { control?.expectHolders(at: .now()) }
+        if leads, reporter.publisher.block != .stopped { control?.expectHolders(at: .now()) }
         if let decided { checkClusterName(of: decided) }
         connect(at: .now())
         finishTurn()

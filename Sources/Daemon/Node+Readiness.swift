@@ -12,22 +12,19 @@ struct ReportedReadiness: Equatable {
 }
 
 extension Node {
-    /// Whether the leader's jobs may be running on this host.
-    var isWorking: Bool {
-        reporter.publisher.published.standing == .leader && !reporter.publisher.isBlocked
-    }
+    var leads: Bool { reporter.publisher.published.standing == .leader }
 
     func configure(_ ready: ReadySettings) {
-        let isWorking = isWorking
+        let isWorking = leads && reporter.publisher.block == nil
         control?.readiness.configure(ready, isWorking: isWorking, at: .now())
     }
 
     /// Passes a change of this host's readiness to the replica, and reports changes of all members.
     func followReadiness() {
         guard let control else { return }
-        let leads = reporter.publisher.published.standing == .leader
         control.readiness.update(staysLeader: leads && !handsOver, at: .now())
-        reporter.publisher.setBlocked(control.readiness.isBlocked)
+        let block: Publisher.Block = control.isHeld ? .stopping : .stopped
+        reporter.publisher.setBlock(control.readiness.isBlocked ? block : nil)
         let (old, reasons) = (reporter.readiness, control.readiness.reasons)
         if reasons.isEmpty != old.reasons.isEmpty {
             step(.asked(.ready(reasons.isEmpty)), at: .now())

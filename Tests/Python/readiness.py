@@ -148,6 +148,29 @@ def strict_stops_the_job():
         expect(cluster.agreed() is leader and leader.page().epoch == epoch, "the leader has changed")
 
 
+def strict_stop_outlasts_a_restart():
+    """a hand-over waits for a job that Strict=yes has asked to stop, even if electd restarts meanwhile"""
+    with Checked("Program=app\nStrict=yes") as cluster:
+        leader = cluster.start()
+        other = cluster.others(leader)[0]
+        started, stopping, done = (leader.directory / name for name in ("started", "stopping", "done"))
+        call(leader, "SetReady", name="app", ready=True, for_ms=60_000)
+        script = f"trap 'touch {stopping}' TERM; touch {started}; until [ -e {done} ]; do sleep 0.1; done"
+        job = cluster.run(leader, script)
+        try:
+            eventually("the job starts", started.exists)
+            epoch = leader.page().epoch
+            call(leader, "SetReady", name="app", ready=False, for_ms=60_000)
+            eventually("the job gets SIGTERM", stopping.exists)
+            restart(leader)
+            call(other, "SetReady", name="app", ready=True, for_ms=60_000)
+            time.sleep(2)
+            expect(other.page().epoch == epoch and job.poll() is None, "the hand-over did not wait")
+        finally:
+            done.touch()
+        cluster.led_by(other)
+
+
 def readers_use_only_listed_names():
     """a user without rights can speak for a listed program, but not for a check or for electd-switch"""
     if os.geteuid() != 0:
@@ -206,7 +229,10 @@ def flapping_for_ten_minutes():
         expect(moves <= 12, f"{moves} hand-overs")
 
 
-CASES = [readers_use_only_listed_names, checks_move_the_leader, strict_stops_the_job, run_attracts_the_leader]
+CASES = [
+    readers_use_only_listed_names, checks_move_the_leader, strict_stops_the_job, strict_stop_outlasts_a_restart,
+    run_attracts_the_leader,
+]
 
 if __name__ == "__main__":
     sys.exit(cases.run([*CASES, flapping_for_ten_minutes] if sys.argv[1:] else CASES))

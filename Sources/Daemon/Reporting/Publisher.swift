@@ -7,6 +7,12 @@ internal import Linux
 /// Publishes the answer of this host in the lease page and the status files (electd-status(5)). A
 /// withdrawal changes the page first, because programs may read it at any moment.
 struct Publisher: ~Copyable {
+    /// The content of the file by which `Strict=yes` forbids the jobs. It outlasts a restart.
+    enum Block: String {
+        case stopping = "stopping\n"
+        case stopped = ""
+    }
+
     private let directory: Directory
     private var page: LeasePage
     private var files = StatusFile()
@@ -15,8 +21,7 @@ struct Publisher: ~Copyable {
     private var renewedAt = Instant.zero
     private var filesWrittenAt = Instant.zero
     private(set) var trouble: SystemError?
-    /// Whether the file exists by which `Strict=yes` forbids the jobs. It outlasts a restart.
-    private(set) var isBlocked: Bool
+    private(set) var block: Block?
     /// Whether the files could be neither written nor removed.
     private var hasOutdatedFiles = false
     /// The latest end of a lease that was withdrawn.
@@ -35,7 +40,8 @@ struct Publisher: ~Copyable {
         inherited: Instant?,
         at now: Instant
     ) {
-        isBlocked = (try? directory.contains(SetReady.blockedFile)) ?? false
+        let blocked = try? directory.contents(SetReady.blockedFile, limit: 64)
+        block = blocked.map { $0.isEmpty ? .stopped : .stopping }
         self.directory = directory
         self.page = page
         if let inherited {
@@ -47,15 +53,15 @@ struct Publisher: ~Copyable {
     }
 
     /// After a failure the next call tries again. `write` reports the trouble with the directory.
-    mutating func setBlocked(_ blocked: Bool) {
-        guard blocked != isBlocked else { return }
+    mutating func setBlock(_ new: Block?) {
+        guard new != block else { return }
         do throws(SystemError) {
-            if blocked {
-                try directory.replace(SetReady.blockedFile, with: [], mode: 0o644, durable: false)
+            if let text = new.map({ Array($0.rawValue.utf8) }) {
+                try directory.replace(SetReady.blockedFile, with: text, mode: 0o644, durable: false)
             } else {
                 try directory.removeIfPresent(SetReady.blockedFile)
             }
-            isBlocked = blocked
+            block = new
         } catch {}
     }
 

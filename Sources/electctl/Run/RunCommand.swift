@@ -106,7 +106,8 @@ struct RunCommand: ParsableCommand {
             } catch {
                 if noWait { throw Failure(error) }
             }
-            if let epoch, let hold = hold.take() {
+            // After a restart, electd takes every holder for one whose job still runs.
+            if let epoch, let hold = hold.take(), !isBlocked(beside: socket.path) {
                 var page = try openPage()
                 if page.lease()?.epoch == epoch { return try run(epoch, page, hold, readiness) }
             }
