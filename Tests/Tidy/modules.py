@@ -13,7 +13,7 @@ import sys
 
 TABLES = pathlib.Path("Sources/README.md")
 ROW = re.compile(r"(?m)^(\| (`.*?) \| .* \|)(.*)\|$")
-FUNCTIONS = re.compile(r"(?m)^\| \w* ?\| `([\w+]+\.swift)` \| (.*?) \|")
+FUNCTIONS = re.compile(r"(?m)^\| [\w ]*\| (`[^|]+\.swift`) \| (.*?) \|")
 TARGET = r'(?:\.t|T)arget\(\s*name: "([^"]+)"(?:,\s*dependencies: \[([^\]]*)\])?'
 IMPORT = r"(?m)^(?:@\w+ )?(?:\w+ )?import (?:struct |enum |func )?(\w+)"
 
@@ -57,7 +57,7 @@ def main():
              for path in directories[module].rglob("*.swift")}
     for file, functions in FUNCTIONS.findall(TABLES.read_text()):
         for function in sorted(names(functions)):
-            if not re.search(rf"func {function}\b", files.get(file, "")):
+            if not re.search(rf"func {function}\b", "".join(files.get(name, "") for name in names(file))):
                 wrong.append(f"{file} has no function {function}, unlike in Sources/README.md")
     print("\n".join(wrong) or f"{len(allowed)} modules have the right imports")
     sys.exit(bool(wrong))
