@@ -83,9 +83,9 @@ chaos: $(DAEMON) ## random faults on five daemons, and programs that check the p
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/chaos.py $(or $(MINUTES),10) $(SEED)
 
-loss: $(DAEMON) ## how often lost datagrams and silent links end a job; MINUTES=10 BESIDE=directory of other programs
+loss: $(DAEMON) ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/loss.py $(or $(MINUTES),10) $(BESIDE)
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/loss.py $(or $(MINUTES),10) $(AGAINST)
 
 crowd: $(DAEMON) ## the failover of three voters, alone and with many observers; OBSERVERS=97
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/crowd.py $(or $(OBSERVERS),97)
