@@ -15,7 +15,7 @@ public struct ReadySettings: Hashable, Sendable {
         public var kind: Kind
         public var value: String
 
-        /// The name in SetReady. That of a program cannot contain `=`.
+        /// The name in SetReady. A program's name cannot contain `=`.
         public var name: String { kind == .program ? value : "\(kind.rawValue)=\(value)" }
 
         /// Every user can read the status, so the rest of a command, perhaps a password, is left out.

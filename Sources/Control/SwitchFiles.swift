@@ -34,7 +34,7 @@ package enum SwitchFile: String, Sendable {
     }
 }
 
-/// What the companion knows about the units of this host. `electctl status`, `electctl doctor` and
+/// The companion's report on the units of this host. `electctl status`, `electctl doctor` and
 /// the metrics all read it, so they agree with each other and with a hand-over.
 package struct UnitReport: Equatable, Sendable {
     package enum Kind: String, Sendable {

@@ -62,7 +62,7 @@ public struct Bound: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
-/// What the lease means for the leader's job, in nanoseconds.
+/// The margins that the lease leaves for the leader's job, in nanoseconds.
 public struct JobTiming: Hashable, Sendable, Decodable, JSONWritable {
     /// The longest silence of the network that the job survives.
     public var silence: UInt64

@@ -2,7 +2,7 @@
 
 package import Paxos
 
-/// What a voter has in memory, for the simulator.
+/// A voter's state in memory, for the simulator.
 package struct VoterState {
     package var newest: Decree?
     package var promised: Ballot

@@ -21,7 +21,7 @@ public struct Peer: Hashable, Sendable {
     public let versions: VersionRange
 }
 
-/// What each side sends in the handshake, encrypted.
+/// The encrypted payload that each side sends in the handshake.
 ///
 /// ```
 ///   0  1  oldest version        1  1  newest version

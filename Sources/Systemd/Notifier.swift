@@ -20,7 +20,7 @@ public struct Notifier: Sendable {
         self.init(path: path)
     }
 
-    /// An abstract name starts with `@`; nil is no manager.
+    /// An abstract name starts with `@`; nil means no manager.
     public init(path: String?) {
         manager = path.flatMap { ManagerSocket($0) }
         var microseconds: UInt64 = 0

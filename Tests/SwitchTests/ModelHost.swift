@@ -39,7 +39,7 @@ struct ModelHost {
     private var handsOver = false
     private var isCutOff = false
     private var requests: [(unit: String, job: String)] = []
-    /// What systemd and the kernel have. `seen.units` may be older.
+    /// The true states in systemd and the kernel. `seen.units` may be older.
     private var units: [String: UnitState] = [:]
     private var environments: [String: String] = [:]
 

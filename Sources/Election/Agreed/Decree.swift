@@ -39,7 +39,7 @@ public final class Decree: Chained {
         self.init(state: state, bytes: bytes, id: Hash.digest(bytes), isUnderstood: true)
     }
 
-    /// Nil if the state is not allowed, or too long. What other hosts have sent can make it so.
+    /// Nil if the state is not allowed, or too long. Input from other hosts can cause both.
     convenience init?<Hash: DigestFunction>(
         ifAny state: ClusterState,
         within limit: Int = lengthLimit,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a lease and a heartbeat mean for the leader's job, if the network falls silent just before
-/// a renewal:
+/// The margins of the leader's job if the network falls silent just before a renewal:
 ///
 ///      renewed     next heartbeat                  SIGTERM           SIGKILL   end of the lease
 ///         |──────────────|─────────── silence ────────|─── timeToStop ───|─────────|

@@ -207,7 +207,7 @@ extension Stage {
         host.page = .unsure
     }
 
-    // What operators ask for.
+    // Commands of operators.
 
     private func ask(_ host: Host, _ words: [String]) throws {
         requests += 1
@@ -278,7 +278,7 @@ extension Stage {
         return change
     }
 
-    // What a story shows of a host.
+    // The state of a host, as a story shows it.
 
     /// The members as this host knows them.
     private func members(_ host: Host) {
@@ -314,7 +314,7 @@ extension Stage {
         note(text + "; " + view.activity + waiting)
     }
 
-    /// What is on the disk.
+    /// The content of the disk.
     private func record(_ host: Host) {
         let record = host.record
         var text = "\(host.label) \(record.id) slot=\(record.decided?.slot ?? 0)"

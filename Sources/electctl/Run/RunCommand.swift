@@ -22,7 +22,8 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "If another host leads, exit with status 3 and no message.") var noWait = false
     @Option(
         help: ArgumentHelp(
-            "The time from SIGTERM to SIGKILL, as far as the lease allows. Default: 10s.",
+            "The time from SIGTERM to SIGKILL, as far as the lease allows. Default: 10s. "
+                + "A hand-over waits up to HoldLimit= instead.",
             valueName: "time"
         ),
         transform: timeSpan

@@ -37,7 +37,7 @@ extension HostSetup {
             }
             let reason = state?.namesake ?? Self.reason(status, members)
             if isLate { throw Failure(.timedOut, "\(reason); electd keeps trying") }
-            // A reason in which only a time has changed is no news.
+            // Do not repeat a reason in which only a time has changed.
             let words: String = reason.filter { !$0.isNumber }
             if waited >= silence, words != reported {
                 standardError("waiting: \(reason)")
@@ -96,7 +96,7 @@ extension HostSetup {
 }
 
 extension HostState {
-    /// What to do if a member with another identity has the name of this host.
+    /// The advice if a member with another identity has the name of this host.
     fileprivate var namesake: String? {
         guard member == nil, let other = cluster?.member(named: name) else { return nil }
         if other.isUp {

@@ -50,7 +50,7 @@ struct HostSetup: ~Copyable {
             throw Failure(error)
         }
         let directory = try Self.directory(of: found.clusterKeyPath)
-        // electd locks its state directory itself. A file system without locks is no obstacle.
+        // electd locks its state directory itself. So a failed lock is not an error here.
         if FilePath(directory.path) != FilePath(found.stateDirectory) {
             do { try directory.lock() } catch {
                 if case .locked = error {

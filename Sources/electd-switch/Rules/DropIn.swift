@@ -26,7 +26,7 @@ struct DropIn: Equatable {
     }
 
     /// systemd skips the rest of a list of commands after a failure, so a marker stays unless the
-    /// unit's own commands have succeeded. `Result` is no evidence: it can be `success` after an
+    /// unit's own commands have succeeded. `Result` proves nothing: it can be `success` after an
     /// interrupted start, for which no stop command runs.
     static let markers: DropIn = {
         let paths = markerNames(of: "%n").map { "\(SwitchFile.undo.path())/\($0)" }
