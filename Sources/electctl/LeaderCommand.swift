@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Linux
 import ArgumentParser
 import Config
 import Control
 import ElectClient
 import ElectTypes
+import Linux
 
 struct LeaderCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

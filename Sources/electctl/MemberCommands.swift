@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Linux
 import ArgumentParser
 import Config
 import Control
 import ElectClient
+import Linux
 
 struct AddCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import ArgumentParser
 import Config
 import Control
 import ElectClient
+import ElectTypes
 import Glibc
 
 struct WatchCommand: ParsableCommand {

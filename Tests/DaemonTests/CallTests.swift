@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Linux
-import ElectTypes
 import Control
+import ElectTypes
+import Linux
 @testable import Daemon
 import Election
 import FakeElectd

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Linux
 import Control
 import Election
 import FakeElectd
+import Linux
 import Testing
 
 @testable import Daemon

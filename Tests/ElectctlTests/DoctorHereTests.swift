@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Control
 import ElectClient
+import ElectTypes
 import FakeElectd
 import Glibc
 import SystemPackage

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
 import Control
+import ElectTypes
 import Glibc
 import Testing
 
