@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Control
+import ElectClient
+import Linux
+
+struct TransferCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "transfer",
+        abstract: "Hand leadership to another host.",
+        discussion: """
+            Run it on any member, as root, as a member of the group electd-admin, or as the user that \
+            electd runs as.
+            """
+    )
+
+    @OptionGroup var socket: SocketOption
+    @Option(
+        help: ArgumentHelp(
+            "The next leader. Default: the first in the order of succession.",
+            valueName: "name"
+        ),
+        completion: memberCompletion()
+    )
+    var to: String?
+    @OptionGroup var patience: PatienceOption
+    @Flag(help: "Wait until the next leader has its lease.") var wait = false
+    @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
+    @Flag(help: "Print the reply as JSON.") var json = false
+
+    func run() throws {
+        let began = Instant.now()
+        let reply = try transfer()
+        if wait { try waitFor(reply, taken: .now() - began) }
+        if json {
+            standardOutput(reply.json)
+        } else if !quiet {
+            standardOutput(
+                reply.from == reply.to
+                    ? "\(reply.to) leads already, under epoch \(reply.epoch)"
+                    : "\(reply.to) leads \(wait ? "now" : "next"), under epoch \(reply.epoch); "
+                        + "it was \(reply.from)"
+            )
+        }
+    }
+
+    private func transfer() throws -> TransferReply {
+        var electd = try socket.connect()
+        let path = socket.path
+        electd.delayNotice = (silence, { reportWait(for: "the decree", at: path) })
+        do {
+            return try electd.transfer(to: to, timeout: patience.limit)
+        } catch {
+            throw Failure(error)
+        }
+    }
+
+    /// Waits until the lease of the next leader is confirmed, a round trip or two after the decree.
+    /// If another host gets the lease because that one is too slow, waiting ends.
+    private func waitFor(_ reply: TransferReply, taken: Span) throws {
+        let wanted = WaitLeader(.anyone, afterEpoch: max(reply.epoch, 1) - 1)
+        let left = patience.limit.map { max(.zero, $0 - Duration(taken)) }
+        let answer: LeaderReply
+        do {
+            answer = try Electd.waitLeader(wanted, socket: socket.path, timeout: left)
+        } catch {
+            throw Failure(error)
+        }
+        guard let leader = answer.leader, leader != reply.to else { return }
+        throw Failure(
+            .failure,
+            "\(reply.to) was too slow, so \(leader) leads instead, under epoch \(answer.epoch); "
+                + "see 'electctl timing', then try again"
+        )
+    }
+}
