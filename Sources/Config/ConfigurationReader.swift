@@ -13,7 +13,7 @@ struct ConfigurationReader {
     private var isListenGiven = false
 
     static func read(
-        _ files: [SettingsText],
+        _ files: [ConfigurationText],
         main: String,
         hostName: String,
         clusterName: String? = nil
@@ -26,7 +26,7 @@ struct ConfigurationReader {
         return reader.configuration
     }
 
-    private mutating func read(_ file: SettingsText) {
+    private mutating func read(_ file: ConfigurationText) {
         let first = problems.count
         problems += file.problems
         for header in file.sections where !ConfigurationKey.sections.contains(header.name) {
@@ -249,9 +249,9 @@ extension Configuration {
         clusterName: String? = nil
     ) throws(ConfigurationError) {
         let main = path ?? Configuration.defaultPath
-        var files: [SettingsText] = []
+        var files: [ConfigurationText] = []
         do {
-            files.append(SettingsText(try contents(of: main), file: main))
+            files.append(ConfigurationText(try contents(of: main), file: main))
         } catch {
             let isOptional = clusterName != nil || main == Self.defaultPath && !variables.isEmpty
             guard isOptional, error == .noSuchFileOrDirectory else {
@@ -260,13 +260,13 @@ extension Configuration {
         }
         for file in try dropIns(of: main) {
             do {
-                files.append(SettingsText(try contents(of: file), file: file))
+                files.append(ConfigurationText(try contents(of: file), file: file))
             } catch {
                 throw ConfigurationError(file: file, sentence(error, isDefault: false))
             }
         }
         self = try ConfigurationReader.read(
-            files + variables.map { SettingsText(variable: $0) },
+            files + variables.map { ConfigurationText(variable: $0) },
             main: files.isEmpty && !variables.isEmpty
                 ? ConfigurationKey.variablePrefix + "*" : main,
             hostName: hostName ?? currentHostName(),
@@ -280,7 +280,7 @@ extension Configuration {
         file: String = "electd.conf",
         hostName: String
     ) throws(ConfigurationError) {
-        let settings = SettingsText(Array(text.utf8), file: file)
+        let settings = ConfigurationText(Array(text.utf8), file: file)
         self = try ConfigurationReader.read([settings], main: file, hostName: hostName)
     }
 }

@@ -82,7 +82,7 @@ extension Connection {
     ///
     /// - Parameter pauses: shared by all attempts since the last message, so that a daemon that
     ///   closes each connection at once does not cause a busy loop.
-    /// - Throws: a permanent error at once; a temporary one (`mayPass`) at the deadline.
+    /// - Throws: a permanent error at once; a temporary one (`isTemporary`) at the deadline.
     init(
         startingAt socket: String,
         until end: Instant,
@@ -94,7 +94,7 @@ extension Connection {
                 try self.init(socket: socket, deadline: end)
                 return
             } catch {
-                guard error.mayPass else { throw error }
+                guard error.isTemporary else { throw error }
                 if end <= .now() { throw error }
             }
         }
@@ -103,7 +103,7 @@ extension Connection {
 
 extension ClientError {
     /// Whether the error may disappear when electd starts.
-    var mayPass: Bool {
+    var isTemporary: Bool {
         switch self {
         case .unreachable(_, .noSuchFileOrDirectory), .unreachable(_, .connectionRefused),
             .unreachable(_, .timedOut), .disconnected:
@@ -164,7 +164,7 @@ struct Subscription: ~Copyable {
             connection = try called(new, until: end)
             return true
         } catch {
-            guard error.mayPass else { throw error }
+            guard error.isTemporary else { throw error }
             return false
         }
     }

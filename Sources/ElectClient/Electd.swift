@@ -284,7 +284,7 @@ extension Electd {
                 obstacle = .answered(.busy(text))
             } catch {
                 // electd restarts or stops: ask again.
-                guard error.mayPass else { throw error }
+                guard error.isTemporary else { throw error }
                 obstacle = error
             }
             if deadline <= .now() { throw .answered(timedOut(obstacle)) }

@@ -95,7 +95,7 @@ struct Companion: ~Copyable {
         readHold()
         seen.mayRun = unsafe access("\(runtime)/\(SetReady.blockedFile)", F_OK) != 0
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
-        seen.lease = lease.holding()
+        seen.lease = lease.times()
         seen.environments = lease.environments(seen.lease)
     }
 

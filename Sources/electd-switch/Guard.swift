@@ -28,15 +28,15 @@ struct Guard: ~Copyable {
         while true {
             // In this order, because the companion writes the list after a lease has begun.
             let isNeeded = files.has(.units)
-            let holding = lease.holding()
-            if holding != nil || !isNeeded {
-                (killAt, killAgainAt) = (holding?.killAt, .zero)
+            let times = lease.times()
+            if times != nil || !isNeeded {
+                (killAt, killAgainAt) = (times?.killAt, .zero)
             } else if killAgainAt <= .now() {
                 try kill(due: killAt.take(), isFirst: killAgainAt == .zero)
                 killAgainAt = .now() + Supervisor.retryTime
             }
             watchdog.feed()
-            let left = (holding?.killAt ?? .never) - .now()
+            let left = (times?.killAt ?? .never) - .now()
             sleep(for: min(left, isNeeded ? Self.interval : Self.idleInterval))
         }
     }

@@ -65,9 +65,9 @@ import Testing
         hosts[1].isUpToDate = false
         let state = try change(.transfer(to: nil))
         #expect(state.leader == ThreeVoters.n3 && state.epoch == 4 && state.cause == .transfer)
-        #expect(refusal(.transfer(to: "n2"))?.mayPass == true, "its report may be on the way")
+        #expect(refusal(.transfer(to: "n2"))?.isTemporary == true, "its report may be on the way")
         hosts[1].isHeard = false
-        #expect(refusal(.transfer(to: "n2"))?.mayPass == false)
+        #expect(refusal(.transfer(to: "n2"))?.isTemporary == false)
     }
 
     @Test("a setting must also fit the set lease, to which a longer one returns")
@@ -94,10 +94,10 @@ import Testing
     mutating func noQuorum() {
         (hosts[2].isHeard, hosts[2].isReportNew) = (false, false)
         for force in [false, true] {
-            #expect(refusal(.remove(name: "n2"), force: force)?.mayPass == false)
+            #expect(refusal(.remove(name: "n2"), force: force)?.isTemporary == false)
         }
         hosts[2].isHeard = true
-        #expect(refusal(.remove(name: "n2"), force: true)?.mayPass == true)
+        #expect(refusal(.remove(name: "n2"), force: true)?.isTemporary == true)
     }
 
     @Test("the last voter to spare is removed only with force")
@@ -112,9 +112,9 @@ import Testing
         let promote = Command.set(name: "n4", MemberChange(role: .voter))
         #expect(refusal(promote, force: true) == nil)
         hosts[3].versions = 2...3
-        #expect(refusal(promote, force: true)?.mayPass == false)
+        #expect(refusal(promote, force: true)?.isTemporary == false)
         hosts[3].versions = nil
-        #expect(refusal(promote, force: true)?.mayPass == true, "it has yet to greet this host")
+        #expect(refusal(promote, force: true)?.isTemporary == true, "it has yet to greet this host")
     }
 
     @Test("observers that ask for a vote get it in pairs, so that the number of voters stays odd")

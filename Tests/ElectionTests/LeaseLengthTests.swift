@@ -22,14 +22,17 @@ struct LeaseLengthTests {
         stage.run("nodes lease=1s n1 n2 n3", "trip 550ms", "start", "advance 30s")
         #expect(stage.commonLeader != nil)
         #expect(try settings(stage).lease >= .milliseconds(2000))
-        #expect(try settings(stage).setLeaseMilliseconds == 1000)
+        #expect(try settings(stage).configuredLeaseMilliseconds == 1000)
         #expect(stage.tells("no leader could hold the 1000 ms"))
 
         stage.run("trip 1ms", "advance 595s")
-        #expect(try settings(stage).setLeaseMilliseconds == 1000, "not before ten minutes are over")
+        #expect(
+            try settings(stage).configuredLeaseMilliseconds == 1000,
+            "not before ten minutes are over"
+        )
         stage.run("advance 30s")
         #expect(try settings(stage).lease == .milliseconds(1000))
-        #expect(try settings(stage).setLeaseMilliseconds == nil)
+        #expect(try settings(stage).configuredLeaseMilliseconds == nil)
         #expect(stage.commonLeader != nil)
     }
 
@@ -94,12 +97,12 @@ struct LeaseLengthTests {
     @Test("a lease that an operator sets replaces a longer one that is in force")
     func setAnew() {
         var settings = Settings()
-        settings.setLeaseMilliseconds = 100
+        settings.configuredLeaseMilliseconds = 100
         var change: SettingsChange = [:]
         change[.heartbeat] = 50
-        #expect(settings.changed(by: change).setLeaseMilliseconds == 100)
+        #expect(settings.changed(by: change).configuredLeaseMilliseconds == 100)
         change[.lease] = 300
-        #expect(settings.changed(by: change).setLeaseMilliseconds == nil)
+        #expect(settings.changed(by: change).configuredLeaseMilliseconds == nil)
         #expect(settings.changed(by: change).lease == .milliseconds(300))
     }
 }

@@ -89,7 +89,7 @@ struct ModelHost {
         if fault(oneIn: isCutOff ? 8 : 40) { isCutOff.toggle() }
         if let lease = seen.lease, lease.killAt <= now { return follow() }
         if !isCutOff || seen.lease == nil {
-            seen.lease = Holding(
+            seen.lease = LeaseTimes(
                 stopAt: now + Self.tick * 2,
                 killAt: now + Self.tick * 4,
                 epoch: epoch

@@ -15,7 +15,7 @@ struct SupervisorTests {
     /// A leader on which these members run.
     private func leading(_ members: [String: UnitFacts]) -> Observation {
         var seen = Observation(
-            lease: Holding(stopAt: .never, killAt: .never, epoch: 7),
+            lease: LeaseTimes(stopAt: .never, killAt: .never, epoch: 7),
             hold: .held
         )
         seen.set = UnitSet(

@@ -20,24 +20,24 @@ enum HoldPhase {
     /// This host does not lead, or hands leadership over.
     case waiting
     case held(epoch: UInt64)
-    case asked(epoch: UInt64, until: Instant)
+    case lettingGo(epoch: UInt64, until: Instant)
     case overdue(epoch: UInt64)
 
     var epoch: UInt64? {
         switch self {
         case .waiting: nil
-        case .held(let epoch), .asked(let epoch, _), .overdue(let epoch): epoch
+        case .held(let epoch), .lettingGo(let epoch, _), .overdue(let epoch): epoch
         }
     }
 
     var until: Instant? {
-        if case .asked(_, let until) = self { return until }
+        if case .lettingGo(_, let until) = self { return until }
         return nil
     }
 
     var delays: Bool {
         switch self {
-        case .held, .asked: true
+        case .held, .lettingGo: true
         case .waiting, .overdue: false
         }
     }
@@ -67,15 +67,15 @@ extension ControlServer {
     func updateHolds(at now: Instant) {
         if let end = holdersReturnBy, end <= now { holdersReturnBy = nil }
         let mayReturn = holdersReturnBy != nil
-        let isAsked = connections.contains { $0.holding != nil }
-        guard isHeld || isAsked || mayReturn || host.unitsMayRun else { return }
+        let hasClaims = connections.contains { $0.holding != nil }
+        guard isHeld || hasClaims || mayReturn || host.unitsMayRun else { return }
         let answer = host.leader(at: now)
         let epoch = answer.role == .leader ? answer.epoch : nil
-        if epoch != nil, !isHeld, !jobsMustEnd, isAsked {
+        if epoch != nil, !isHeld, !jobsMustEnd, hasClaims {
             // The election must know about the hold before the program does.
             tellHost(true)
         }
-        let unitsHold = epoch != nil && unitsHold(at: now)
+        let unitsHold = epoch != nil && waitForUnits(at: now)
         let mustEnd = jobsMustEnd
         for connection in connections {
             guard !connection.isClosed, let phase = connection.holding else { continue }
@@ -98,7 +98,7 @@ extension ControlServer {
     }
 
     /// Returns whether units hold the leadership. Calls the hand-over off after `holdLimit`.
-    private func unitsHold(at now: Instant) -> Bool {
+    private func waitForUnits(at now: Instant) -> Bool {
         guard host.unitsMayRun, handsOver else {
             unitsWait = nil
             return host.unitsMayRun
@@ -135,8 +135,8 @@ extension ControlServer {
         if let epoch = phase.epoch, epoch != leads { return .waiting }
         switch phase {
         case .waiting: return mustEnd ? nil : .held(epoch: leads)
-        case .held: return mustEnd ? .asked(epoch: leads, until: now + host.holdLimit) : nil
-        case .asked(_, let until):
+        case .held: return mustEnd ? .lettingGo(epoch: leads, until: now + host.holdLimit) : nil
+        case .lettingGo(_, let until):
             if !mustEnd { return .held(epoch: leads) }
             guard until <= now else { return nil }
             // `waiting` sends `lost`, and electd-switch kills the units then.
@@ -147,7 +147,7 @@ extension ControlServer {
 
     private func enter(_ phase: HoldPhase, _ connection: Connection, _ answer: LeaderReply) {
         let epoch = connection.holding?.epoch ?? answer.epoch
-        if case .asked(_, let until)? = connection.holding, until <= .now(), host.handsOver {
+        if case .lettingGo(_, let until)? = connection.holding, until <= .now(), host.handsOver {
             let process = (try? connection.stream.peerCredentials())?.process ?? 0
             host.warn(
                 "process \(process) did not let go of leadership within \(host.holdLimit): "
@@ -164,7 +164,7 @@ extension ControlServer {
         connection.waitsFor = .hold(phase)
         switch phase {
         case .held: say(reply.reply(continues: true), to: connection)
-        case .asked:
+        case .lettingGo:
             reply.state = .letGo
             say(reply.reply(continues: true), to: connection)
         case .overdue: break

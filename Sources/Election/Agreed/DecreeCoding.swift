@@ -209,7 +209,9 @@ extension Settings {
     public func encode(into writer: inout FieldWriter) {
         // If a longer lease is in force than was set, both are written. Release 0.1.0 uses the last
         // one, and understands the whole decree, so it may lead (R11).
-        if let setLeaseMilliseconds { writer.put(Setting.lease.rawValue, setLeaseMilliseconds) }
+        if let configuredLeaseMilliseconds {
+            writer.put(Setting.lease.rawValue, configuredLeaseMilliseconds)
+        }
         let usual = Settings()
         for setting in Setting.allCases {
             let isAlwaysWritten = [.lease, .heartbeat, .drift].contains(setting)
@@ -237,7 +239,9 @@ extension Settings {
                 continue
             }
             if setting == .lease {
-                if hasLease { setLeaseMilliseconds = setLeaseMilliseconds ?? leaseMilliseconds }
+                if hasLease {
+                    configuredLeaseMilliseconds = configuredLeaseMilliseconds ?? leaseMilliseconds
+                }
                 hasLease = true
             }
             if setting == .downAfter, downAfterMilliseconds > 0 { continue }

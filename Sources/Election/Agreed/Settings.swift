@@ -6,7 +6,7 @@ public struct Settings: Hashable, Sendable {
     /// How long a grant lasts: 20 to 60,000 ms.
     public var leaseMilliseconds: UInt32
     /// The lease that was set, while a longer one is in force because no leader could hold it.
-    public var setLeaseMilliseconds: UInt32?
+    public var configuredLeaseMilliseconds: UInt32?
     /// The time between two renewals: at most a third of the lease.
     public var heartbeatMilliseconds: UInt32
     /// The error of clock rates that leaders of release 0.1.0 allow for. This release uses
@@ -77,20 +77,20 @@ public struct Settings: Hashable, Sendable {
     }
 
     mutating func lengthenLease(to lease: Span) {
-        setLeaseMilliseconds = setLeaseMilliseconds ?? leaseMilliseconds
+        configuredLeaseMilliseconds = configuredLeaseMilliseconds ?? leaseMilliseconds
         leaseMilliseconds = UInt32(lease.millisecondsUp)
     }
 
-    var withSetLease: Settings? {
-        guard let lease = setLeaseMilliseconds else { return nil }
+    var withConfiguredLease: Settings? {
+        guard let lease = configuredLeaseMilliseconds else { return nil }
         var settings = self
-        (settings.leaseMilliseconds, settings.setLeaseMilliseconds) = (lease, nil)
+        (settings.leaseMilliseconds, settings.configuredLeaseMilliseconds) = (lease, nil)
         return settings
     }
 
     public func changed(by change: SettingsChange) -> Settings {
         var new = self
-        if change[.lease] != nil { new.setLeaseMilliseconds = nil }
+        if change[.lease] != nil { new.configuredLeaseMilliseconds = nil }
         for setting in Setting.allCases {
             if let value = change[setting] { new[setting] = value }
         }

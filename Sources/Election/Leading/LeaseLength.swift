@@ -112,7 +112,7 @@ extension Replica {
         at now: Instant
     ) -> Bool {
         if state.settings == decided.state.settings {
-            let set = state.settings.withSetLease ?? state.settings
+            let set = state.settings.withConfiguredLease ?? state.settings
             let needs = leaseNeeds()
             // Syncs do not count here: until the next decree, the last ones are those of the burst.
             if set.heartbeat * 2 + needs.trip * 2 > set.lease {
@@ -133,8 +133,9 @@ extension Replica {
 
     mutating func noteLease(_ new: Settings, after old: Settings?) {
         if (leader.demand.length ?? .zero) <= new.lease { leader.demand.end() }
-        let isAdapted = old?.setLeaseMilliseconds != nil || new.setLeaseMilliseconds != nil
+        let isAdapted =
+            old?.configuredLeaseMilliseconds != nil || new.configuredLeaseMilliseconds != nil
         guard isAdapted, old?.lease != new.lease else { return }
-        tell(.leaseAdapted(new.lease, set: new.withSetLease?.lease ?? new.lease))
+        tell(.leaseAdapted(new.lease, set: new.withConfiguredLease?.lease ?? new.lease))
     }
 }

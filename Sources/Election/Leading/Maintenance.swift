@@ -73,7 +73,7 @@ struct Maintenance: Hashable, Sendable {
     mutating func adapt(_ settings: Settings, needed: Span, afterBurst: Bool, at now: Instant)
         -> Settings?
     {
-        let set = settings.withSetLease ?? settings
+        let set = settings.withConfiguredLease ?? settings
         if needed > set.lease { tooSlowAt = now }
         if needed <= settings.lease { fastEnoughAt = now }
         if afterBurst, set != settings {

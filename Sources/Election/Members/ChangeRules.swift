@@ -39,10 +39,10 @@ struct HostHealth: Hashable, Sendable {
 struct Refused: Error, Hashable {
     let sentence: String
     /// Whether the command may succeed in a moment.
-    var mayPass = false
+    var isTemporary = false
 
-    init(_ sentence: String, mayPass: Bool = false) {
-        (self.sentence, self.mayPass) = (sentence, mayPass)
+    init(_ sentence: String, isTemporary: Bool = false) {
+        (self.sentence, self.isTemporary) = (sentence, isTemporary)
     }
 }
 
@@ -117,7 +117,7 @@ struct ChangeRules {
             guard member.isUp, health.canTakeOver else {
                 throw Refused(
                     "\(name) is not heard or lags; wait until it is back",
-                    mayPass: health.isHeard
+                    isTemporary: health.isHeard
                 )
             }
             successor = member.id
@@ -127,7 +127,7 @@ struct ChangeRules {
                 throw Refused(
                     "no other voter that may lead is heard and up to date; start one, undrain it, "
                         + "or set its priority above 0",
-                    mayPass: successors.contains { health(of: $0).isHeard }
+                    isTemporary: successors.contains { health(of: $0).isHeard }
                 )
             }
             successor = next
@@ -212,7 +212,7 @@ struct ChangeRules {
             throw Refused(
                 "the new \(old) has not answered \(HostHealth.probation) heartbeats in a row yet; "
                     + "try again in a moment",
-                mayPass: true
+                isTemporary: true
             )
         }
         joiner.takePlace(in: &state)
@@ -269,10 +269,10 @@ struct ChangeRules {
     private func set(_ state: inout ClusterState, _ change: SettingsChange) throws(Refused) {
         let new = state.settings.changed(by: change)
         // The lease may be a longer one than was set, and the other settings must fit both.
-        if let objection = new.objection ?? new.withSetLease?.objection {
+        if let objection = new.objection ?? new.withConfiguredLease?.objection {
             throw Refused(objection)
         }
-        let lease = (new.withSetLease ?? new).leaseMilliseconds
+        let lease = (new.withConfiguredLease ?? new).leaseMilliseconds
         if let wait = change[.downAfter], wait > 0, wait < lease {
             throw Refused(
                 "down-after is \(wait) ms, "
@@ -310,7 +310,7 @@ struct ChangeRules {
             throw Refused(
                 "\(leader) leads, and no other voter that may lead is heard and up to date; "
                     + "start one, undrain it, or set its priority above 0",
-                mayPass: isLagging
+                isTemporary: isLagging
             )
         }
         state.leader = successor
@@ -324,7 +324,7 @@ struct ChangeRules {
             guard let spoken = health(of: voter).versions else {
                 throw Refused(
                     "\(voter) has not said which protocol versions it speaks; start it first",
-                    mayPass: true
+                    isTemporary: true
                 )
             }
             guard spoken.contains(version) else {
@@ -349,7 +349,7 @@ struct ChangeRules {
             throw Refused(
                 "this change would leave \(answer) of \(count) voters reachable, and a majority is "
                     + "\(needed); start the others first",
-                mayPass: mayCome >= needed
+                isTemporary: mayCome >= needed
             )
         }
         // A voter still counts as one to spare if its last report is late.
@@ -360,7 +360,7 @@ struct ChangeRules {
             ? "2 voters would be left and both are needed: one failure stops the cluster"
             : "this change would leave \(answer) of \(count) voters reachable, and a majority is "
                 + "\(needed): one failure stops the cluster"
-        throw Refused("\(left); add a voter first, or use --force", mayPass: mayCome > needed)
+        throw Refused("\(left); add a voter first, or use --force", isTemporary: mayCome > needed)
     }
 
     func hasQuorum(_ state: ClusterState) -> Bool {

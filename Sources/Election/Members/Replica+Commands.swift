@@ -135,13 +135,13 @@ extension Replica {
                 queue.begin(order)
                 return decree
             } catch {
-                if error.mayPass, now < order.patience {
+                if error.isTemporary, now < order.patience {
                     queue.putBack(order)
                     return nil
                 }
                 if order.isStop { release(to: nil, at: now) }
                 let why = error.sentence
-                reply(to: order, error.mayPass ? .postponed(why) : .refused(why))
+                reply(to: order, error.isTemporary ? .postponed(why) : .refused(why))
             }
         }
         return nil

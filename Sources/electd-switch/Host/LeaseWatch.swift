@@ -6,13 +6,13 @@ import ElectClient
 import Linux
 
 /// The lease of this host, with the times of `JobEnd`.
-struct Holding: Equatable {
+struct LeaseTimes: Equatable {
     var stopAt: Instant
     var killAt: Instant
     var epoch: UInt64
 }
 
-extension Holding {
+extension LeaseTimes {
     /// Returns nil if this host does not lead, or `killAt` has passed.
     init?(_ page: LeaseFields, stopGuard: Span?, now: Instant) {
         let end = page.jobEnd(stopGuard.map { .stopGuard($0) } ?? .standard)
@@ -35,11 +35,11 @@ struct LeaseWatch: ~Copyable {
     }
 
     /// Returns nil if this host has no lease or the page is unreadable.
-    mutating func holding() -> Holding? {
+    mutating func times() -> LeaseTimes? {
         if page == nil { page = try? LeasePageReader(path: "\(runtime)/lease") }
         // `lease()` opens a replaced page again, and checks boot and clock.
         guard page?.lease() != nil, let fields = page?.read() else { return nil }
-        return Holding(fields, stopGuard: stopGuard, now: .now())
+        return LeaseTimes(fields, stopGuard: stopGuard, now: .now())
     }
 
     /// Asks electd for the names that the page does not have: once for the cluster, and after each
@@ -58,15 +58,15 @@ struct LeaseWatch: ~Copyable {
     }
 
     /// The variables for the units of this host; none while it is unsure.
-    mutating func environments(_ holding: Holding?) -> [Side: String] {
+    mutating func environments(_ times: LeaseTimes?) -> [Side: String] {
         guard let status, let fields = page?.read(), fields.clusterID == clusterID else {
             return [:]
         }
         let cluster = "ELECTD_CLUSTER=\(status.cluster)\n"
-        if let holding {
+        if let times {
             return [
                 .leader:
-                    "\(cluster)ELECTD_LEADER=\(fields.selfName)\nELECTD_EPOCH=\(holding.epoch)\n"
+                    "\(cluster)ELECTD_LEADER=\(fields.selfName)\nELECTD_EPOCH=\(times.epoch)\n"
             ]
         }
         guard fields.answer == .follower, .now() < Instant(fields.validUntil),

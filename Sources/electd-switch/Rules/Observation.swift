@@ -64,7 +64,7 @@ struct Observation {
         case lost
     }
 
-    var lease: Holding?
+    var lease: LeaseTimes?
     var hold = HoldState.none
     /// The variables for the side on which this host is. Empty while it is unsure.
     var environments: [Side: String] = [:]

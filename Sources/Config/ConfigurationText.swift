@@ -19,7 +19,7 @@ struct SectionHeader: Equatable {
 }
 
 /// An invalid line becomes a problem, and the next line is read.
-struct SettingsText {
+struct ConfigurationText {
     private(set) var assignments: [Assignment] = []
     private(set) var sections: [SectionHeader] = []
     private(set) var problems: [ConfigurationProblem] = []

@@ -6,9 +6,9 @@ import Testing
 
 /// The format without the meaning of the keys.
 @Suite("the text format of electd.conf")
-struct SettingsTextTests {
-    private func read(_ text: String) -> SettingsText {
-        SettingsText(Array(text.utf8), file: "a.conf")
+struct ConfigurationTextTests {
+    private func read(_ text: String) -> ConfigurationText {
+        ConfigurationText(Array(text.utf8), file: "a.conf")
     }
 
     private func values(_ text: String) -> [String] {
@@ -75,7 +75,7 @@ struct SettingsTextTests {
 
     @Test("bytes that are not text are reported")
     func notText() {
-        let settings = SettingsText(Array("[S]\nA=".utf8) + [0xFF, 0x0A], file: "a.conf")
+        let settings = ConfigurationText(Array("[S]\nA=".utf8) + [0xFF, 0x0A], file: "a.conf")
         #expect(
             settings.problems.map(\.description) == [
                 "a.conf:2: this line is not UTF-8 text: save the file as UTF-8"
@@ -94,11 +94,11 @@ struct SettingsTextTests {
         let big = units.flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] }
         let little = units.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
         for bytes in [big, little] {
-            let settings = SettingsText(bytes, file: "a.conf")
+            let settings = ConfigurationText(bytes, file: "a.conf")
             #expect(settings.assignments.map(\.value) == ["1 2 3", "é"])
             #expect(settings.problems.isEmpty)
         }
-        let odd = SettingsText(big + [0], file: "a.conf")
+        let odd = ConfigurationText(big + [0], file: "a.conf")
         #expect(
             odd.problems.first?.sentence == "this line is not UTF-8 text: save the file as UTF-8"
         )

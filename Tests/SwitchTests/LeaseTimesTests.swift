@@ -7,7 +7,7 @@ import Testing
 @testable import electd_switch
 
 @Suite("how long the units of the leader may run")
-struct HoldingTests {
+struct LeaseTimesTests {
     /// A lease of 900 ns that was written at 1,000 and ends at 1,900.
     private func page(_ answer: LeaseAnswer = .leader) -> LeaseFields {
         LeaseFields(
@@ -28,36 +28,36 @@ struct HoldingTests {
         "by default units are stopped in the last third of the lease, and killed at its end"
     )
     func third() throws {
-        let holding = try #require(Holding(page(), stopGuard: nil, now: Instant(1_000)))
-        #expect(holding.stopAt == Instant(1_600))
-        #expect(holding.killAt == Instant(1_788))
-        #expect(holding.epoch == 7)
-        #expect(Holding(page(), stopGuard: nil, now: Instant(1_787)) != nil)
-        #expect(Holding(page(), stopGuard: nil, now: Instant(1_788)) == nil)
+        let times = try #require(LeaseTimes(page(), stopGuard: nil, now: Instant(1_000)))
+        #expect(times.stopAt == Instant(1_600))
+        #expect(times.killAt == Instant(1_788))
+        #expect(times.epoch == 7)
+        #expect(LeaseTimes(page(), stopGuard: nil, now: Instant(1_787)) != nil)
+        #expect(LeaseTimes(page(), stopGuard: nil, now: Instant(1_788)) == nil)
     }
 
     @Test("StopGuard= replaces the default")
     func configured() throws {
-        let holding = try #require(
-            Holding(page(), stopGuard: Span(nanoseconds: 90), now: Instant(1_000))
+        let times = try #require(
+            LeaseTimes(page(), stopGuard: Span(nanoseconds: 90), now: Instant(1_000))
         )
-        #expect(holding.stopAt == Instant(1_810))
-        #expect(holding.killAt == Instant(1_870))
+        #expect(times.stopAt == Instant(1_810))
+        #expect(times.killAt == Instant(1_870))
         #expect(
-            try #require(Holding(page(), stopGuard: Span(nanoseconds: 0), now: Instant(1_899)))
+            try #require(LeaseTimes(page(), stopGuard: Span(nanoseconds: 0), now: Instant(1_899)))
                 .killAt == Instant(1_900)
         )
-        #expect(Holding(page(), stopGuard: Span(nanoseconds: 0), now: Instant(1_900)) == nil)
+        #expect(LeaseTimes(page(), stopGuard: Span(nanoseconds: 0), now: Instant(1_900)) == nil)
     }
 
     @Test("at most three fifths of the lease are used, so that one late heartbeat stops no unit")
     func tooLong() throws {
         #expect(
-            try #require(Holding(page(), stopGuard: Span(nanoseconds: 900), now: Instant(1_000)))
+            try #require(LeaseTimes(page(), stopGuard: Span(nanoseconds: 900), now: Instant(1_000)))
                 .stopAt == Instant(1_360)
         )
         #expect(
-            try #require(Holding(page(), stopGuard: Span(nanoseconds: .max), now: Instant(0)))
+            try #require(LeaseTimes(page(), stopGuard: Span(nanoseconds: .max), now: Instant(0)))
                 .stopAt == Instant(1_360)
         )
     }
@@ -66,21 +66,21 @@ struct HoldingTests {
     func longLease() throws {
         var page = page()
         page.validUntil = 60_000_001_000
-        let holding = try #require(Holding(page, stopGuard: nil, now: Instant(1_000)))
-        #expect(holding.stopAt == Instant(40_000_001_000))
-        #expect(holding.killAt == Instant(59_750_001_000))
+        let times = try #require(LeaseTimes(page, stopGuard: nil, now: Instant(1_000)))
+        #expect(times.stopAt == Instant(40_000_001_000))
+        #expect(times.killAt == Instant(59_750_001_000))
     }
 
     @Test("only a leader has a lease", arguments: [LeaseAnswer.unsure, .follower, .closed])
     func others(_ answer: LeaseAnswer) {
-        #expect(Holding(page(answer), stopGuard: nil, now: Instant(1_000)) == nil)
+        #expect(LeaseTimes(page(answer), stopGuard: nil, now: Instant(1_000)) == nil)
     }
 
     @Test("a page that was written after its own end counts as no lease")
     func backwards() {
         var page = page()
         page.writtenAt = 5_000
-        #expect(Holding(page, stopGuard: nil, now: Instant(2_000)) == nil)
-        #expect(Holding(page, stopGuard: nil, now: Instant(1_800))?.stopAt == Instant(1_900))
+        #expect(LeaseTimes(page, stopGuard: nil, now: Instant(2_000)) == nil)
+        #expect(LeaseTimes(page, stopGuard: nil, now: Instant(1_800))?.stopAt == Instant(1_900))
     }
 }
