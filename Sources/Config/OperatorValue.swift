@@ -125,7 +125,7 @@ public enum OperatorValue {
 public struct OperatorValueError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String
 
-    init(_ description: String) { self.description = description }
+    package init(_ description: String) { self.description = description }
 
     static let comment = OperatorValueError(
         """

@@ -222,7 +222,10 @@ extension Setting {
         case .partsPerMillion:
             let digits = text.hasSuffix("ppm") ? String(text.dropLast(3)) : text
             return try OperatorValue.number(digits, 0 ... .max)
-        case .count: return try OperatorValue.number(text, 0...UInt32(UInt8.max))
+        case .count:
+            // Each of these settings has a narrower range, which the leader checks.
+            if let count = UInt8(text) { return UInt32(count) }
+            throw OperatorValueError("'\(text)' must be a small whole number; see electctl(1)")
         case .yesOrNo: return try OperatorValue.boolean(text) ? 1 : 0
         case .admission:
             let admission: Admission = try OperatorValue.choice(text, "rule of admission")
