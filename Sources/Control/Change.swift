@@ -59,7 +59,7 @@ public struct ClusterSettings: Hashable, Sendable {
         get { values[.lease] }
         set { values[.lease] = newValue }
     }
-    /// The time between two heartbeats, in milliseconds.
+    /// The longest time between two heartbeats, in milliseconds.
     public var heartbeat: UInt32? {
         get { values[.heartbeat] }
         set { values[.heartbeat] = newValue }

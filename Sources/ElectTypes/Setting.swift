@@ -2,8 +2,8 @@
 
 /// The settings that the members of a cluster agree on.
 ///
-/// This is the only list of them: records, datagrams, the socket, `electctl set` and the history
-/// all read it. `Sources/README.md` has the steps for a new setting.
+/// Records, datagrams, the socket, `electctl set` and the history all read this list.
+/// `Sources/README.md` has the steps for a new setting.
 public enum Setting: UInt8, CaseIterable, Hashable, Sendable {
     // The raw value is the tag of the field on the wire and on disk. It never changes.
     case lease = 1

@@ -18,7 +18,7 @@ struct TransferCommand: ParsableCommand {
     @OptionGroup var socket: SocketOption
     @Option(
         help: ArgumentHelp(
-            "The next leader. Default: the first in the order of succession.",
+            "The next leader. Default: the first ready host in the order of succession.",
             valueName: "name"
         ),
         completion: memberCompletion()

@@ -7,7 +7,7 @@ public struct Settings: Hashable, Sendable {
     public var leaseMilliseconds: UInt32
     /// The lease that was set, while a longer one is in force because no leader could hold it.
     public var configuredLeaseMilliseconds: UInt32?
-    /// The time between two renewals: at most a third of the lease.
+    /// The longest time between two renewals: at most a third of the lease.
     public var heartbeatMilliseconds: UInt32
     /// The error of clock rates that leaders of release 0.1.0 allow for. This release uses
     /// `ClockBound`.

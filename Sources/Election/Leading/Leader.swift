@@ -108,7 +108,7 @@ struct Leader: Hashable, Sendable {
         nextHeartbeat = now
     }
 
-    /// Returns whether its decree may be taken now.
+    /// Returns whether its decree may be learned now.
     mutating func advanceTransition(of me: NodeID, at now: Instant) -> Bool {
         guard var next = transition else { return false }
         defer { transition = next }

@@ -2,14 +2,14 @@
 
 import Paxos
 
-/// A chosen decree that its proposer has not taken yet, because that would shorten the published
+/// A chosen decree that its proposer has not learned yet, because that would shorten the published
 /// lease (R24, change of voters). A decree that names a successor also passes through here, in case a
 /// program still holds the leadership.
 ///
 /// No other host can know that the decree is chosen (R12), so to wait is as safe as a late reply.
 /// Meanwhile the proposer leads by the old voters, and asks the new ones for promises and grants.
 ///
-///     chosen ── asking ── the new voters have granted the published lease ──▶ taken
+///     chosen ── asking ── the new voters have granted the published lease ──▶ learned
 ///                 └── too late, and programs hold the leadership ──▶ catching up, or interrupting
 struct Transition: Hashable, Sendable {
     private enum Stage: Hashable, Sendable {
@@ -38,7 +38,7 @@ struct Transition: Hashable, Sendable {
         if interrupts { stage = .asking(until: now + .milliseconds(60_000)) }
     }
 
-    /// Returns whether the decree may be taken now.
+    /// Returns whether the decree may be learned now.
     ///
     /// - Parameters:
     ///   - published: The end of the lease that programs of this host rely on.
@@ -59,7 +59,7 @@ struct Transition: Hashable, Sendable {
 }
 
 extension Replica {
-    /// Takes a decree that was chosen under this host's ballot, as soon as R24 allows it.
+    /// Learns a decree that was chosen under this host's ballot, as soon as R24 allows it.
     mutating func conclude(_ decree: Decree, at now: Instant) {
         guard leader.transition == nil else { return }
         let staysLeader = decree.leader == me

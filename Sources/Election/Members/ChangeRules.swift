@@ -27,7 +27,8 @@ struct HostHealth: Hashable, Sendable {
 
     var isLive: Bool { isUpToDate && isReportNew }
 
-    /// A host that joins must have answered this many heartbeats in a row before it may vote.
+    /// A host must answer this many heartbeats in a row before the leader promotes it, or gives it the
+    /// place of its old identity. An operator's `set` or `replace` by another member does not wait.
     static let probation = 10
 
     func isFit(for version: UInt8) -> Bool {

@@ -6,7 +6,7 @@ import Paxos
 // admitted at once, as an observer, unless the cluster admits only announced hosts. A host with the
 // name of a live member is refused. A member that is down keeps its place for five minutes, because
 // its disk may be missing for only one boot. Then the new identity takes the place, if it has
-// answered ten heartbeats in a row. An operator can give it the place earlier.
+// answered ten heartbeats in a row. An operator can skip the five minutes.
 //
 //      n3 (old)   down ─────── its place is kept ─────────────┤ removed
 //      n3 (new)        join ─ refused, join ─ refused, … 5 min ┤ takes the place, role and priority
