@@ -44,8 +44,6 @@ public struct Quorum: Hashable, Sendable {
 
     /// The highest value that a quorum reaches: the `needed`-th highest of the voters' values; nil
     /// if too few voters have one.
-    ///
-    /// If the values are the ends of the voters' grants, the result is the end of the lease.
     @inlinable
     public func reached<Value: Comparable>(by value: (NodeID) -> Value?) -> Value? {
         var values: [Value] = []
