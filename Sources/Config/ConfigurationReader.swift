@@ -139,7 +139,7 @@ struct ConfigurationReader {
                 isReset
                 ? standard.holdLimit : try OperatorValue.span(value, .zero ... .seconds(3_600))
         case .fence:
-            let added = value.split(whereSeparator: \.isWhitespace).map(String.init)
+            let added = try words(of: value)
             if let other = added.first(where: { !$0.hasSuffix(".service") || $0.contains("/") }) {
                 throw OperatorValueError(
                     "contains \(other): write the full name of a service, such as redis-server.service"

@@ -88,7 +88,7 @@ struct ConfigurationTests {
             State=/srv/electd
             Runtime=/run/user/1000/electd
             [Switch]
-            Fence=a.service b@1.service
+            Fence=a.service b@1.service,c.service
             StopGuard=7ms
             MoveAfter=2min
             """
@@ -114,7 +114,7 @@ struct ConfigurationTests {
         #expect(configuration.admission == .approve && !configuration.autoReplace)
         #expect(configuration.preemptAfter == .seconds(30))
         #expect(configuration.restartGrace == .seconds(60))
-        #expect(configuration.fence == ["a.service", "b@1.service"])
+        #expect(configuration.fence == ["a.service", "b@1.service", "c.service"])
         #expect(configuration.stopGuard == .milliseconds(7))
         #expect(configuration.moveAfter == .seconds(120))
         #expect(configuration.holdLimit == .seconds(2))
