@@ -28,7 +28,7 @@ public enum RootError: Error, Hashable, Sendable, CustomStringConvertible {
         case .speaksOther(let name, let version):
             "the cluster speaks protocol version \(version), and the release of electd on \(name) does "
                 + "not; install one that does"
-        case .noEpochLeft: "there is no epoch left above the ones that were"
+        case .noEpochLeft: "there is no epoch left; check the number of --above"
         }
     }
 }

@@ -69,9 +69,8 @@ public struct Settings: Hashable, Sendable {
         guard (1...31).contains(maxVoters) else {
             return "max-voters must be from 1 to 31, not \(maxVoters)"
         }
-        for wait in [downAfterMilliseconds, preemptAfterMilliseconds]
-        where UInt64(wait) > Self.longestMilliseconds {
-            return "a wait of \(wait) ms is more than a day"
+        for wait in [Setting.downAfter, .preemptAfter] where self[wait] > Self.longestMilliseconds {
+            return "\(wait.name) must be at most a day, not \(self[wait]) ms"
         }
         return protocolVersion >= 1 ? nil : "there is no protocol version 0; the first one is 1"
     }

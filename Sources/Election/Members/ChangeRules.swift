@@ -205,7 +205,7 @@ struct ChangeRules {
         guard let joiner = joiners.first(where: { $0.place == old }) else {
             throw Refused(
                 "no host with a new identity asks for the place of \(old); start it, or give the "
-                    + "name of the member that is to take the place"
+                    + "name of the member that should take the place"
             )
         }
         guard health(of: joiner.member.id).isFit(for: decided.state.settings.protocolVersion)

@@ -186,13 +186,13 @@ struct ReplicaHost<R: Replicating>: Participant {
         if given > disk.promised {
             outcome.violation = Violation(
                 "durableThenSent",
-                "\(disk.node) gives its word under \(given), on disk is \(disk.promised)"
+                "\(disk.node) sends a message under \(given), on disk is \(disk.promised)"
             )
         }
         if given < word {
             outcome.violation = Violation(
                 "promisesSurvive",
-                "\(disk.node) gives its word under \(given) after \(word)"
+                "\(disk.node) sends a message under \(given) after \(word)"
             )
         }
         word = max(word, given)
