@@ -106,7 +106,7 @@ explore: release-electsim ## visit every state of small worlds
 simulate: release-electsim ## 2,000 simulated worlds and a new one with each commit; they must reach each rare situation
 	@Tests/Seeds/seeds.sh
 
-fuzz: ## test every parser with generated input; TIME=60 seconds in all
+fuzz: ## test the daemon's parsers with generated input; TIME=60 seconds in all
 	@Packaging/need.sh $(BUILD_NEEDS)
 	@TIME=$(or $(TIME),60) Tests/Fuzz/run.sh
 
