@@ -47,7 +47,8 @@ http: needs ## electd-http into HTTP/.build/release
 deb: build ## Debian packages into dist/
 	Packaging/deb.sh
 
-docs: debug-electctl ## the documentation of ElectClient as web pages, into dist/docs
+docs: debug-electctl ## web pages: the manual into dist/manual, the documentation of ElectClient into dist/docs
+	Packaging/manual.sh html dist/manual
 	Packaging/docs.sh
 
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades

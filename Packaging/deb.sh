@@ -22,7 +22,8 @@ rm -rf "$top/.build/deb"
 mkdir -p "$work" dist
 cp -RL Packaging/debian "$work/debian"
 # The directories in debian/*.install.
-ln -s "$top/Clients" "$top/HTTP" "$top/Packaging" "$top/man" "$work/"
+ln -s "$top/Clients" "$top/HTTP" "$top/Packaging" "$work/"
+Packaging/manual.sh man "$work/man"
 [ -x HTTP/.build/release/electd-http ] || export DEB_BUILD_PROFILES=pkg.electd.nohttp
 cat >"$work/debian/changelog" <<END
 electd ($version) unstable; urgency=medium

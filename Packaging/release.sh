@@ -21,7 +21,8 @@ cp "$build/electctl" "$build/electd" "$build/electd-switch" "$build/electsim" \
     HTTP/.build/release/electd-http LICENSE README.md CHANGELOG.md "$work/$name"
 strip "$work/$name"/elect*
 Packaging/notices.sh >"$work/$name/NOTICE"
-cp -R man Packaging/systemd "$work/$name"
+cp -R Packaging/systemd "$work/$name"
+Packaging/manual.sh man "$work/$name/man"
 tar --create --gzip --file "dist/$name.tar.gz" --directory "$work" --sort=name --owner=0 --group=0 \
     --numeric-owner "$name"
 

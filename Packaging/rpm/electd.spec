@@ -39,6 +39,7 @@ Runs the election of electd on simulated hosts, networks and disks. It says
 which lease suits a cluster, and shows what happens when hosts fail.
 
 %install
+%{top}/Packaging/manual.sh man man
 for package in electd electd-devel electsim; do
     install -D -m 644 %{top}/LICENSE %{buildroot}/usr/share/licenses/$package/LICENSE
 done
@@ -46,7 +47,7 @@ for package in electd electsim; do
     %{top}/Packaging/notices.sh >%{buildroot}/usr/share/licenses/$package/NOTICE
 done
 install -D -m 755 %{programs}/electsim %{buildroot}/usr/bin/electsim
-install -D -m 644 %{top}/man/electsim.1 %{buildroot}/usr/share/man/man1/electsim.1
+install -D -m 644 man/electsim.1 %{buildroot}/usr/share/man/man1/electsim.1
 install -D -m 755 %{programs}/electd %{buildroot}/usr/sbin/electd
 install -D -m 755 %{programs}/electd-switch %{buildroot}/usr/sbin/electd-switch
 install -D -m 755 %{programs}/electctl %{buildroot}/usr/bin/electctl
@@ -66,7 +67,7 @@ install -D -m 644 %{top}/Packaging/systemd/electd.catalog %{buildroot}/usr/lib/s
 install -D -m 644 %{top}/Packaging/systemd/electd.rules %{buildroot}/usr/share/polkit-1/rules.d/electd.rules
 for page in electctl.1 electd.8 electd-address.8 electd-switch.8 electd.conf.5 electd-status.5 \
     electd.7 electd-protocol.7 electd-recipes.7; do
-    install -D -m 644 "%{top}/man/$page" "%{buildroot}/usr/share/man/man${page##*.}/$page"
+    install -D -m 644 "man/$page" "%{buildroot}/usr/share/man/man${page##*.}/$page"
 done
 install -d -m 755 %{buildroot}/usr/share/bash-completion/completions \
     %{buildroot}/usr/share/zsh/site-functions %{buildroot}/usr/share/fish/vendor_completions.d

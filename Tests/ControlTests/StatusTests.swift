@@ -112,17 +112,15 @@ struct StatusEnvironmentTests {
     )
     func exampleOfThePage() throws {
         let page = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../man/electd-status.5")
+            .appending(path: "../../man/electd-status.5.adoc")
         let text = try String(contentsOf: page, encoding: .utf8)
         let example = try #require(
-            text.components(separatedBy: ".\\\" begin example sh\n").last?
-                .components(separatedBy: ".\\\" end example sh").first
+            text.components(separatedBy: "// begin example sh\n----\n").last?
+                .components(separatedBy: "\n----\n").first
         )
         let file = FileManager.default.temporaryDirectory.path + "/electd-\(UUID().uuidString).env"
         defer { try? FileManager.default.removeItem(atPath: file) }
-        let script = example.split(separator: "\n").filter { !$0.hasPrefix(".") }
-            .joined(separator: "\n").replacing("\\&", with: "").replacing("\\-", with: "-")
-            .replacing("/run/electd/status.env", with: file)
+        let script = example.replacing("/run/electd/status.env", with: file)
         #expect(script.contains(". \(file)"), "\(script)")
         let boot = try shell("cat /proc/sys/kernel/random/boot_id").filter { $0 != "\n" }
         let now = try #require(

@@ -63,17 +63,14 @@ private struct Example {
         }
     }
 
-    /// The text between `.\" begin example NAME` and `.\" end example NAME` in electsim(1).
+    /// The text between `// begin example NAME` and `// end example NAME` in electsim(1).
     static func onThePage(_ name: String) throws -> Example {
         let page = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../man/electsim.1")
+            .appending(path: "../../man/electsim.1.adoc")
         let lines = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "\n")
-        let begin = try #require(lines.firstIndex(of: ".\\\" begin example \(name)"))
-        let end = try #require(lines.firstIndex(of: ".\\\" end example \(name)"))
-        let example = Example(
-            lines[begin..<end].filter { !$0.hasPrefix(".") }
-                .map { $0.replacingOccurrences(of: "\\-", with: "-") }
-        )
+        let begin = try #require(lines.firstIndex(of: "// begin example \(name)"))
+        let end = try #require(lines.firstIndex(of: "// end example \(name)"))
+        let example = Example(lines[begin..<end].dropFirst().filter { $0 != "----" })
         try #require(example.command.count > 1 && example.parts != [[]])
         return example
     }

@@ -10,20 +10,17 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 def examples():
     """Each example with its page, in the order of the text: `(page, text)`."""
     found = []
-    for page in sorted((ROOT / "man").glob("*.[1-8]")):
-        blocks = re.findall(r"^\.EX\n(.*?)^\.EE$", page.read_text(), re.MULTILINE | re.DOTALL)
-        found += [(page.name, plain(block)) for block in blocks]
+    for path in sorted((ROOT / "man").glob("*.adoc")):
+        found += [(path.stem, block) for block in listings(path.read_text())]
     found += [("README.md", block) for block in indented((ROOT / "README.md").read_text())]
     library = (ROOT / "Sources/ElectClient/ElectClient.docc/ElectClient.md").read_text()
     blocks = re.findall(r"^```\w+\n(.*?)^```$", library, re.MULTILINE | re.DOTALL)
     return found + [("ElectClient.md", block) for block in blocks]
 
 
-def plain(text):
-    """The text without the escapes of roff."""
-    lines = [line for line in text.split("\n") if not line.startswith('.\\"')]
-    text = "\n".join(line.removeprefix("\\&") for line in lines)
-    return re.sub(r"\\f[RPBI]", "", text).replace("\\-", "-").replace("\\(+-", "±").replace("\\e", "\\")
+def listings(text):
+    """The code blocks of AsciiDoc: the lines between two lines of four hyphens."""
+    return re.findall(r"(?ms)^----\n(.*?)^----$", text)
 
 
 def indented(text):

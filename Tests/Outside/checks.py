@@ -19,9 +19,9 @@ MONITORING = ROOT / "Packaging" / "monitoring"
 
 def table(name):
     """The rows of a table in electd-http(8), each with its paths."""
-    page = (ROOT / "man" / "electd-http.8").read_text()
-    rows = re.search(rf'begin {name}\n(.*)\.\\" end {name}', page, re.S).group(1)
-    return [(row.split("@")[0].replace("\\", "").split(), row) for row in rows.splitlines() if row.startswith("/")]
+    page = (ROOT / "man" / "electd-http.8.adoc").read_text()
+    rows = re.search(rf"// begin {name}\n(.*)// end {name}", page, re.S).group(1)
+    return [(row.split("|")[1].split(), row) for row in rows.splitlines() if row.startswith("|/")]
 
 
 def every_path_answers():

@@ -8,7 +8,6 @@ import contextlib
 import os
 import pathlib
 import random
-import re
 import shutil
 import statistics
 import sys
@@ -70,9 +69,9 @@ FAULTS = {
 
 def follow(title, machines):
     """Writes the files of a recipe, and runs its commands."""
-    section = (ROOT / "man/electd-recipes.7").read_text().split(f'.SS "{title}')[1].split("\n.S")[0]
+    section = (ROOT / "man/electd-recipes.7.adoc").read_text().split(f"=== {title}")[1].split("\n==")[0]
     for machine in machines:
-        for block in map(pages.plain, re.findall(r"(?ms)^\.EX\n(.*?)^\.EE$", section)):
+        for block in pages.listings(section):
             if block.startswith("# /"):
                 script = 'mkdir -p "${0%/*}"; cat >>"$0"'
                 machine.run("sh", "-ec", script, block.split()[1], given=block, check=True)

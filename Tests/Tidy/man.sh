@@ -6,7 +6,7 @@
 #
 #   Tests/Tidy/man.sh
 #
-# A table that is compared is between `.\" begin NAME` and `.\" end NAME` in the page, with @ between its columns.
+# A table that is compared is between `// begin NAME` and `// end NAME` in the page, with each row on one line.
 set -eu
 cd "$(dirname "$0")/../.."
 Packaging/need.sh g++ gcc libc6-dev man-db mandoc python3 rpm systemd
@@ -48,28 +48,25 @@ silent() { # WHAT
     fi
 }
 
-# The text of a page without its escapes.
-plain() { sed -e 's/\\-/-/g' -e 's/\\e/\\/g' -e 's/^\\&//' -e 's/\\f[RPBI]//g' "$@"; }
+# A text without the marks of code.
+plain() { sed -e 's/`+//g' -e 's/+`//g' -e 's/`//g' "$@"; }
 
 section() { # PAGE NAME
-    awk -v want="$2" '/^\.SH / { on = ($0 == ".SH " want || $0 == ".SH \"" want "\""); next } on' "$1"
+    awk -v want="== $2" '/^== / { on = $0 == want; next } on' "$1.adoc"
 }
 
 # The rows of a table, or the lines of an example.
 between() { # PAGE NAME
-    awk -v from=".\\\\\" begin $2" -v to=".\\\\\" end $2" '$0 == to { on = 0 } on; $0 == from { on = 1 }' "$1"
+    sed -n "\,^// begin $2\$,,\,^// end $2\$,p" "$1.adoc" | grep -vE '^(// |----$)'
 }
 
 # The first columns of the rows of a table: `1@hello`.
 columns() { # PAGE NAME FIELDS
-    between "$1" "$2" | grep '@' | grep -v '^tab(@)' | sed 's/@T{$//' | cut -d@ -f"$3"
+    between "$1" "$2" | plain | sed -n '/^|===/d; s/ |/@/g; s/^|//p' | cut -d@ -f"$3"
 }
 
-# The words after each .TP of a text: `.BR \-q ", " \-\-quiet` gives -q and --quiet.
-tags() {
-    awk 'tag { print; tag = 0 } /^\.TP/ { tag = 1 }' | plain |
-        sed -e 's/^\.[BIR]* //' -e 's/[",|=]/ /g'
-}
+# The words of the terms of a list: "`-q`, `--quiet`::" gives -q and --quiet.
+tags() { sed -n 's/::$//p' | plain | tr ',|=' '   '; }
 
 # `leaseLeft` is `lease left`, `decreeID` is `decree id`.
 words() { sed 's/\([a-z]\)\([A-Z0-9]\)/\1 \2/g' | tr '[:upper:]' '[:lower:]'; }
@@ -183,39 +180,39 @@ verbs() { # FILE...
 # The options in the pages: `VERB OPTION`, with `*` for those of the section OPTIONS.
 page_options() { # PAGE
     section "$1" OPTIONS | tags | awk '{ for (i = 1; i <= NF; i++) if ($i ~ /^-/) print "*", $i }'
-    section "$1" COMMANDS | awk '
-        /^\.SS / { verb = $0; sub(/^\.SS /, "", verb); gsub(/"/, "", verb); gsub(/ /, "_", verb); next }
-        tag { print verb "\t" $0; tag = 0 }
-        /^\.TP/ { tag = 1 }' | plain | awk -F '\t' '
-        {
-            line = $2
-            if (line ~ /^\.I /) { print $1, substr(line, 4); next }
-            sub(/^\.[BIR]* /, "", line)
-            gsub(/[",|=]/, " ", line)
-            count = split(line, part, " ")
-            for (i = 1; i <= count; i++) if (part[i] ~ /^-/) print $1, part[i]
-        }'
+    section "$1" COMMANDS | plain | awk '
+        /^=== / { verb = substr($0, 5); gsub(/ /, "_", verb) }
+        /^_[a-z]*_::$/ { gsub(/[_:]/, ""); print verb, $0 }
+        sub(/::$/, "") { gsub(/[,|=]/, " "); for (i = 1; i <= NF; i++) if ($i ~ /^-/) print verb, $i }'
 }
 
 # --- Each page by itself.
 
-for page in man/*.[1-8]; do
-    name=${page#man/}
-    title=$(echo "${name%.*}" | sed 's/-/\\\\-/g')
+for format in man html; do
+    Packaging/manual.sh $format "$work/$format" >"$work/said" 2>&1 || echo "it fails" >>"$work/said"
+    silent "Packaging/manual.sh $format"
+done
 
-    mandoc -T lint -W warning "$page" >"$work/said" 2>&1 || true
+for source in man/*.adoc; do
+    page=${source%.adoc}
+    name=${page#man/}
+
+    mandoc -T lint -W warning "$work/$page" >"$work/said" 2>&1 || true
     silent "$page: mandoc"
-    # As lintian does it, because the width decides where pages and tables end.
-    MANROFFSEQ='' LC_ALL=C.UTF-8 MANWIDTH=120 man --warnings -E UTF-8 -l -Tutf8 -Z "$page" 2>"$work/said" >/dev/null ||
+    MANROFFSEQ='' LC_ALL=C.UTF-8 MANWIDTH=80 man --warnings -E UTF-8 -l -Tutf8 -Z "$work/$page" 2>"$work/said" >/dev/null ||
         echo "man cannot format it" >>"$work/said"
     silent "$page: man --warnings"
 
+    # AsciiDoc keeps a mark that it cannot pair, and turns <= or two hyphens into signs, without a warning.
+    sed '/<pre[ >]/,/<\/pre>/d; 1,/<body/d' "$work/html/$name.html" | sed 's/<code>`<.code>//' |
+        grep -E '`|xref:|&#(8212|8592|8594|8656|8658);' >"$work/said" || true
+    silent "$page: markup"
+
     : >"$work/said"
-    grep -q "^\.TH $title ${name##*.} [0-9-]* \"electd\" \"electd\"$" "$page" ||
-        echo ".TH should name ${name%.*}, ${name##*.} and electd, without a version" >"$work/said"
+    grep -qxF "= ${name%.*}(${name##*.})" "$source" || echo "the title is not the name of the file" >"$work/said"
     silent "$page: title"
 
-    sed -n 's/^\.SH //p' "$page" | tr -d '"' | awk '
+    sed -n 's/^== //p' "$source" | awk '
         BEGIN {
             count = split("NAME,SYNOPSIS,DESCRIPTION,OPTIONS,COMMANDS,EXIT STATUS,ENVIRONMENT,FILES,SIGNALS,EXAMPLES,NOTES,BUGS,SEE ALSO", order, ",")
             for (i = 1; i <= count; i++) place[order[i]] = i
@@ -227,19 +224,21 @@ for page in man/*.[1-8]; do
         END { if (last != count) print "the last section is not SEE ALSO" }' >"$work/said"
     silent "$page: order of sections"
 
-    grep -hoE '^\.BR elect[a-z.\\-]* \([0-9]\)' "$page" | plain |
-        sed -E 's/^\.BR ([^ ]*) \(([0-9])\)/\1.\2/' | sort -u |
-        while read -r other; do
-            [ -f "man/$other" ] || echo "man/$other does not exist"
-        done >"$work/said"
-    silent "$page: references"
-
     : >"$work/said"
-    for other in man/*.[1-8]; do
-        [ "$other" = "$page" ] || section "$other" "SEE ALSO"
-    done | grep -q "^\.BR $title (${name##*.})" || echo "no SEE ALSO names it" >"$work/said"
+    for other in man/*.adoc; do
+        [ "$other" = "$source" ] || section "${other%.adoc}" "SEE ALSO"
+    done | grep -qF "xref:$name.adoc[" || echo "no SEE ALSO names it" >"$work/said"
     silent "$page: references to it"
 done
+
+# Each link of a page or of README.md leads to a page, and to a heading of it.
+{
+    (cd "$work/html" && grep -o '<a href="[^":]*"' -- *) | sed 's/^\(.*\):<a href="#/\1#/; s/.*href="//; s/"$//'
+    grep -o '(man/[^)]*' README.md | sed 's/^(man.//; s/\.adoc/.html/'
+} | sort -u | while IFS='#' read -r file heading; do
+    grep -qs "id=\"${heading:-content}\"" "$work/html/$file" || echo "$file#$heading does not exist"
+done >"$work/said"
+silent "links"
 
 # --- Options and verbs.
 
@@ -248,7 +247,7 @@ for program in electctl electsim; do
     sources=$(find Sources -path "*/$program/*.swift" | sort)
     # shellcheck disable=SC2086
     verbs $sources | sed "/^$program\$/d" >"$work/code"
-    section "$page" COMMANDS | sed -n 's/^\.SS //p' | tr -d '"' | tr ' ' '_' >"$work/page"
+    section "$page" COMMANDS | sed -n 's/^=== //p' | tr ' ' '_' >"$work/page"
     same "$page: verbs"
 
     # shellcheck disable=SC2086
@@ -275,7 +274,7 @@ printf '%s\n' '* -h' '* --help' '* --version' >>"$work/code"
 page_options man/electd-http.8 >"$work/page"
 same "man/electd-http.8: options"
 
-columns man/electctl.1 findings 1 | plain >"$work/page"
+columns man/electctl.1 findings 1 >"$work/page"
 body electctl 'var word: String \{' | grep -v ' get }$' | grep -oE '"[a-z-]+"' | tr -d '"' >"$work/code"
 same "man/electctl.1: findings"
 
@@ -283,10 +282,7 @@ same "man/electctl.1: findings"
 
 type Control ExitCode | sed -n 's/^ *case [A-Za-z]* = \([0-9]*\)$/\1/p' >"$work/code"
 for page in man/electctl.1 man/electd.8; do section "$page" "EXIT STATUS"; done >"$work/statuses"
-{
-    tags <"$work/statuses"
-    sed -n '/^The statuses/,/;/s/[^0-9]/ /gp' "$work/statuses"
-} | tr -s ' ' '\n' | sed -n '/^[0-9][0-9]*$/p' >"$work/page"
+tags <"$work/statuses" | tr -s ' ' '\n' | sed -n '/^[0-9][0-9]*$/p' >"$work/page"
 same "man/electctl.1, man/electd.8: exit statuses"
 
 environment() { # PAGE DIRECTORY...
@@ -340,13 +336,12 @@ same "man/electctl.1: metrics"
 # --- electd.conf.
 
 section man/electd.conf.5 OPTIONS | awk '
-    /^\.SS / { gsub(/[][]/, "", $2); part = $2 }
-    tag && match($0, /[A-Z][A-Za-z]*=/) { print part "." substr($0, RSTART, RLENGTH - 1) }
-    { tag = /^\.TP/ }' >"$work/page"
+    /^=== / { gsub(/[][]/, "", $2); part = $2 }
+    /::$/ && match($0, /[A-Z][A-Za-z]*=/) { print part "." substr($0, RSTART, RLENGTH - 1) }' >"$work/page"
 type Config ConfigurationKey | sed -n 's/^ *case .* = "\([A-Za-z]*\.[A-Za-z]*\)"$/\1/p' >"$work/code"
 same "man/electd.conf.5: keys"
 
-plain man/electd.conf.5 >"$work/text"
+plain man/electd.conf.5.adoc >"$work/text"
 {
     code Config | sed -n \
         -e 's/.*\(clusterKeyPath\|stateDirectory\|runtimeDirectory\|defaultPath\) = "\(.*\)"/\2/p' \
@@ -445,7 +440,7 @@ Control 4096 65536
 END
 silent "man/electd-protocol.7: bounds"
 
-sed -n 's/.*below 2\\\[ha\]\([0-9]*\).*/\1/p' man/electd-protocol.7 >"$work/page"
+sed -n 's/.*below 2^\([0-9]*\).*/\1/p' man/electd-protocol.7.adoc >"$work/page"
 code Paxos | sed -n 's/.* heardLimit: UInt64 = 1 << \([0-9]*\)$/\1/p' >"$work/code"
 same "man/electd-protocol.7: the limit of numbers"
 
@@ -459,18 +454,18 @@ columns man/electsim.1 properties 1 >"$work/page"
 code Simulation/Simulator | tr -s ' \n' ' ' | grep -oE '(violate|Wrong)\( ?"[A-Za-z]+"' |
     sed 's/.*"\(.*\)"/\1/' >"$work/code"
 same "man/electsim.1: properties"
-columns man/electsim.1 stories 1 | plain >"$work/page"
+columns man/electsim.1 stories 1 >"$work/page"
 code Simulation/Scenarios | tr -s ' \n' ' ' | grep -oE 'Scenario\( ?"[a-z0-9-]+"' |
     sed 's/.*"\(.*\)"/\1/' >"$work/code"
 same "man/electsim.1: stories"
 
-between man/electd-status.5 "example c" | sed '/^\./d' | plain >"$work/lease.c"
+between man/electd-status.5 "example c" >"$work/lease.c"
 install -D Packaging/dev/lease.h "$work/include/electd/lease.h"
 cc -std=c99 -O1 -Wall -Wextra -Wpedantic -Werror -I "$work/include" -o "$work/lease" "$work/lease.c" \
     >"$work/said" 2>&1 || echo "it does not compile" >>"$work/said"
 silent "man/electd-status.5: the example in C"
 for example in "man/electd-status.5 sh" "man/electd.7 fence" "man/electd.7 fenced"; do
-    between "${example% *}" "example ${example#* }" | sed '/^\./d' | plain >"$work/example.sh"
+    between "${example% *}" "example ${example#* }" >"$work/example.sh"
     { [ -s "$work/example.sh" ] && sh -n "$work/example.sh" || echo "it is not a valid script"; } \
         >"$work/said" 2>&1
     silent "${example% *}: the example in shell"
@@ -478,8 +473,8 @@ done
 
 # The fence of electd(7): a job without an epoch, or with an old one, writes nothing.
 mkdir "$work/shared"
-between man/electd.7 "example fence" | plain | sed "s|/srv/shared|$work/shared|" >"$work/fence.sh"
-between man/electd.7 "example fenced" | plain >"$work/job.sh"
+between man/electd.7 "example fence" | sed "s|/srv/shared|$work/shared|" >"$work/fence.sh"
+between man/electd.7 "example fenced" >"$work/job.sh"
 played() { # STATUS WANTED WHAT: WANTED is the exit status, the fence, and how often the job wrote
     outcome="$1 $(cat "$work/shared/fence") $(ls "$work/shared" | grep -cx written || true)"
     rm -f "$work/shared/written"
@@ -552,9 +547,7 @@ same "Packaging/rpm/electd.spec: users"
     ! Packaging/notes.sh "$work/other.md" 2>/dev/null || echo "the notes of another version are accepted"
 } >"$work/said" 2>&1
 silent "CHANGELOG.md: version"
-for page in man/*.[1-8]; do
-    echo "${page#man/}"
-done >"$work/page"
+basename -s .adoc man/*.adoc >"$work/page"
 cat Packaging/debian/rules Packaging/debian/*.manpages |
     grep -oE '\belect[a-z.-]*\.[1578]\b' >"$work/code"
 same "Packaging/debian: manual pages"

@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Makes Asciidoctor's manual pages follow man-pages(7). Asciidoctor itself writes `code` in a font that a terminal does
+# not have, and draws a box and an empty line around each cell of a table.
+
+class ManualPage < Asciidoctor::Converter.for('manpage')
+  register_for 'manpage'
+
+  # The columns that a table has on a terminal of 80, and the space between two cells.
+  WIDTH = 70
+  GAP = 3
+
+  def convert_document(node)
+    super
+      .gsub('\(cq') { '\*(Aq' } # A search for "leader's" must find it.
+      .sub(/^\.if \\n\[\.g\] .*?^\.\\}\n/m, '') # mandoc refuses to load www.tmac.
+      .gsub(/^(\.S[HS] .*\n)\.sp\n/, '\1') # mandoc warns of an empty line after a heading,
+      .gsub(/^\.br\n(?=\.S[HS] )/, '') # and of a line break before one.
+  end
+
+  # Paths are italic, other code is bold.
+  def convert_inline_quoted(node)
+    return super unless node.type == :monospaced
+
+    in_font(node.text.start_with?('/') ? 'I' : 'B', node.text)
+  end
+
+  def convert_inline_anchor(node)
+    page = node.type == :xref && node.text&.match(/\A([a-z.-]+)(\(\d\))\z/)
+    page ? in_font('B', page[1]) + page[2] : super
+  end
+
+  # Only the widest column is wrapped, and only if the table is too wide.
+  def convert_table(node)
+    rows = node.rows.head + node.rows.body
+    widths = rows.transpose.map { |column| column.map { |cell| cell.text.gsub(/<[^>]*>/, '').size }.max }
+    wrapped = widths.index(widths.max) if widths.sum + GAP * (widths.size - 1) > WIDTH
+    formats = widths.each_index.map { |column| column == wrapped ? 'lx' : 'l' }
+    lines = rows.map do |row|
+      row.each_with_index.map do |cell, column|
+        text = manify(node.rows.head.include?(row) ? in_font('B', cell.text) : cell.text)
+        column == wrapped ? "T{\n#{text}\nT}" : "\\&#{text}"
+      end.join("\t")
+    end
+    # Without nokeep, tbl warns of each row that the end of a printed page would divide.
+    ['.sp', '.TS', 'nokeep;', "#{formats.join ' '}.", *lines, '.TE'].join("\n")
+  end
+
+  private
+
+  # roff remembers only one earlier font, so a font inside this one cannot return with \fP.
+  def in_font(font, text) = "<#{ESC_BS}f#{font}>#{text.gsub("#{ESC_BS}fP", "#{ESC_BS}f#{font}")}</#{ESC_BS}fR>"
+end
