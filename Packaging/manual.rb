@@ -25,9 +25,12 @@ class ManualPage < Asciidoctor::Converter.for('manpage')
     in_font(node.text.start_with?('/') ? 'I' : 'B', node.text)
   end
 
+  # A terminal has no links, so the font shows that words are the name of a page or of a section.
   def convert_inline_anchor(node)
-    page = node.type == :xref && node.text&.match(/\A([a-z.-]+)(\(\d\))\z/)
-    page ? in_font('B', page[1]) + page[2] : super
+    return super unless node.type == :xref
+
+    page = super.match(/\A([a-z.-]+)(\(\d\))\z/)
+    page ? in_font('B', page[1]) + page[2] : in_font('I', super)
   end
 
   # Only the widest column is wrapped, and only if the table is too wide.

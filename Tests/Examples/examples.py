@@ -50,8 +50,7 @@ ELSEWHERE = {
 }
 # Examples that need a real systemd.
 for page, beginning in [
-    ("electctl.1", "systemctl start "),
-    ("electctl.1", "electctl drain "),
+    ("electd.7", "electctl drain "),
     ("electd-address.8", "systemctl enable "),
     ("electd-address.8", "INTERFACE="),
     ("electd-address.8", "ip address show "),

@@ -50,9 +50,8 @@ def started_as_the_pages_say():
     """the commands in the pages that start electd succeed, and so does `electctl drain` before maintenance"""
     leader = fleet.ready()
     for machine in fleet.machines:
-        does(machine, example("electctl.1", "systemctl start "))
         does(machine, example("electd.8", "systemctl enable "))
-    does(leader, example("electctl.1", "electctl drain "))
+    does(leader, example("electd.7", "electctl drain "))
     expect(fleet.agreed() is not leader, "a drained host leads")
 
 
