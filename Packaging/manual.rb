@@ -15,7 +15,7 @@ class ManualPage < Asciidoctor::Converter.for('manpage')
       .gsub('\(cq') { '\*(Aq' } # A search for "leader's" must find it.
       .sub(/^\.if \\n\[\.g\] .*?^\.\\}\n/m, '') # mandoc refuses to load www.tmac.
       .gsub(/^(\.S[HS] .*\n)\.sp\n/, '\1') # mandoc warns of an empty line after a heading,
-      .gsub(/^\.br\n(?=\.S[HS] )/, '') # and of a line break before one.
+      .gsub(/^\.fi\n\.br$/, '.fi') # and of a line break after the synopsis.
   end
 
   # Paths are italic, other code is bold.
@@ -25,12 +25,12 @@ class ManualPage < Asciidoctor::Converter.for('manpage')
     in_font(node.text.start_with?('/') ? 'I' : 'B', node.text)
   end
 
-  # A terminal has no links, so the font shows that words are the name of a page or of a section.
+  # A terminal has no links. So the name of a page or a command is bold, and that of a section italic.
   def convert_inline_anchor(node)
     return super unless node.type == :xref
 
-    page = super.match(/\A([a-z.-]+)(\(\d\))\z/)
-    page ? in_font('B', page[1]) + page[2] : in_font('I', super)
+    _, name, section = *super.match(/\A(.*?)(\(\d\))?\z/m)
+    "#{in_font(name.match?(/\A[a-z]/) ? 'B' : 'I', name)}#{section}"
   end
 
   # Only the widest column is wrapped, and only if the table is too wide.

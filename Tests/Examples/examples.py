@@ -128,7 +128,7 @@ def founds_a_cluster():
 def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
-    for page, beginning in (("electctl.1", "electctl run "), ("README.md", "electctl leader ")):
+    for page, beginning in (("electctl.1", "electctl run -- "), ("README.md", "electctl leader ")):
         script = text(page, beginning)
         expect(hosts[0].does(script).endswith("it runs\n"), f"{page}: the job does not run")
         status, said = hosts[1].run('timeout 1 sh -c "$1"', script[script.index("electctl run") :])
@@ -166,7 +166,7 @@ def repeated_and_lost_ticks():
         world_.program("make-the-report", script)
         hosts[0].run("electctl run --no-wait -- daily")
     expect(min(reports.iterdir()).read_text() == "first\n", "the report is not that of the first good run")
-    line = text("electctl.1", "flock ").strip()
+    line = text("electctl.1", "electctl run --no-wait -- flock ").strip()
     world_.program("make-the-report", f'[ "$INNER" ] || INNER=1 {line} || echo locked')
     expect(hosts[0].does(line) == "locked\n", "a second run starts beside the first")
 

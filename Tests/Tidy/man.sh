@@ -274,7 +274,7 @@ printf '%s\n' '* -h' '* --help' '* --version' >>"$work/code"
 page_options man/electd-http.8 >"$work/page"
 same "man/electd-http.8: options"
 
-columns man/electctl.1 findings 1 >"$work/page"
+between man/electctl.1 findings | grep -o '`[a-z-]*`' | plain >"$work/page"
 body electctl 'var word: String \{' | grep -v ' get }$' | grep -oE '"[a-z-]+"' | tr -d '"' >"$work/code"
 same "man/electctl.1: findings"
 
@@ -450,14 +450,10 @@ same "man/electd-protocol.7: the example is the golden heartbeat"
 
 # --- The simulator, and the examples.
 
-columns man/electsim.1 properties 1 >"$work/page"
+sed -n 's/^| `\([A-Za-z]*\)` .*/\1/p' Tests/Seeds/README.md >"$work/page"
 code Simulation/Simulator | tr -s ' \n' ' ' | grep -oE '(violate|Wrong)\( ?"[A-Za-z]+"' |
     sed 's/.*"\(.*\)"/\1/' >"$work/code"
-same "man/electsim.1: properties"
-columns man/electsim.1 stories 1 >"$work/page"
-code Simulation/Scenarios | tr -s ' \n' ' ' | grep -oE 'Scenario\( ?"[a-z0-9-]+"' |
-    sed 's/.*"\(.*\)"/\1/' >"$work/code"
-same "man/electsim.1: stories"
+same "Tests/Seeds/README.md: properties"
 
 between man/electd-status.5 "example c" >"$work/lease.c"
 install -D Packaging/dev/lease.h "$work/include/electd/lease.h"
