@@ -8,7 +8,10 @@ let isStatic = Context.environment["ELECTD_STATIC"] != nil
 let fullyStatic: [LinkerSetting] = isStatic ? [.unsafeFlags(["-static-executable"])] : []
 
 /// Hardens the daemons: every symbol is bound at the start, so the table of symbols can be read-only.
-let boundAtStart: [LinkerSetting] = [.unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now"])]
+/// CLinux/hypot.c explains the second flag.
+let daemon: [LinkerSetting] = [
+    .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now", "-Xlinker", "--wrap=hypotf"])
+]
 
 /// `make fuzz` sets ELECTD_FUZZ: then our modules count which branches an input takes, and look for
 /// bad accesses to memory.
@@ -135,7 +138,7 @@ let package = Package(
             name: "electd",
             dependencies: ["Control", "Daemon", "Linux", arguments],
             swiftSettings: strict,
-            linkerSettings: boundAtStart
+            linkerSettings: daemon
         ),
         .executableTarget(
             name: "electd-switch",
@@ -144,7 +147,7 @@ let package = Package(
                 system,
             ],
             swiftSettings: strict,
-            linkerSettings: boundAtStart
+            linkerSettings: daemon
         ),
         .executableTarget(
             name: "electctl",

@@ -28,7 +28,8 @@ int clinux_group_named(const char *name, uint32_t *gid) {
         if (found != NULL) *gid = entry.gr_gid;
         free(buffer);
         if (found != NULL) return 0;
-        if (failed == 0) return -ENOENT;
+        // The NSS module of systemd 247 reports a missing group with ESRCH.
+        if (failed == 0 || failed == ESRCH) return -ENOENT;
         if (failed != ERANGE && failed != EINTR) return -failed;
     }
     return -ERANGE;

@@ -37,19 +37,17 @@ int clinux_poller_control(int poller, int verb, int fd, uint32_t interest, uint6
     return epoll_ctl(poller, operation, fd, &event) < 0 ? -errno : 0;
 }
 
-// After a signal this waits for the whole timeout again, so use a timer for deadlines.
 int clinux_poller_wait(int poller, struct clinux_ready *ready, int capacity, int64_t timeout_ns) {
     struct epoll_event events[events_max];
     if (capacity > events_max) capacity = events_max;
-    struct timespec timeout = {timeout_ns / 1000000000, timeout_ns % 1000000000};
+    // epoll_wait counts whole milliseconds, and epoll_pwait2 needs Linux 5.11 and glibc 2.35.
+    if (timeout_ns > 0) {
+        int state = clinux_poll_one(poller, CLINUX_READABLE, timeout_ns);
+        if (state <= 0) return state;
+    }
     int count;
     do {
-        // epoll_pwait2 is new in Linux 5.11, and only a finite timeout needs it.
-        if (timeout_ns <= 0) {
-            count = epoll_wait(poller, events, capacity, timeout_ns < 0 ? -1 : 0);
-        } else {
-            count = epoll_pwait2(poller, events, capacity, &timeout, NULL);
-        }
+        count = epoll_wait(poller, events, capacity, timeout_ns < 0 ? -1 : 0);
     } while (count < 0 && errno == EINTR);
     if (count < 0) return -errno;
     for (int i = 0; i < count; i++) {
