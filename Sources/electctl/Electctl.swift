@@ -10,14 +10,27 @@ import Linux
 struct Electctl: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "electctl",
-        abstract: "Query and control electd on this host.",
+        abstract: "Set up a cluster, ask who leads, and move the leader's job.",
         discussion: """
-            Exit status: 0 yes, done; 1 failed; 2 usage; 3 no, not the leader; 4 unknown: unsure, no \
-            quorum; 5 refused; 69 electd cannot be reached; 75 leadership lost while a command ran; 78 \
-            configuration error; 124 timed out.
+            Set up three hosts, as root:
+                electctl create prod-db      # on the first host; prints a token
+                electctl join                # on each other host; paste the token
+
+            Use the cluster:
+                electctl status              # who leads, and which hosts are up
+                electctl wait-leader         # wait for a leader, and print its name
+                electctl run -- the-one-job  # run a command only while this host leads
+                electctl transfer            # move the leader and its job to another host
+                electctl doctor              # find what is wrong, and what to do
+
+            'man 7 electd' has the steps for each task, 'man electctl' the exit statuses.
             """,
         version: Release.version,
         groupedSubcommands: [
+            CommandGroup(
+                name: "Set-up",
+                subcommands: [CreateCommand.self, JoinCommand.self, TokenCommand.self]
+            ),
             CommandGroup(
                 name: "Information",
                 subcommands: [
@@ -44,9 +57,7 @@ struct Electctl: ParsableCommand {
             CommandGroup(
                 name: "Host",
                 subcommands: [
-                    CreateCommand.self, JoinCommand.self, TokenCommand.self,
-                    InitCommand.self, KeyCommand.self, RecoverCommand.self,
-                    CompletionCommand.self,
+                    InitCommand.self, KeyCommand.self, RecoverCommand.self, CompletionCommand.self,
                 ]
             ),
         ]

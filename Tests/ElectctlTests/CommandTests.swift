@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ArgumentParser
 import Control
 import FakeElectd
 import FoundationEssentials
@@ -347,6 +348,17 @@ struct CommandTests {
     func help() throws {
         #expect(try electctl("--version") == "\(Release.version)\nexit 0\n")
         #expect(try electctl("wait-leader --help").hasSuffix("\nexit 0\n"))
+    }
+
+    @Test("--help begins with examples, and electctl accepts each of them")
+    func examplesOfTheHelp() throws {
+        let beginning = try electctl("--help").split(separator: "\n").prefix(12)
+        let examples = beginning.filter { $0.hasPrefix("    electctl ") }
+        #expect(examples.count >= 5)
+        for example in examples {
+            let words = example.prefix { $0 != "#" }.split(separator: " ").dropFirst()
+            _ = try Electctl.parseAsRoot(words.map(String.init))
+        }
     }
 
     @Test("a recovery names the members that it drops")
