@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Three daemons on this machine, without root or configuration, elect a leader. Then the leader is killed with SIGKILL,
-# and they elect the next one. All files are in one directory, which is removed at the end.
+# Three daemons on this machine, without root, elect a leader, which runs a job. The job moves when the leader hands
+# over, and when it is killed. All files are in one directory, which is removed at the end.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -53,7 +53,9 @@ Key=$work/cluster.key
 Name=$name
 Listen=127.0.0.1:${ports[$i]}
 Address=127.0.0.1:${ports[$i]}
-Label=url=http://127.0.0.1:${ports[$i]}/
+[Election]
+Lease=2s
+Heartbeat=200ms
 [Paths]
 State=$dir/state
 Runtime=$dir/run
@@ -61,46 +63,64 @@ EOF
     "$bin/electctl" init "${members[@]}" --config "$dir/electd.conf" >/dev/null
 done
 
+cat >"$work/the-one-job" <<'EOF'
+trap 'echo "job: ends on $ELECTD_LEADER"; exit' TERM
+echo "job: starts on $ELECTD_LEADER, epoch $ELECTD_EPOCH"
+sleep 600 &
+wait
+EOF
+
+echo "demo: each host runs 'electd' and 'electctl run -- the-one-job'"
+: >"$work/jobs"
 for name in "${names[@]}"; do
-    "$bin/electd" --config "$work/$name/electd.conf" >"$work/$name/journal" 2>&1 &
+    "$bin/electd" --config "$work/$name/electd.conf" >>"$work/$name/journal" 2>&1 &
     pids[$name]=$!
+    "$bin/electctl" run --socket "$work/$name/run/electd.sock" -- sh "$work/the-one-job" \
+        >>"$work/jobs" 2>>"$work/$name/journal" &
+    pids[$name-job]=$!
 done
 
-old=$(ctl db1 wait-leader --timeout 20s)
-epoch=$(ctl db1 leader --json | sed -n 's/.*"epoch" *: *\([0-9]*\).*/\1/p')
-echo "demo: $old leads under epoch $epoch; the status on db1:"
-ctl db1 status | sed 's/^/    /'
+# Waits for the next line of the jobs, and prints it. Any other line, such as a second start, is a failure.
+seen=0
+job() { # TEXT
+    local line=
+    seen=$((seen + 1))
+    for _ in $(seq 2000); do
+        line=$(sed -n "${seen}p" "$work/jobs")
+        [ -z "$line" ] || break
+        sleep 0.01
+    done
+    echo "    $line"
+    [[ $line == "job: $1"* ]] || { echo "demo: the line above should be 'job: $1'" >&2 && exit 1; }
+}
 
-for name in "${names[@]}"; do [ "$name" = "$old" ] || survivor=$name; done
-echo "demo: killing the leader $old (kill -KILL ${pids[$old]}), and waiting on $survivor for the next one"
-ctl "$survivor" wait-leader --after "$epoch" --timeout 20s >"$work/next" &
-waiter=$!
+first=$(ctl db1 wait-leader --timeout 20s)
+job "starts on $first"
+echo
+echo "demo: electctl status"
+ctl "$first" status | sed 's/^./    &/'
+
+echo
+echo "demo: electctl transfer"
+ctl "$first" transfer --quiet
+second=$(ctl "$first" wait-leader --not-self --timeout 20s)
+job "ends on $first"
+job "starts on $second"
+
+# `electctl run` has ended on the first host, so the third one must be the next leader.
+for name in "${names[@]}"; do [ "$name" = "$first" ] || [ "$name" = "$second" ] || third=$name; done
+ctl "$first" drain --quiet
+
+echo
+echo "demo: kill -KILL the daemon of $second"
 began=$(date +%s%N)
 # Without the redirection, the shell could report that its child was killed.
-{ kill -KILL "${pids[$old]}" && wait "${pids[$old]}"; } 2>/dev/null || true
-wait "$waiter"
-ended=$(date +%s%N)
-unset "pids[$old]"
+{ kill -KILL "${pids[$second]}" && wait "${pids[$second]}"; } 2>/dev/null || true
+unset "pids[$second]"
+job "ends on $second"
+job "starts on $third"
+milliseconds=$((($(date +%s%N) - began) / 1000000))
 
-new=$(cat "$work/next")
-next=$(ctl "$survivor" leader --json | sed -n 's/.*"epoch" *: *\([0-9]*\).*/\1/p')
-echo "demo: the status on $survivor:"
-ctl "$survivor" status | sed 's/^/    /'
-if [ "$new" = "$old" ] || [ "$next" -le "$epoch" ]; then
-    echo "demo: wrong result: $new leads under epoch $next after $old led under epoch $epoch" >&2
-    exit 1
-fi
-
-# The doctor must exit with 1, because a host is lost.
-echo "demo: electctl doctor on $survivor:"
-status=0
-ctl "$survivor" doctor --config "$work/$survivor/electd.conf" >"$work/doctor" || status=$?
-sed 's/^/    /' "$work/doctor"
-if [ "$status" -ne 1 ] || ! grep -q "$old does not answer" "$work/doctor"; then
-    echo "demo: the doctor exited with $status, and must report that $old does not answer" >&2
-    exit 1
-fi
-for name in "${!pids[@]}"; do kill -TERM "${pids[$name]}"; done
-wait
-pids=()
-echo "demo: $new became the leader $(((ended - began) / 1000000)) ms after $old was killed; epoch $epoch -> $next"
+echo
+echo "demo: the job moved twice, and never ran on two hosts; the failover took $milliseconds ms with a lease of 2 s"
+echo "demo: to set up real hosts, see \"Use it\" in README.md"
