@@ -10,7 +10,7 @@ RELEASE = ELECTD_STATIC=1 $(SWIFT) build -c release --static-swift-stdlib \
 # Packages for a build, most of which Swift itself needs; more packages for the tests.
 BUILD_NEEDS = binutils binutils-gold ca-certificates g++ git libcurl4 libedit2 libncurses6 \
 	libsqlite3-0 libsystemd-dev libxml2 pkg-config tzdata zlib1g-dev
-TEST_NEEDS = iproute2 jq python3 python3-venv strace util-linux
+TEST_NEEDS = iproute2 jq python3 python3-venv socat strace util-linux
 VENV = .venv
 DAEMON = release-electd release-electctl
 
@@ -28,7 +28,7 @@ debug-%: needs
 release-%: needs
 	$(RELEASE) --product $*
 
-demo: debug-electd debug-electctl ## three daemons on this machine: elect a leader, kill it, elect the next
+demo: debug-electd debug-electctl ## three daemons on this machine: a job moves at a hand-over, and when its leader is killed
 	@Tests/Demo/demo.sh
 
 test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl electsim electbench) ## the tests that need no root, on the debug build
@@ -47,6 +47,20 @@ http: needs ## electd-http into HTTP/.build/release
 deb: build ## Debian packages into dist/
 	Packaging/deb.sh
 
+rpm: build ## RPM packages into dist/
+	Packaging/rpm.sh
+
+tar: build ## a tar file with the programs and install.sh, into dist/
+	Packaging/tar.sh
+
+# It builds nothing, because root often has no Swift.
+install: ## install what `make build` has built; as root, or DESTDIR=; PARTS="electd electd-http electd-dev electsim"
+	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && Packaging/stage.sh "$$work/stage" && \
+		"$$work/stage/install.sh" $(PARTS)
+
+uninstall: ## stop and remove what `make install` has installed; the configuration, the state and the gates stay
+	@Packaging/install.sh --uninstall $(PARTS)
+
 docs: debug-electctl ## web pages: the manual into dist/manual, the documentation of ElectClient into dist/docs
 	Packaging/manual.sh html dist/manual
 	Packaging/docs.sh
@@ -60,7 +74,9 @@ release: ## packages, programs, notes and checksums of a release, into dist/
 	$(MAKE) test-packages
 	Packaging/release.sh
 
-test-packages: deb ## check the packages with lintian
+test-packages: deb rpm tar ## check the packages with lintian, the versions of symbols, and make install
+	@Tests/Packages/symbols.sh
+	@Tests/Packages/install.sh
 	@Tests/Packages/check.sh
 
 clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an hour); SUITES=
@@ -68,7 +84,7 @@ clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an h
 
 # Only root can make the machines on which the package is installed, so only root needs the package.
 test-host: build release-electbench ## tests that need root or systemd; skips what this machine cannot run, and says why
-	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
+	@[ "$$(id -u)" -ne 0 ] || $(MAKE) deb rpm tar
 	Tests/Host/run.sh
 	Tests/Systemd/run.sh
 

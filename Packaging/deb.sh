@@ -14,16 +14,14 @@ if ! command -v dpkg-buildpackage >/dev/null; then
 fi
 top=$PWD
 version=${1:-$(Packaging/version.sh)}
-build=$(cd .build/release && pwd -P)
 work=$top/.build/deb/electd-$version
 trap 'rm -rf "$top/.build/deb"' EXIT
 
 rm -rf "$top/.build/deb"
 mkdir -p "$work" dist
 cp -RL Packaging/debian "$work/debian"
-# The directories in debian/*.install.
-ln -s "$top/Clients" "$top/HTTP" "$top/Packaging" "$work/"
-Packaging/manual.sh man "$work/man"
+ln -s "$top/Clients" "$work/"
+Packaging/stage.sh "$work/stage"
 [ -x HTTP/.build/release/electd-http ] || export DEB_BUILD_PROFILES=pkg.electd.nohttp
 cat >"$work/debian/changelog" <<END
 electd ($version) unstable; urgency=medium
@@ -34,8 +32,7 @@ electd ($version) unstable; urgency=medium
 END
 (
     cd "$work"
-    TOP=$top BUILD=$build VERSION=$version LC_ALL=C.UTF-8 \
-        dpkg-buildpackage --build=binary --no-sign >../log 2>&1
+    LC_ALL=C.UTF-8 dpkg-buildpackage --build=binary --no-sign >../log 2>&1
 ) || {
     tail -30 "$top/.build/deb/log" >&2
     exit 1

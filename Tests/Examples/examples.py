@@ -136,9 +136,10 @@ def begins_a_job():
 
 
 def readme_asks_electd():
-    """the status, the shell and the Python of README.md show the leader"""
-    command, shown = text("README.md", "$ electctl status").removeprefix("$ ").split("\n", 1)
-    eventually("the status of README.md", lambda: pages.fits(shown, hosts[0].run(command)[1]))
+    """the status, the socket, the file, the shell and the Python of README.md show the leader"""
+    for step in re.split(r"(?m)^\$ ", text("README.md", "$ "))[1:]:
+        command, shown = step.split("\n", 1)
+        eventually(f"'{command}' of README.md", lambda: pages.fits(shown, hosts[0].run(command)[1]))
     questions = text("README.md", "electctl leader ").split("electctl run")[0]
     expect([host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong")
     script = text("README.md", "import electd")

@@ -21,7 +21,7 @@ from hosts import Failed, eventually
 CACHE = pathlib.Path(os.environ.get("ELECTD_LAB_CACHE", "/var/cache/electd-lab"))
 PACKAGES = (
     "systemd,systemd-sysv,libnss-systemd,dbus,polkitd,iproute2,iputils-ping,procps,libcurl4,libsystemd0"
-    ",libstdc++6"
+    ",libstdc++6,rpm"
 )
 if os.environ.get("KEEPALIVED"):
     PACKAGES += ",keepalived"

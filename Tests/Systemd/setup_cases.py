@@ -36,16 +36,16 @@ def become(machine, name, address):
 
 
 @contextlib.contextmanager
-def fresh_hosts():
-    """The machines with the names and addresses of README.md, and with the package just installed."""
+def fresh_hosts(file=None, install=None):
+    """The machines with the names and addresses of README.md, and with the package or this file just installed."""
     machines = [*fleet.machines, fleet.client]
-    install = re.search(r"`(apt install \./.*?)`", (ROOT / "README.md").read_text().split("## Use it\n")[1])[1]
+    install = install or re.search(r"`(apt install \./.*?)`", (ROOT / "README.md").read_text())[1]
     try:
         for number, machine in enumerate(machines, 1):
             become(machine, f"db{number}", f"10.0.0.{number}")
         for machine in fleet.machines:
             purge(machine)
-            shutil.copy(fleet.package, machine.root / "root")
+            shutil.copy(file or fleet.package, machine.root / "root")
             machine.run("sh", "-c", f"cd /root && {install}", check=True)
             job = "#!/bin/sh\necho start >>/var/log/one-job\nexec sleep infinity\n"
             machine.write("/usr/local/bin/the-one-job", job, mode=0o755)

@@ -12,6 +12,7 @@ import cases
 import daemon_cases
 import example_cases
 import host_cases
+import install_cases
 import job_cases
 import key_cases
 import leader_cases
@@ -28,6 +29,7 @@ CASES = [
     *leader_cases.CASES,
     *address_cases.CASES,
     *setup_cases.CASES,
+    *install_cases.CASES,
     *ready_cases.CASES,
     *host_cases.CASES,
     *key_cases.CASES,

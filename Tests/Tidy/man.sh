@@ -9,7 +9,7 @@
 # A table that is compared is between `// begin NAME` and `// end NAME` in the page, with each row on one line.
 set -eu
 cd "$(dirname "$0")/../.."
-Packaging/need.sh g++ gcc libc6-dev man-db mandoc python3 rpm systemd
+Packaging/need.sh g++ gcc libc6-dev man-db mandoc python3 systemd
 
 work=$(mktemp -d)
 finished=
@@ -530,26 +530,11 @@ done
 
 version=$(Packaging/version.sh)
 {
-    rpmspec --parse --define "top $PWD" Packaging/rpm/electd.spec | grep "^Version: *$version$" >/dev/null ||
-        echo "its version is not $version"
-} >"$work/said" 2>&1
-silent "Packaging/rpm/electd.spec"
-sed '/^#/d' Packaging/systemd/electd.sysusers >"$work/page"
-sed -n '/^systemd-sysusers/,/^EOF/{/^[ugm] /p}' Packaging/rpm/electd.spec >"$work/code"
-same "Packaging/rpm/electd.spec: users"
-{
     Packaging/notes.sh >/dev/null || true
     printf '## %s\n' "$version.1" "$version" >"$work/other.md"
     ! Packaging/notes.sh "$work/other.md" 2>/dev/null || echo "the notes of another version are accepted"
 } >"$work/said" 2>&1
 silent "CHANGELOG.md: version"
-basename -s .adoc man/*.adoc >"$work/page"
-cat Packaging/debian/rules Packaging/debian/*.manpages |
-    grep -oE '\belect[a-z.-]*\.[1578]\b' >"$work/code"
-same "Packaging/debian: manual pages"
-sed -i '/^electd-http/d' "$work/page"
-grep -oE '\belect[a-z.-]*\.[1578]\b' Packaging/rpm/electd.spec >"$work/code"
-same "Packaging/rpm/electd.spec: manual pages"
 
 if command -v systemd-analyze >/dev/null; then
     # The address has no mount namespace, because making one takes half as long as a hand-over.

@@ -1,0 +1,164 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# Installs, upgrades or removes electd, as its packages do. Run it as root, in the directory of the tar file.
+#
+#   ./install.sh [PART...]                electd (the default), electd-http, electd-dev or electsim
+#   ./install.sh --uninstall [PART...]    all parts by default; the configuration, the state and the gates stay
+#
+#   DESTDIR=    only copy or remove files, below this directory
+#   UNITDIR=    the directory of the units
+#   ZSHDIR=     the directory of the completion for zsh
+#
+# There is no PREFIX, because the units name their programs in /usr.
+set -eu
+umask 022
+
+root=${DESTDIR:+$(realpath -m "$DESTDIR")}
+units=${UNITDIR:-/usr/lib/systemd/system}
+zsh=/usr/share/zsh/site-functions
+[ ! -e /etc/debian_version ] || zsh=/usr/share/zsh/vendor-completions
+# For each installed part, PART.files lists its files.
+lists=$root/usr/lib/electd
+cd "$(dirname "$0")"
+
+fail() {
+    echo "install.sh: $*" >&2
+    exit 1
+}
+
+# Prints a line `SOURCE TARGET` for each file of a part.
+files() { # PART
+    case $1 in
+    electd)
+        into /usr/sbin electd electd-switch
+        into /usr/bin electctl
+        into /usr/lib/electd services.sh
+        into "$units" systemd/*.service systemd/*.socket systemd/*.target
+        into /usr/lib/systemd/system-generators systemd/electd-generator
+        into /usr/lib/systemd/catalog systemd/electd.catalog
+        into /usr/share/polkit-1/rules.d systemd/electd.rules
+        into /usr/share/doc/electd/examples systemd/examples/*
+        echo systemd/electd.sysusers /usr/lib/sysusers.d/electd.conf
+        echo systemd/electd.tmpfiles /usr/lib/tmpfiles.d/electd.conf
+        echo completion/bash /usr/share/bash-completion/completions/electctl
+        echo completion/fish /usr/share/fish/vendor_completions.d/electctl.fish
+        echo completion/zsh "${ZSHDIR:-$zsh}/_electctl"
+        pages man/elect[cd]* | grep -v electd-http
+        ;;
+    electd-http)
+        into /usr/sbin electd-http
+        into "$units" electd-http.service
+        into /usr/share/doc/electd-http/examples monitoring/*
+        pages man/electd-http.8
+        ;;
+    electd-dev)
+        into /usr/include/electd dev/lease.h
+        into /usr/share/pkgconfig dev/electd.pc
+        into /usr/share/varlink dev/io.electd.varlink
+        ;;
+    electsim)
+        into /usr/bin electsim
+        pages man/electsim.1
+        ;;
+    esac
+    into "/usr/share/doc/$1" LICENSE
+    [ "$1" = electd-dev ] || into "/usr/share/doc/$1" NOTICE
+}
+
+into() { # DIRECTORY FILE...
+    directory=$1
+    shift
+    for file; do echo "$file $directory/${file##*/}"; done
+}
+
+pages() { for page; do into "/usr/share/man/man${page##*.}" "$page"; done; }
+
+# Removes the files that standard input lists, and then the empty directories of electd.
+remove() {
+    while read -r file; do
+        rm -f "$root$file"
+        while file=${file%/*} && [ "${file#*/elect}" != "$file" ]; do rmdir "$root$file" 2>/dev/null || break; done
+    done
+}
+
+# The units of a part that start at the boot.
+boot_units() { # PART
+    case $1 in
+    electd) echo electd.socket electd.service electd-switch.service ;;
+    electd-http) echo electd-http.service ;;
+    esac
+}
+
+has_services() { [ -z "$root" ] && [ -n "$(boot_units "$1")" ] && command -v systemctl >/dev/null; } # PART
+
+live_systemctl() { [ -n "$root" ] || [ ! -d /run/systemd/system ] || systemctl "$@"; }
+
+# shellcheck disable=SC2046
+install_part() { # PART
+    list=$lists/$1.files
+    before=$(cat "$list" 2>/dev/null || true)
+    files "$1" | while read -r source target; do
+        mode=644
+        [ ! -x "$source" ] || mode=755
+        install -D -m $mode "$source" "$root$target"
+    done
+    mkdir -p "$lists"
+    files "$1" | cut -d' ' -f2 >"$list"
+    # An earlier release may have had more files.
+    echo "$before" | grep . | grep -vxFf "$list" | remove
+    [ "$1" != electd ] || mkdir -p "$root/etc/electd"
+
+    has_services "$1" || return 0
+    if [ "$1" = electd ]; then
+        /usr/lib/electd/services.sh installed
+    else
+        live_systemctl daemon-reload
+        live_systemctl try-restart $(boot_units "$1")
+    fi
+    if [ -z "$before" ]; then
+        systemctl --quiet enable $(boot_units "$1")
+        live_systemctl start $(boot_units "$1")
+    fi
+}
+
+# shellcheck disable=SC2046
+uninstall_part() { # PART
+    if has_services "$1"; then
+        if [ "$1" = electd ]; then /usr/lib/electd/services.sh removing; else live_systemctl stop $(boot_units "$1"); fi
+        systemctl --quiet disable $(boot_units "$1")
+    fi
+    remove <"$lists/$1.files"
+    echo "/usr/lib/electd/$1.files" | remove
+    live_systemctl daemon-reload
+}
+
+all="electd-http electd-dev electsim electd"
+verb=install
+parts=${*:-electd}
+if [ "${1:-}" = --uninstall ]; then
+    shift
+    verb=uninstall
+    parts=${*:-$(for part in $all; do [ ! -e "$lists/$part.files" ] || echo "$part"; done)}
+fi
+
+[ -n "$root" ] || [ "$(id -u)" -eq 0 ] || fail "cannot $verb as this user; run it as root"
+if [ -z "$root" ] && { dpkg-query -S /usr/sbin/electd || rpm -qf /usr/sbin/electd; } >/dev/null 2>&1; then
+    fail "cannot $verb, because a package has installed electd; use the package manager"
+fi
+[ -n "$parts" ] || fail "cannot uninstall, because this script has installed nothing here"
+for part in $parts; do
+    case " $all " in *" $part "*) ;; *) fail "there is no part '$part'; use --uninstall, or any of: $all" ;; esac
+    if [ $verb = uninstall ]; then
+        [ -e "$lists/$part.files" ] || fail "cannot uninstall $part, because this script has not installed it"
+    else
+        for source in $(files "$part" | cut -d' ' -f1); do
+            [ -e "$source" ] || fail "cannot install $part, because $source is missing; see README.md"
+        done
+    fi
+done
+
+for part in $parts; do
+    "${verb}_part" "$part"
+    echo "${verb}ed $part"
+done

@@ -1,0 +1,37 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# What the packages and install.sh do with the services of electd. It is installed as /usr/lib/electd/services.sh.
+#
+#   services.sh installed    after the files were installed or upgraded
+#   services.sh removing     before the files are removed
+set -eu
+
+has_systemd() { [ -d /run/systemd/system ]; }
+
+case $1 in
+installed)
+    systemd-sysusers electd.conf
+    systemd-tmpfiles --create electd.conf
+    has_systemd || exit 0
+    journalctl --update-catalog
+    # Release 0.1.0 let more units run on followers. With this file, the upgrade stops none of them.
+    if [ ! -e /run/electd-switch/report ] && systemctl --quiet is-active electd-switch.service; then
+        find /run/systemd/generator -name 10-electd-leader.conf |
+            sed 's|\.d/[^/]*$||; s|.*/||' >/run/electd-switch/upgraded
+    fi
+    systemctl daemon-reload
+    # A restart neither changes the leader nor stops its job. The socket stays, because clients wait at it.
+    systemctl try-restart electd.service electd-guard.service electd-switch.service
+    ;;
+removing)
+    if has_systemd; then
+        # The guard must outlast the job. A socket that still listens would start a program that no longer exists.
+        systemctl stop electd.service electd-switch.service || true
+        systemctl stop electd.socket electd-switch-root.socket electd-guard.service electd-online.service \
+            electd-online.target electd-wait-leader.service || true
+    fi
+    # The generator is removed too. Without its gates, the units would run here and on the leader.
+    /usr/sbin/electd-switch --keep-gates
+    ;;
+esac

@@ -1,0 +1,34 @@
+#!/bin/sh
+# SPDX-License-Identifier: Apache-2.0
+#
+# Collects what `make build` and `make http` have built, and all else that install.sh needs, in a new directory. This
+# directory is the content of the tar file, and the source of `make install` and of each package.
+#
+#   Packaging/stage.sh DIRECTORY
+set -eu
+
+mkdir "$1"
+stage=$(cd "$1" && pwd)
+cd "$(dirname "$0")/.."
+
+for program in electd electd-switch electctl electsim; do
+    if [ ! -x ".build/release/$program" ]; then
+        echo "stage: cannot find .build/release/$program; run 'make build'" >&2
+        exit 1
+    fi
+    # The debug sections would make a package ten times larger.
+    strip -o "$stage/$program" ".build/release/$program"
+done
+[ ! -x HTTP/.build/release/electd-http ] || strip -o "$stage/electd-http" HTTP/.build/release/electd-http
+
+cp -R LICENSE README.md CHANGELOG.md Packaging/install.sh Packaging/services.sh Packaging/systemd Packaging/dev \
+    Packaging/monitoring HTTP/electd-http.service "$stage"
+cp Sources/Control/io.electd.varlink "$stage/dev"
+sed -i "s/@VERSION@/$(Packaging/version.sh)/" "$stage/dev/electd.pc"
+Packaging/notices.sh >"$stage/NOTICE"
+Packaging/manual.sh man "$stage/man"
+
+mkdir "$stage/completion"
+for shell in bash zsh fish; do "$stage/electctl" completion $shell >"$stage/completion/$shell"; done
+# A shell reads these files. It does not run them.
+sed -i '/^#!/d' "$stage"/completion/*

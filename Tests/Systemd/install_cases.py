@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The tar file and the RPM package are installed, upgraded and removed."""
+
+import re
+
+from fleet import DIST, expect, fleet, status
+from hosts import ROOT, eventually
+from setup_cases import follow_readme, fresh_hosts, job_began_once, serves
+
+from cases import Skipped
+
+
+def newest(pattern, target):
+    """The newest file in dist/ with such a name, which `make TARGET` has built."""
+    found = sorted(DIST.glob(pattern), key=lambda file: file.stat().st_mtime)
+    if not found:
+        raise Skipped(f"there is no dist/{pattern}: run 'make {target}'")
+    return found[-1]
+
+
+def does(machine, script):
+    return machine.run("sh", "-ec", f"cd /root; {script}", check=True)
+
+
+def whole_life(file, install, upgrade, remove):
+    """Follows README.md, upgrades all hosts, and then removes electd from the leader and installs it again."""
+    with fresh_hosts(file, install) as (db1, db2, db3):
+        try:
+            follow_readme()
+            for machine in (db2, db3, db1):
+                daemon = machine.show("electd.service", "MainPID")
+                does(machine, upgrade)
+                expect(machine.show("electd.service", "MainPID") != daemon, "the old daemon still runs")
+                serves([db1])
+            job_began_once(db1)
+
+            does(db1, remove)
+            serves([db2, db3])
+            left = does(db1, "find /usr /etc/systemd/system/multi-user.target.wants -name '*elect[cd]*'").stdout
+            expect(not left, f"these files are left: {left}")
+            running = does(db1, "systemctl list-units --state=running,listening --no-legend 'electd*'").stdout
+            expect(not running, f"these units still run: {running}")
+            db1.run("systemctl", "start", "one-job")
+            expect(not db1.is_active("one-job"), "the job has lost its gate")
+
+            does(db1, f"{install}; systemctl start electd")
+            eventually("db1 is a member again", lambda: status(db1).get("role") == "follower")
+        finally:
+            # Only the Debian package can purge.
+            for machine in fleet.machines:
+                machine.run("sh", "-c", f"cd /root; {remove}")
+                fleet.install(machine)
+        done = db1.run("sh", "-c", f"cd /root; {remove}")
+        expect(done.returncode != 0 and (db1.root / "usr/sbin/electd").exists(), f"it removes a package: {done}")
+
+
+def installed_from_the_tar_file():
+    """three hosts from the tar file follow README; an upgrade keeps the job, a removal keeps gates and state"""
+    install = re.search(r"`(tar xf .*?)`", (ROOT / "README.md").read_text())[1]
+    remove = "electd-*/install.sh --uninstall"
+    whole_life(newest("electd-*.tar.gz", "tar"), install, install, remove)
+
+
+def installed_from_the_rpm():
+    """three hosts from the RPM package follow README; an upgrade keeps the job, a removal keeps gates and state"""
+    # The machines have Debian, so the database of rpm knows none of their libraries.
+    install = "rpm --install --nodeps electd-*.rpm"
+    upgrade = "rpm --reinstall --nodeps electd-*.rpm"
+    whole_life(newest("electd-[0-9]*.rpm", "rpm"), install, upgrade, "rpm --erase electd")
+
+
+CASES = [installed_from_the_tar_file, installed_from_the_rpm]
