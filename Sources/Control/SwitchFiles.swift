@@ -10,7 +10,7 @@ package enum SwitchFile: String, Sendable {
     case units
     /// All units have ended, but the demotion of the units in this file has failed.
     case undemoted
-    /// A directory with markers for each promotion that has not been undone.
+    /// A directory with a marker for each promotion that may be in effect.
     case undo
     /// The units of `Fence=`, and whether they were killed after the last promotion.
     case fence, fenced

@@ -48,7 +48,11 @@ internal import Glibc
             var text: UnsafePointer<CChar>?
             guard unsafe sd_bus_message_read_basic(pointer, type, &text) > 0 else { return nil }
             return unsafe text.map { .text(unsafe String(cString: $0)) }
-        case code("b"), code("u"):
+        case code("y"):
+            var number: UInt8 = 0
+            guard unsafe sd_bus_message_read_basic(pointer, type, &number) > 0 else { return nil }
+            return .number(UInt64(number))
+        case code("b"), code("u"), code("i"):
             var number: UInt32 = 0
             guard unsafe sd_bus_message_read_basic(pointer, type, &number) > 0 else { return nil }
             return .number(UInt64(number))

@@ -79,14 +79,13 @@ struct Companion: ~Copyable {
         }
     }
 
-    /// The order matters. A state proves an end only if the gate was closed before, and a marker
-    /// proves a failure only if the unit had ended before. The lease comes after all that may block.
+    /// The order matters. A state proves an end only if the gate was closed before. The lease comes
+    /// after all that may block.
     private mutating func observe() throws(SystemError) {
         seen.files = files.state
         seen.isCurrent = units.update(seen.files)
         (seen.set, seen.units) = (units.set, units.states)
         if seen.isCurrent, generation != units.generation { try adoptSet() }
-        seen.files.markers = files.markers
         failedTurns = units.error == nil ? 0 : failedTurns + 1
         // During a reload the service manager is busy for a moment.
         if failedTurns == 25, let error = units.error {
@@ -103,19 +102,8 @@ struct Companion: ~Copyable {
         generation = units.generation
         limits = seen.set.limits(runtime: runtime)
         try files.write(.fence, lines: seen.set.fence)
-        // The marker of a unit that is no longer a promotion would spare it from being killed.
-        for (unit, facts) in seen.set.facts
-        where seen.files.markers[unit] != nil && facts.load == "loaded" && !facts.isPromotion {
-            try files.removeMarkers(of: unit)
-        }
         guard writesGates, !seen.isShuttingDown else { return }
-        if GateFiles().update(to: seen.set.missingGates) { return units.reload() }
-        for unit in seen.set.leader.units
-        where seen.set[unit].isPromotion && seen.set[unit].hasFile && seen[unit].sub == "exited"
-            && seen[unit].job.isEmpty && seen.files.markers[unit] == nil
-        {
-            files.markBegun(unit)
-        }
+        if GateFiles().update(to: seen.set.missingGates) { units.reload() }
     }
 
     private mutating func readHold() {
@@ -158,7 +146,7 @@ struct Companion: ~Copyable {
             let killed = ControlGroups(of: names).kill().joined(separator: " ")
             if !killed.isEmpty { say(4, "killed the remaining processes of \(killed)") }
         case .fence: files.fence()
-        case .markFinished(let unit): files.markFinished(unit)
+        case .mark(let unit, let marker): try files.mark(unit, marker)
         case .object(let names): try files.write(.undemoted, lines: names)
         case .clearDemotion: try files.clearDemotion()
         case .inherit(let names):

@@ -25,14 +25,16 @@ struct Guard: ~Copyable {
         watchdog.notifier.say("READY=1")
         var killAt: Instant?
         var killAgainAt = Instant.zero
+        var hasStopped = false
         while true {
             // In this order, because the companion writes the list after a lease has begun.
             let isNeeded = files.has(.units)
             let times = lease.times()
             if times != nil || !isNeeded {
-                (killAt, killAgainAt) = (times?.killAt, .zero)
+                (killAt, killAgainAt, hasStopped) = (times?.killAt, .zero, false)
             } else if killAgainAt <= .now() {
-                try kill(due: killAt.take(), isFirst: killAgainAt == .zero)
+                try kill(due: killAt.take())
+                hasStopped = hasStopped || stop()
                 killAgainAt = .now() + Supervisor.retryTime
             }
             watchdog.feed()
@@ -41,7 +43,7 @@ struct Guard: ~Copyable {
         }
     }
 
-    private func kill(due: Instant?, isFirst: Bool) throws(SystemError) {
+    private func kill(due: Instant?) throws(SystemError) {
         // The gate closes first, so that systemd restarts no killed service.
         try files.remove(.permitted)
         let state = files.state
@@ -50,16 +52,19 @@ struct Guard: ~Copyable {
         let late = due.map { (.now() - $0).wholeMilliseconds } ?? 0
         for (_, address) in floatingAddresses(of: units) { try? address.remove() }
         if !state.promoted.isEmpty { files.fence() }
-        // The companion may hang, and only systemd can run a demotion or close a socket.
-        if isFirst, let bus = try? UnitBus(limit: .milliseconds(100)) {
-            let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital).isEmpty
-            for unit in units { try? bus.stop(unit, alone: reachesVital) }
-            // Requests that the service manager has not read are lost with the connection.
-            _ = try? bus.units(matching: [Side.leader.target])
-        }
         guard !killed.isEmpty else { return }
         let remark = late > 50 ? ", \(late) ms late: this host is too busy for its lease" : ""
         say(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
+    }
+
+    /// Returns whether systemd has received the requests. The companion may hang, and only systemd
+    /// can run a demotion, close a socket, or cancel a restart that has passed the gate.
+    private func stop() -> Bool {
+        guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return false }
+        let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital).isEmpty
+        for unit in files.read(.units)?.words ?? [] { try? bus.stop(unit, alone: reachesVital) }
+        // Requests that the service manager has not read are lost with the connection.
+        return (try? bus.units(matching: [Side.leader.target])) != nil
     }
 }
 

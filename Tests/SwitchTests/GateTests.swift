@@ -60,7 +60,7 @@ final class GateTests {
         #expect(texts["a.service"]?.contains("Restart=") == false)
     }
 
-    @Test("the default of Restart= fits the type, and only a promotion gets markers")
+    @Test("the default of Restart= fits the type, and no command is added")
     func services() throws {
         let texts = try generated([
             "a.service": "ExecStart=a\nExecStop=b\n\(wanted)",
@@ -69,7 +69,7 @@ final class GateTests {
         ])
         #expect(texts["a.service"]?.contains("Restart=always") == true)
         #expect(texts["b.service"]?.contains("Restart=on-failure") == true)
-        #expect(texts.filter { $1.contains(DropIn.markers.text) }.map(\.key) == ["b.service"])
+        #expect(!texts.values.contains { $0.contains("Exec") })
     }
 
     @Test("no unit that the host needs, and none on the way to one; a tunnel may be the job itself")
@@ -110,6 +110,19 @@ final class GateTests {
         #expect(!files.update(to: set.missingGates))
         #expect(files.update(to: [:]))
         #expect(entries(of: "\(root)/run") == ["keep"])
+    }
+
+    @Test("gates that outlast the package name none of its files, and have no old command")
+    func lasting() throws {
+        let closed = "[Unit]\nConditionPathExists=\(SwitchFile.permitted.path())\n"
+        _ = try generated(["b.service.d/zz-electd.conf": "\(closed)[Service]\nExecCondition=+x\n"])
+        let directory = "\(root)/etc/systemd/system"
+        GateFiles(directories: [directory]).keep(UnitSet([target: UnitFacts(needs: ["a.service"])]))
+        for unit in ["a.service", "b.service"] {
+            #expect(
+                contents(of: "\(directory)/\(unit).d/zz-electd.conf")?.hasSuffix(closed) == true
+            )
+        }
     }
 
     @Test("faults of the set-up are reported")

@@ -38,6 +38,9 @@ struct ModelHost {
     private var epoch: UInt64 = 0
     private var handsOver = false
     private var isCutOff = false
+    /// Whether the gate was open when the present step began.
+    private var wasOpen = false
+    private var starts = 0
     private var requests: [(unit: String, job: String)] = []
     /// The true states in systemd and the kernel. `seen.units` may be older.
     private var units: [String: UnitState] = [:]
@@ -118,10 +121,13 @@ struct ModelHost {
         for _ in 0..<20 {
             // systemd replies only after it has read the earlier requests.
             seen.isCurrent = !fault(oneIn: 4)
+            let start = self[Self.promotion].lastStart
+            seen.files.invocations[Self.promotion] = start.isOver ? nil : start.id
             if seen.isCurrent {
                 readRequests()
                 seen.units = units
             }
+            wasOpen = seen.files.grants[.leader] != nil
             let actions = supervisor.step(seen, at: now)
             if actions.isEmpty { return checkEndOfLease() }
             for action in actions {
@@ -142,7 +148,8 @@ struct ModelHost {
         guard seen.lease == nil else { return }
         require(seen.files.grants[.leader] == nil, "the gate is open without a lease")
         require(
-            !self[Self.job].hasProcesses && !self[Self.timed].hasProcesses,
+            !self[Self.job].hasProcesses && !self[Self.timed].hasProcesses
+                && self[Self.promotion].active != "activating",
             "a process outlasts the lease"
         )
         require(!isPrimary || seen.set.fence.isEmpty, "a primary outlasts the lease")
@@ -171,14 +178,17 @@ struct ModelHost {
         case .kill(let names):
             for unit in names where self[unit].hasProcesses {
                 reached.insert("killed \(unit)")
-                require(seen.files.markers[unit] != .finished, "a demotion is killed")
+                let isDemotion = seen.files.markers[unit] == .finished(self[unit].lastStart.id)
+                require(!isDemotion, "a demotion is killed")
                 (self[unit].active, self[unit].hasProcesses) = ("failed", false)
+                self[unit].lastStart.isOver = true
             }
         case .fence:
             reached.insert("fenced")
-            require(!seen.files.markers.isEmpty, "the fence follows a good demotion")
+            let isDemoted = self[Self.promotion].isDown && self[Self.promotion].lastStart.isUndone
+            require(!isDemoted || !seen.isCurrent || wasOpen, "the fence follows a good demotion")
             (isPrimary, seen.files.isFenced) = (false, true)
-        case .markFinished(let unit): seen.files.markers[unit] = .finished
+        case .mark(let unit, let marker): seen.files.markers[unit] = marker
         case .object: seen.files.hasObjected = true
         case .clearDemotion:
             if seen.files.isFenced { seen.files.markers = [:] }
@@ -207,8 +217,15 @@ struct ModelHost {
 
     private mutating func runSystemd() {
         if !fault(oneIn: 3) { readRequests() }
+        if fault(oneIn: 20), self[Self.promotion].lastStart.hasBegun {
+            reached.insert("reloaded")
+            self[Self.promotion].lastStart.isUndone = false
+        }
+        if self[Self.promotion].active == "active", fault(oneIn: 20) {
+            self[Self.promotion].job = "restart"
+        }
         // Administrators and timers start units on any host.
-        for unit in [Self.timed, Self.job, Self.follower] where fault(oneIn: 12) {
+        for unit in [Self.timed, Self.job, Self.promotion, Self.follower] where fault(oneIn: 12) {
             self[unit].job = "start"
         }
         for unit in units.keys.sorted().shuffled(using: &chance) where !fault(oneIn: 2) {
@@ -225,9 +242,11 @@ struct ModelHost {
             let fails = !unit.isTarget && fault(oneIn: 3)
             state.active = fails ? (unit.isMount ? "active" : "failed") : "inactive"
             state.hasProcesses = unit == Self.timed
-            if state.job == "stop" { state.job = "" }
-            if unit == Self.promotion, !fails { (isPrimary, seen.files.markers) = (false, [:]) }
-        } else if state.job == "stop", state.active == "active" {
+            state.job = ["stop": "", "restart": "start"][state.job] ?? state.job
+            if unit == Self.promotion, !fails {
+                (isPrimary, state.lastStart.isUndone) = (false, true)
+            }
+        } else if ["stop", "restart"].contains(state.job), state.active == "active" {
             (state.active, state.hasProcesses) = ("deactivating", unit.isService)
         } else if state.job == "stop" {
             // No stop command runs for an interrupted start.
@@ -243,10 +262,15 @@ struct ModelHost {
             if state.isDown, seen.files.grants[side] != nil {
                 (state.active, state.hasProcesses) = ("activating", unit.isService)
                 environments[unit] = seen.files.environments[side]
-                if unit == Self.promotion { (isPrimary, seen.files.markers[unit]) = (true, .begun) }
+                if unit == Self.promotion {
+                    require(seen.files.markers[unit] != nil, "a promotion starts without a marker")
+                    (isPrimary, starts) = (true, starts + 1)
+                    state.lastStart = LastStart(id: "\(starts)", hasBegun: true, isUndone: false)
+                }
             }
         }
         if unit == Self.promotion, state.active == "active" { state.sub = "exited" }
+        (state.lastStart.isComplete, state.lastStart.isOver) = (state.sub == "exited", state.isDown)
         self[unit] = state
     }
 }

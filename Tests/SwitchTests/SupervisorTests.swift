@@ -51,7 +51,7 @@ struct SupervisorTests {
         }
         let wanted: Set = [
             "handed over", "called off", "objected", "crashed", "fenced", "killed job.service",
-            "killed timed.service", "killed follow.service", "killed promote.service",
+            "killed timed.service", "killed follow.service", "killed promote.service", "reloaded",
         ]
         #expect(wanted.subtracting(reached).isEmpty)
     }
@@ -106,6 +106,15 @@ struct SupervisorTests {
             ]
         )
         #expect(supervisor.step(seen, at: second(96)).suffix(2) == [.list(nil), .exit])
+    }
+
+    @Test("a restart that systemd has given up is started while the gate is open, and else stopped")
+    func lostRestart() {
+        var seen = leading(["a.service": UnitFacts()])
+        seen.units["a.service"] = UnitState(active: "activating", sub: "auto-restart-queued")
+        #expect(step(seen) == [.start("a.service")])
+        (seen.hold, seen.files.grants, seen.units[target]) = (.letGo, [:], nil)
+        #expect(step(seen) == [.stop("a.service", alone: false), .list(["a.service"])])
     }
 
     @Test("a unit that was stopped by hand is reported, but is not started and is not a failure")

@@ -94,9 +94,6 @@ struct UnitFiles {
         facts.neededBy = names(["WantedBy", "RequiredBy"])
         facts.before = names(["Before"])
         if unit == VitalUnits.daemon { facts.after = names(["After"]) }
-        facts.isOneshot = text["Type"] == "oneshot"
-        facts.remainsAfterExit = text.isTrue("RemainAfterExit")
-        facts.hasStopCommand = text["ExecStop"] != nil || text["ExecStopPost"] != nil
         return facts
     }
 

@@ -50,13 +50,22 @@ struct GateFiles {
         return hasChanged
     }
 
-    /// Makes the gates of the generator outlast the package, and names all blocked units.
+    /// Makes all gates outlast the package, and names their units.
     func keep(_ set: UnitSet) {
-        for (unit, text) in set.missingGates where unit.floatingAddress == nil {
-            let gate = DropIn(name: Self.name, text: Self.comment + text)
-            do { try gate.write(for: unit, in: directories[0]) } catch { say(3, "\(error)") }
+        var gates = set.missingGates.filter { $0.key.floatingAddress == nil }
+        for unit in units(with: Self.name, in: directories[0]) {
+            gates[unit] = contents(of: "\(directories[0])/\(unit).d/\(Self.name)")
         }
-        for unit in units(with: Self.name, in: directories[0]).sorted() {
+        for (unit, text) in gates.sorted(by: { $0.key < $1.key }) {
+            // The other lines name files of the package.
+            let lines = text.split(separator: "\n").filter { $0.hasPrefix("ConditionPathExists=") }
+            let lasting = "\(Self.comment)[Unit]\n\(lines.joined(separator: "\n"))\n"
+            do {
+                try DropIn(name: Self.name, text: lasting).write(for: unit, in: directories[0])
+            } catch {
+                say(3, "\(error)")
+                continue
+            }
             let path = "\(directories[0])/\(unit).d/\(Self.name)"
             print("electd: \(unit) stays blocked on this host; to let it start, delete \(path)")
         }

@@ -11,6 +11,9 @@ struct SwitchDirectory: ~Copyable {
     private let undo: Directory
     private let runtime: String
 
+    /// Release 0.2.0 wrote both for each promotion, and either may be left.
+    private static let markerSuffixes = [".stop", ".post"]
+
     init(runtime: String) throws(SystemError) {
         let directory = try Directory.open(SwitchFile.directory(runtime: runtime))
         let undo = try Directory.create(SwitchFile.undo.path(runtime: runtime), mode: 0o755)
@@ -28,6 +31,10 @@ struct SwitchDirectory: ~Copyable {
             isUpgraded: has(.upgraded),
             inherited: read(.inherited)?.words ?? []
         )
+        for unit in state.markers.keys {
+            // systemd keeps this link for the journal while the unit is active.
+            state.invocations[unit] = target(ofLink: "/run/systemd/units/invocation:\(unit)")
+        }
         for side in Side.allCases {
             state.environments[side] = read(side.environment)
             guard let numbers = read(side.gate)?.words.compactMap({ UInt64($0) }) else { continue }
@@ -36,11 +43,18 @@ struct SwitchDirectory: ~Copyable {
         return state
     }
 
-    var markers: [String: Marker] {
+    private var markers: [String: Marker] {
         var markers: [String: Marker] = [:]
-        for name in entries(of: undo.path) where markers[name.stem] != .finished {
-            guard let text = contents(of: "\(undo.path)/\(name)") else { continue }
-            markers[name.stem] = text.isEmpty ? .begun : .finished
+        for name in entries(of: undo.path) where Self.markerSuffixes.contains(where: name.hasSuffix)
+        {
+            guard let words = contents(of: "\(undo.path)/\(name)")?.words else { continue }
+            let id = words.dropFirst().first ?? ""
+            markers[name.stem] =
+                switch words.first {
+                case "undone": .undone(id)
+                case "finished": .finished(id)
+                default: .begun
+                }
         }
         return markers
     }
@@ -49,21 +63,23 @@ struct SwitchDirectory: ~Copyable {
         try write(side.gate, "\(epoch) \(monotonicMicroseconds())\n")
     }
 
-    /// For a promotion that was started before it had the lines that create markers.
-    func markBegun(_ unit: String) {
-        for name in DropIn.markerNames(of: unit) { _ = try? undo.create(name, mode: 0o644) }
-    }
-
-    func markFinished(_ unit: String) {
-        for name in DropIn.markerNames(of: unit) {
-            // The unit's UMask= may have left the file read-only.
-            _ = unsafe chmod("\(undo.path)/\(name)", 0o644)
-            overwrite("\(undo.path)/\(name)", with: "finished\n")
+    func mark(_ unit: String, _ marker: Marker?) throws(SystemError) {
+        var names = Self.markerSuffixes.map { unit + $0 }
+        if let marker {
+            let text =
+                switch marker {
+                case .undone(let id): "undone \(id)\n"
+                case .begun: ""
+                case .finished(let id): "finished \(id)\n"
+                }
+            try undo.replace(
+                names.removeFirst(),
+                with: Array(text.utf8),
+                mode: 0o644,
+                durable: false
+            )
         }
-    }
-
-    func removeMarkers(of unit: String) throws(SystemError) {
-        for name in DropIn.markerNames(of: unit) { try undo.removeIfPresent(name) }
+        for name in names { try undo.removeIfPresent(name) }
     }
 
     func clearDemotion() throws(SystemError) {

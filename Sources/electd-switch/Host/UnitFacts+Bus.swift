@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
 import Systemd
 
 extension UnitFacts {
@@ -42,9 +41,7 @@ extension UnitFacts {
             load == "loaded" && value("FragmentPath").text != "" && value("Transient").number == 0
         isOneshot = value("Type").text == "oneshot"
         remainsAfterExit = value("RemainAfterExit").number == 1
-        hasStopCommand = (commands("ExecStop") + commands("ExecStopPost")).contains {
-            $0.last?.hasPrefix(SwitchFile.undo.path()) != true
-        }
+        hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty
 
         let programs = commands("ExecStart").compactMap { $0.first?.fileName }
         // The stop command of a promotion ends what it has started elsewhere.

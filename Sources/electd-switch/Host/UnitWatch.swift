@@ -33,6 +33,8 @@ struct UnitWatch: ~Copyable {
     /// Units outside the set that got a job. systemd may have loaded them only now.
     private var newcomers: Set<String> = []
     private var details: [String: UnitState] = [:]
+    /// Each with the state in which it was read, because a state can arrive before its event.
+    private var lastStarts: [String: (sub: String, start: LastStart)] = [:]
     private var grants: [Side: Grant] = [:]
     private var isSetStale = true
     private var areStatesStale = true
@@ -73,7 +75,9 @@ struct UnitWatch: ~Copyable {
     /// Returns whether `set` and `states` are current.
     mutating func update(_ files: SwitchState) -> Bool {
         turnEnd = .now() + Self.turn
-        if files.grants != grants { (grants, details, areStatesStale) = (files.grants, [:], true) }
+        if files.grants != grants {
+            (grants, details, lastStarts, areStatesStale) = (files.grants, [:], [:], true)
+        }
         do throws(BusError) {
             let isCurrent = try read(files)
             error = nil
@@ -103,7 +107,7 @@ struct UnitWatch: ~Copyable {
         try readStates()
         // A reload or a job that came before these states may have changed the set.
         try readEvents()
-        guard try readNewcomers(), !isSetStale, try readDetails() else {
+        guard try readNewcomers(), !isSetStale, try readLastStarts(), try readDetails() else {
             areStatesStale = true
             return false
         }
@@ -121,7 +125,9 @@ struct UnitWatch: ~Copyable {
                 case .reload: forget()
                 case .changed(let unit), .jobQueued(let unit):
                     if watched.contains(unit) || watched.contains(unit.template) {
-                        (details[unit], areStatesStale) = (nil, true)
+                        (details[unit], lastStarts[unit], areStatesStale) = (nil, nil, true)
+                        // The next reload erases the result of a demotion.
+                        if set[unit].isPromotion { readAt = .zero }
                     } else if event == .jobQueued(unit: unit), facts[unit] == nil {
                         newcomers.insert(unit)
                     }
@@ -215,6 +221,19 @@ struct UnitWatch: ~Copyable {
             states[unit]?.hasProcesses = populated.contains(unit)
             states[unit]?.hasAddress = addressed.contains(unit)
         }
+    }
+
+    private mutating func readLastStarts() throws(BusError) -> Bool {
+        lastStarts = lastStarts.filter { states[$0]?.sub == $1.sub }
+        for (unit, state) in states where set[unit].isPromotion {
+            if lastStarts[unit] == nil {
+                guard Instant.now() < turnEnd else { return false }
+                let values = try bus?.values(LastStart.properties, of: unit) ?? [:]
+                lastStarts[unit] = (state.sub, LastStart(values))
+            }
+            states[unit]?.lastStart = lastStarts[unit]?.start ?? LastStart()
+        }
+        return true
     }
 
     private mutating func readDetails() throws(BusError) -> Bool {

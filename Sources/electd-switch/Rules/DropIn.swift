@@ -7,50 +7,31 @@ struct DropIn: Equatable {
     var name: String
     var text: String
 
+    /// Its start fails while the units of the leader must end; see its file.
+    static let gateTarget = "electd-gate.target"
+
     static func memberName(_ side: Side) -> String { "10-electd-\(side).conf" }
 
-    /// The name sorts last, so that no other drop-in resets the conditions.
+    /// The name sorts last, so that no other drop-in resets the conditions. A gate has no command,
+    /// because that would run with the unit's files and environment, which its user may control.
     static func gate(_ side: Side, of unit: String) -> DropIn {
         var text = "[Unit]\nConditionPathExists=\(side.gate.path())\n"
         // An address follows the lease by itself.
         if unit.isService, unit.floatingAddress == nil {
-            // systemd 257 checks no condition at an automatic restart, but runs ExecCondition=.
-            text += """
-                [Service]
-                ExecCondition=+/usr/bin/test -e \(side.gate.path())
-                EnvironmentFile=-\(side.environment.path())
-
-                """
+            if side == .leader { text += "Requires=\(gateTarget)\nAfter=\(gateTarget)\n" }
+            text += "[Service]\nEnvironmentFile=-\(side.environment.path())\n"
         }
         return DropIn(name: "zz-electd-\(side).conf", text: text)
     }
-
-    /// systemd skips the rest of a list of commands after a failure, so a marker stays unless the
-    /// unit's own commands have succeeded. `Result` proves nothing: it can be `success` after an
-    /// interrupted start, for which no stop command runs.
-    static let markers: DropIn = {
-        let paths = markerNames(of: "%n").map { "\(SwitchFile.undo.path())/\($0)" }
-        let text = """
-            [Service]
-            ExecStartPre=+/usr/bin/truncate -s0 \(paths[0]) \(paths[1])
-            ExecStop=+/bin/rm -f \(paths[0])
-            ExecStopPost=+/bin/rm -f \(paths[1])
-
-            """
-        return DropIn(name: "zz-electd-undo.conf", text: text)
-    }()
-
-    static func markerNames(of unit: String) -> [String] { ["\(unit).stop", "\(unit).post"] }
 }
 
 extension UnitSet {
-    /// The gates and markers that each unit needs.
+    /// The gates that each unit needs.
     var gates: [String: [DropIn]] {
         var all: [String: [DropIn]] = [:]
         for side in Side.allCases {
             for unit in self[side].units where self[unit].hasFile {
                 all[unit, default: []].append(.gate(side, of: unit))
-                if side == .leader, self[unit].isPromotion { all[unit]?.append(.markers) }
             }
         }
         return all

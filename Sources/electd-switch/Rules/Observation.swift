@@ -14,9 +14,13 @@ struct UnitState: Equatable {
     var triedAt: UInt64 = 0
     var result = "success"
     var restarts: UInt64 = 0
+    /// Only read for a promotion.
+    var lastStart = LastStart()
 
     var isDown: Bool { active == "inactive" || active == "failed" }
     var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
+    /// systemd 257 waits forever in this state if a dependency of the restart has failed.
+    var hasLostRestart: Bool { sub == "auto-restart-queued" && job.isEmpty }
     var runs: Bool { !isDown || hasProcesses || hasAddress }
     var hasEnded: Bool { !runs && job.isEmpty }
 }
@@ -28,29 +32,33 @@ struct Grant: Equatable {
     var since: UInt64
 }
 
-/// A promotion that has not been undone.
-enum Marker: Equatable {
-    case begun
-    /// The start has succeeded and left no process, so any later process is the demotion.
-    case finished
-}
-
 /// The contents of the companion's directory; see `SwitchFile`.
 struct SwitchState: Equatable {
     var grants: [Side: Grant] = [:]
     var environments: [Side: String] = [:]
     var listed: [String]?
     var markers: [String: Marker] = [:]
+    /// The ID of the present start of each unit that has a marker.
+    var invocations: [String: String] = [:]
     var isFenced = false
     var hasObjected = false
     var isUpgraded = false
     var inherited: [String] = []
 
-    /// The listed units whose promotion has not been undone.
-    var promoted: [String] { (listed ?? []).filter { markers[$0] != nil } }
+    /// The listed units whose promotion may be in effect.
+    var promoted: [String] {
+        markers.keys.filter { unit in (listed ?? []).contains { $0 == unit || $0 == unit.template }
+        }
+        .sorted()
+    }
 
-    /// The listed units that are killed at the end of the lease. A demotion may finish.
-    var killable: [String] { (listed ?? []).filter { markers[$0] != .finished } }
+    /// The listed units that are killed at the end of the lease. A demotion may finish, but not a
+    /// promotion that has started again since its marker was written.
+    var killable: [String] {
+        (listed ?? []).filter { unit in
+            invocations[unit].map { markers[unit] != .finished($0) } ?? true
+        }
+    }
 }
 
 /// Everything that one step of the supervisor depends on.

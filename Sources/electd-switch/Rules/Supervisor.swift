@@ -29,7 +29,8 @@ struct Supervisor {
         case kill([String])
         /// Kills the units of `Fence=`, and records it when their processes are gone.
         case fence
-        case markFinished(String)
+        /// With nil, removes the marker.
+        case mark(String, Marker?)
         /// Tells electd that the demotion of these units has failed.
         case object([String])
         /// Removes the objection, and after a fence also its record and the markers.
@@ -80,7 +81,8 @@ struct Supervisor {
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
         endingSince = seen.isEnding ? endingSince ?? now : nil
         leadingSince = seen.lease == nil ? nil : leadingSince ?? now
-        if seen.isCurrent { recordFinishedPromotions(seen) }
+        var seen = seen
+        if seen.isCurrent { updateMarkers(&seen) }
         stepFollower(seen, at: now)
         if let grant = seen.files.grants[.leader] {
             stepWhileUp(seen, grant, at: now)
@@ -113,10 +115,15 @@ struct Supervisor {
                 || seen.all(.follower).allSatisfy({ !seen[$0].runs || isGivenUp($0, at: now) })
         else { return }
         let target = seen.set.leader.target
-        // The list comes first, so that the guard and a hand-over know every unit that starts.
+        // List and markers come first, so that the guard and a hand-over know every unit that starts.
+        actions += [.list(seen.names(.leader)), .clearDemotion]
+        var opened = seen
+        opened.files.grants[.leader] = Grant(epoch: lease.epoch, since: 0)
+        if seen.files.isFenced { opened.files.markers = [:] }
+        updateMarkers(&opened)
         actions += [
-            .list(seen.names(.leader)), .clearDemotion, .setEnvironment(.leader, environment),
-            .open(.leader, epoch: lease.epoch), .start(target),
+            .setEnvironment(.leader, environment), .open(.leader, epoch: lease.epoch),
+            .start(target),
         ]
         actions += ranBefore.map { .start($0) }
         actions.append(.log("this host leads under epoch \(lease.epoch): starting \(target)"))
@@ -202,7 +209,7 @@ struct Supervisor {
     private mutating func finishStop(_ seen: Observation, mayObject: Bool) {
         let undemoted = seen.files.isFenced ? [] : seen.files.promoted
         // A promotion that never succeeded must not keep the leadership on this host.
-        let failed = undemoted.filter { seen.files.markers[$0] == .finished }
+        let failed = undemoted.filter { seen.files.markers[$0]?.isFinished == true }
         if !undemoted.isEmpty, !seen.files.hasObjected {
             let names = undemoted.joined(separator: " ")
             actions.append(
@@ -218,13 +225,12 @@ struct Supervisor {
         if seen.hold == .letGo { actions.append(.letGo) }
     }
 
-    private mutating func recordFinishedPromotions(_ seen: Observation) {
-        for unit in seen.files.promoted
-        where seen.files.markers[unit] == .begun && seen[unit].sub == "exited"
-            && !seen[unit].hasProcesses
-        {
-            actions.append(.markFinished(unit))
+    private mutating func updateMarkers(_ seen: inout Observation) {
+        let (old, due) = (seen.files.markers, seen.dueMarkers)
+        for unit in Set(old.keys).union(due.keys).sorted() where old[unit] != due[unit] {
+            actions.append(.mark(unit, due[unit]))
         }
+        seen.files.markers = due
     }
 
     /// Stops units that were started before they had a gate. A queued start is left to the gate,
@@ -295,7 +301,7 @@ struct Supervisor {
         where seen[unit].hasEnded && !seen.set[unit].isTask {
             actions.append(.start(unit))
         }
-        let missing = ([group.target] + group.units).filter { seen.needsStart($0, side) }
+        let missing = seen.all(side).filter { seen.needsStart($0, side) }
         if !missing.isEmpty, !seen.isShuttingDown, isDue(.start(side), at: now) {
             actions += missing.map { .start($0) }
         }
@@ -366,6 +372,7 @@ extension Observation {
     /// were enabled later, were skipped before the gate opened, or waited for a failed unit.
     fileprivate func needsStart(_ unit: String, _ side: Side) -> Bool {
         let (group, state) = (set[side], self[unit])
+        if state.hasLostRestart { return true }
         guard state.isDown, state.job.isEmpty, let grant = files.grants[side],
             unit == group.target || group.expected.contains(unit), set[unit].load == "loaded"
         else { return false }

@@ -56,7 +56,7 @@ struct UnitSet {
     }
 
     subscript(side: Side) -> Group { side == .leader ? leader : follower }
-    subscript(unit: String) -> UnitFacts { facts[unit] ?? UnitFacts() }
+    subscript(unit: String) -> UnitFacts { facts[unit] ?? facts[unit.template] ?? UnitFacts() }
 
     /// The units whose facts are still needed to complete the set.
     var unread: [String] {
