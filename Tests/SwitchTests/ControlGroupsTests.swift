@@ -37,6 +37,17 @@ struct ControlGroupsTests {
         #expect(populated("other.service", "absent.service").isEmpty)
     }
 
+    @Test("a group is killed if the kernel says that it has processes, even if none can be listed")
+    func unlisted() {
+        defer { shell("rm -r \(root)") }
+        let group = "\(root)/system.slice/job.service"
+        shell(
+            "mkdir -p \(group) && cd \(group) && touch cgroup.kill && echo populated 1 >cgroup.events"
+        )
+        #expect(ControlGroups(of: ["job.service"], below: [root]).kill() == ["job.service"])
+        #expect(contents(of: "\(group)/cgroup.kill") == "1")
+    }
+
     @Test("without cgroup.kill every process is killed")
     func killed() throws {
         defer { shell("rm -r \(root)") }

@@ -31,9 +31,7 @@ struct ControlGroups {
     }
 
     /// The units that have processes.
-    var populated: Set<String> {
-        Set(groups.filter { !processes(below: $0.path).isEmpty }.map(\.unit))
-    }
+    var populated: Set<String> { Set(groups.filter { isPopulated($0.path) }.map(\.unit)) }
 
     var processes: [pid_t] { groups.flatMap { processes(below: $0.path) } }
 
@@ -43,13 +41,19 @@ struct ControlGroups {
     @discardableResult
     func kill() -> [String] {
         var killed: Set<String> = []
-        for (unit, path) in groups where !processes(below: path).isEmpty {
+        for (unit, path) in groups where isPopulated(path) {
             killed.insert(unit)
             if overwrite("\(path)/cgroup.kill", with: "1") { continue }
             // Linux before 5.14 has no cgroup.kill. Repeat this, because processes may fork.
             for _ in 0..<20 { send(SIGKILL, to: processes(below: path)) }
         }
         return killed.sorted()
+    }
+
+    /// The kernel's own answer includes subgroups that cannot be listed. cgroup v1 has none.
+    private func isPopulated(_ path: String) -> Bool {
+        contents(of: "\(path)/cgroup.events")?.contains("populated 1")
+            ?? !processes(below: path).isEmpty
     }
 
     private func send(_ signal: Int32, to processes: [pid_t]) {
