@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Config
 import Control
 import ElectClient
 import Linux
@@ -62,23 +61,14 @@ struct LeaseWatch: ~Copyable {
         guard let status, let fields = page?.read(), fields.clusterID == clusterID else {
             return [:]
         }
-        let cluster = "ELECTD_CLUSTER=\(status.cluster)\n"
         if let times {
-            return [
-                .leader:
-                    "\(cluster)ELECTD_LEADER=\(fields.selfName)\nELECTD_EPOCH=\(times.epoch)\n"
-            ]
+            let variables = UnitVariables(cluster: status.cluster, leader: fields.selfName)
+            return [.leader: variables.text(epoch: times.epoch)]
         }
         guard fields.answer == .follower, .now() < Instant(fields.validUntil),
             status.answer.leader == fields.leader
         else { return [:] }
-        let address = status.answer.leaderAddress ?? ""
-        let text = """
-            ELECTD_LEADER=\(fields.leader)
-            ELECTD_LEADER_ADDRESS=\(address)
-            ELECTD_LEADER_HOST=\((try? Endpoint(address))?.host ?? "")
-
-            """
-        return [.follower: cluster + text]
+        let variables = UnitVariables(cluster: status.cluster, leader: fields.leader)
+        return [.follower: variables.text(address: status.answer.leaderAddress ?? "")]
     }
 }
