@@ -224,6 +224,8 @@ public struct ConfigurationProblem: Hashable, Sendable, CustomStringConvertible 
 /// All problems of a configuration, so that one start shows every mistake.
 public struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvertible {
     public var problems: [ConfigurationProblem]
+    /// The value of `Runtime=`, if that line is valid and differs from the default.
+    package var runtimeDirectory: String?
 
     public init(problems: [ConfigurationProblem]) {
         precondition(!problems.isEmpty, "a configuration error without a problem")

@@ -22,8 +22,12 @@ struct ConfigurationReader {
         reader.configuration.clusterName = clusterName ?? ""
         for file in files { reader.read(file) }
         reader.finish(main: main, hostName: hostName)
-        if !reader.problems.isEmpty { throw ConfigurationError(problems: reader.problems) }
-        return reader.configuration
+        if reader.problems.isEmpty { return reader.configuration }
+        var error = ConfigurationError(problems: reader.problems)
+        if reader.configuration.runtimeDirectory != Configuration().runtimeDirectory {
+            error.runtimeDirectory = reader.configuration.runtimeDirectory
+        }
+        throw error
     }
 
     private mutating func read(_ file: ConfigurationText) {

@@ -72,8 +72,12 @@ struct ElectdSwitch: ParsableCommand {
             return runToEnd(try Configuration(readingFrom: config))
         } catch {
             say(3, error.description)
-            // A guard with default settings is better than none.
-            return isGuard ? runGuard(runtime: SwitchFile.defaultRuntime, nil) : .configuration
+            // A guard with default times is better than none. But the default lease belongs to the
+            // cluster of the default file.
+            let isDefault = config == nil || config == Configuration.defaultPath
+            let runtime = error.runtimeDirectory ?? (isDefault ? SwitchFile.defaultRuntime : nil)
+            guard isGuard, let runtime else { return .configuration }
+            return runGuard(runtime: runtime, nil)
         }
     }
 
