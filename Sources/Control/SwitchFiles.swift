@@ -56,6 +56,8 @@ package struct UnitReport: Equatable, Sendable {
         case ungated, escapes
         case bothTargets = "both-targets"
         case badFence = "bad-fence"
+        /// `Fence=` names the unit, but the leader has no promotion.
+        case idleFence = "idle-fence"
 
         // A limit applies.
         case outside, repeats, unfenced, mount

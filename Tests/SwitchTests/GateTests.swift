@@ -48,6 +48,17 @@ final class GateTests {
         #expect(texts["c.socket"]?.contains("After=") == false)
     }
 
+    @Test("each way in which the target starts a unit makes a member")
+    func members() throws {
+        let texts = try generated([
+            "\(target).d/more.conf": "Upholds=a.service\nBindsTo=b.service\nRequires=c.service",
+            "\(target).upholds/d.service": "",
+            "e.service": "UpheldBy=\(target)",
+        ])
+        #expect(texts.keys.sorted() == "a b c d e".words.map { "\($0).service" })
+        #expect(texts.values.allSatisfy { $0.contains("PartOf=\(target)") })
+    }
+
     @Test("quadlets are found in subdirectories, by drop-ins and under other names")
     func quadlets() throws {
         let texts = try generated([
@@ -135,11 +146,12 @@ final class GateTests {
                 conditions: [SwitchFile.permitted.path()]
             ),
         ]
-        let set = UnitSet(facts, fence: ["ssh.service"])
-        #expect(set.fence.isEmpty)
+        let set = UnitSet(facts, fence: ["ssh.service", "db.service"])
+        #expect(set.fence == ["db.service"])
         #expect(
             UnitReport(set.limits()).text == """
                 bad-fence ssh.service is needed by this host
+                idle-fence db.service
                 ungated a.service
                 outside srv.mount a.service
                 both-targets a.service

@@ -28,7 +28,7 @@ struct ReportedUnit: Finding {
         case .ungated: "unit-no-gate"
         case .escapes: "unit-escapes"
         case .bothTargets: "unit-both-targets"
-        case .badFence: "unit-bad-fence"
+        case .badFence, .idleFence: "unit-bad-fence"
         case .outside: "unit-outside"
         case .repeats: "unit-timer-repeats"
         case .unfenced: "unit-no-fence"
@@ -41,7 +41,7 @@ struct ReportedUnit: Finding {
     var isFault: Bool {
         switch kind {
         case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
-            .badFence:
+            .badFence, .idleFence:
             true
         case .running, .idle, .starting, .stopping, .outside, .repeats, .unfenced, .mount,
             .alsoEnabled, .notEnabled:
@@ -65,6 +65,7 @@ struct ReportedUnit: Finding {
             "processes of \(unit) leave its control group (\(detail)), so electd cannot end them"
         case .bothTargets: "\(unit) belongs to the leader and to the followers, so it never starts"
         case .badFence: "Fence= has no effect on \(unit), which \(detail)"
+        case .idleFence: "Fence= never kills \(unit), because no unit of the leader is a promotion"
         case .outside:
             "\(detail) needs \(unit), which does not belong to the leader and can be active on every host"
         case .repeats: "\(unit) has \(detail), so each new leader can repeat its last run"
@@ -98,6 +99,8 @@ struct ReportedUnit: Finding {
             "run 'systemctl list-dependencies --reverse \(unit)', and remove it from one target"
         case .badFence:
             "name the service that has the processes, and run 'systemctl restart electd-switch'"
+        case .idleFence:
+            "give the unit that promotes it Type=oneshot, RemainAfterExit=yes and ExecStop="
         case .outside:
             "if only the leader needs it, run 'systemctl edit electd-leader.target' and add Wants=\(unit) to [Unit]"
         case .repeats: "make the job safe to repeat, or use OnCalendar= without Persistent="

@@ -89,9 +89,9 @@ struct UnitFiles {
         facts.dependsOn = names(UnitFacts.stopsWith, links: ["requires"])
         // The drop-ins of a template apply to its instances.
         if unit.template != unit { facts.dependsOn.append(unit.template) }
-        facts.needs = names(["Wants", "Requires"], links: ["wants", "requires"])
+        facts.needs = names(UnitFacts.starts, links: ["wants", "requires", "upholds"])
         // A unit has its gate before it is enabled, so that `enable --now` finds it in place.
-        facts.neededBy = names(["WantedBy", "RequiredBy"])
+        facts.neededBy = names(UnitFacts.startedBy)
         facts.before = names(["Before"])
         if unit == VitalUnits.daemon { facts.after = names(["After"]) }
         return facts

@@ -7,10 +7,12 @@ extension UnitFacts {
         "ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo",
     ]
     static let stopsWith = ["PartOf", "BindsTo", "Requires", "Requisite", "StopPropagatedFrom"]
+    static let starts = ["Wants", "Requires", "BindsTo", "Upholds"]
+    static let startedBy = ["WantedBy", "RequiredBy", "BoundBy", "UpheldBy"]
 
     static let properties = Set(
-        stops + stopsWith + [
-            "Id", "LoadState", "Triggers", "Accept", "Wants", "WantedBy", "Before", "After",
+        stops + stopsWith + starts + startedBy + [
+            "Id", "LoadState", "Triggers", "Accept", "Before", "After",
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName", "Persistent",
             "TimersMonotonic",
@@ -31,7 +33,7 @@ extension UnitFacts {
             dependents = dependents.filter { $0.template != template } + [template]
         }
         dependsOn = names(Self.stopsWith)
-        (needs, neededBy) = (names(["Wants", "Requires"]), names(["WantedBy", "RequiredBy"]))
+        (needs, neededBy) = (names(Self.starts), names(Self.startedBy))
         (before, after) = (value("Before").texts, value("After").texts)
         dropIns = value("DropInPaths").texts.map(\.fileName)
         conditions = value("Conditions").list

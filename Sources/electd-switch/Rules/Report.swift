@@ -72,6 +72,9 @@ extension UnitSet {
     /// The faults of the set-up, and the limits that apply to it; see LIMITS in electd-switch(8).
     func limits(runtime: String = SwitchFile.defaultRuntime) -> [UnitReport.Line] {
         var lines = fenceFaults
+        if !leader.units.contains(where: { self[$0].isPromotion }) {
+            lines += fence.map { .init(.idleFence, $0) }
+        }
         for side in Side.allCases {
             let group = self[side]
             lines += group.vital.map { .init(.vital, $0, group.chain(to: $0)) }

@@ -19,7 +19,7 @@ struct UnitFacts: Equatable {
     var dependents: [String] = []
     /// The reverse. systemd forgets an unused unit, and then only that unit has the relation.
     var dependsOn: [String] = []
-    /// `Wants=` and `Requires=`, and their reverse.
+    /// The units that a start of this one starts, and the reverse.
     var needs: [String] = []
     var neededBy: [String] = []
     var before: [String] = []

@@ -12,7 +12,7 @@ struct UnitSet {
         var target = ""
         /// Without the target. A template stands for all its instances.
         var units: [String] = []
-        /// The units that the target wants or requires.
+        /// The units that the target itself starts.
         var members: Set<String> = []
         /// The units that a start of the target starts.
         var expected: Set<String> = []
