@@ -123,6 +123,20 @@ final class GateTests {
         #expect(entries(of: "\(root)/run") == ["keep"])
     }
 
+    @Test("instances share the gate of their template, unless only they belong to the leader")
+    func instances() {
+        var facts = [
+            target: UnitFacts(needs: ["a.mount"]),
+            "b@1.service": UnitFacts(dependsOn: ["a.mount"]),
+            "c@1.service": UnitFacts(dependsOn: ["a.mount"]),
+        ]
+        #expect(Set(UnitSet(facts).unread).isSuperset(of: ["b@.service", "c@.service"]))
+        (facts["b@.service"], facts["c@.service"]) = (facts["b@1.service"], UnitFacts())
+        #expect(
+            UnitSet(facts).missingGates.keys.sorted() == ["a.mount", "b@.service", "c@1.service"]
+        )
+    }
+
     @Test("gates that outlast the package name none of its files, and have no old command")
     func lasting() throws {
         let closed = "[Unit]\nConditionPathExists=\(SwitchFile.permitted.path())\n"

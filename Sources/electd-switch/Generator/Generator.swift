@@ -7,15 +7,15 @@ import Linux
 /// first `systemctl enable --now` starts one on the wrong host. It applies the rules of `UnitSet` to
 /// files. The companion applies them to what systemd has loaded, and adds the missing gates.
 struct Generator {
-    private(set) var dropIns: [String: [DropIn]]
+    private(set) var dropIns: [String: [DropIn]] = [:]
 
     init(root: String = "") {
         let files = UnitFiles(root: root)
         let set = UnitSet(files.facts)
-        dropIns = set.gates
         // During an upgrade the old companion still runs, and would stop a member that is new to it.
         let oldMembers = contents(of: root + SwitchFile.upgraded.path())?.words
         for side in Side.allCases {
+            for unit in set[side].units { dropIns[unit, default: []].append(.gate(side, of: unit)) }
             let members = set[side].members.sorted()
             let addresses = members.filter { $0.floatingAddress != nil && !$0.isTemplate }
             for unit in members where oldMembers?.contains(unit) ?? true {

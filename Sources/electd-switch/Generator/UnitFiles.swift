@@ -87,8 +87,6 @@ struct UnitFiles {
                 isNamed ? names(["Unit", "Service"]).suffix(1) : ["\(stem).service"]
         }
         facts.dependsOn = names(UnitFacts.stopsWith, links: ["requires"])
-        // The drop-ins of a template apply to its instances.
-        if unit.template != unit { facts.dependsOn.append(unit.template) }
         facts.needs = names(UnitFacts.starts, links: ["wants", "requires", "upholds"])
         // A unit has its gate before it is enabled, so that `enable --now` finds it in place.
         facts.neededBy = names(UnitFacts.startedBy)

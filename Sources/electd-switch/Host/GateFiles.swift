@@ -17,11 +17,12 @@ struct GateFiles {
 
         """
 
-    /// The units that have any gate. systemd may not have loaded them.
+    /// The units that have any gate, without the generator's templates. systemd may not have loaded
+    /// them.
     var units: [String] {
         let names = Side.allCases.map { DropIn.gate($0, of: "").name }
         return directories.flatMap { units(with: Self.name, in: $0) }
-            + names.flatMap { units(with: $0, in: generated) }
+            + names.flatMap { units(with: $0, in: generated) }.filter { !$0.isTemplate }
     }
 
     /// Writes these gates and removes all others. Returns whether a file has changed.

@@ -143,7 +143,7 @@ struct UnitWatch: ~Copyable {
 
     private mutating func readSet(_ files: SwitchState) throws(BusError) -> Bool {
         let listed = files.listed ?? []
-        var unread = configuredFence + (listed + GateFiles().units).filter { !$0.isTemplate }
+        var unread = configuredFence + listed.filter { !$0.isTemplate } + GateFiles().units
         while true {
             for unit in unread where facts[unit] == nil {
                 guard Instant.now() < turnEnd else { return false }

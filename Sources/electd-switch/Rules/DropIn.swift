@@ -26,23 +26,21 @@ struct DropIn: Equatable {
 }
 
 extension UnitSet {
-    /// The gates that each unit needs.
-    var gates: [String: [DropIn]] {
-        var all: [String: [DropIn]] = [:]
-        for side in Side.allCases {
-            for unit in self[side].units where self[unit].hasFile {
-                all[unit, default: []].append(.gate(side, of: unit))
-            }
-        }
-        return all
+    /// Whether the unit needs a gate, and has not got it from the generator.
+    func lacksGate(_ unit: String, _ side: Side) -> Bool {
+        self[unit].hasFile && !self[unit].dropIns.contains(DropIn.gate(side, of: unit).name)
     }
 
-    /// For each unit, the lines that it needs and has not got from the generator.
+    /// For each unit that lacks a gate, its lines. The gate of a template covers the instances.
     var missingGates: [String: String] {
         var texts: [String: String] = [:]
-        for (unit, dropIns) in gates {
-            let missing = dropIns.filter { !self[unit].dropIns.contains($0.name) }
-            if !missing.isEmpty { texts[unit] = missing.map(\.text).joined() }
+        for side in Side.allCases {
+            let units = self[side].units
+            for unit in units
+            where lacksGate(unit, side) && (unit == unit.template || !units.contains(unit.template))
+            {
+                texts[unit, default: ""] += DropIn.gate(side, of: unit).text
+            }
         }
         return texts
     }

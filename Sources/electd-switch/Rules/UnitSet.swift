@@ -41,6 +41,8 @@ struct UnitSet {
         var dependents = facts.mapValues(\.dependents)
         for (unit, facts) in facts {
             for other in facts.dependsOn { dependents[other, default: []].append(unit) }
+            // The drop-ins of a template apply to its instances.
+            if unit.template != unit { dependents[unit.template, default: []].append(unit) }
         }
         leader = group(of: target, dependents)
         // The follower's target belongs to the companion of the standard target.
@@ -60,10 +62,12 @@ struct UnitSet {
 
     /// The units whose facts are still needed to complete the set.
     var unread: [String] {
-        let reached = [leader, follower].flatMap { group in
-            [group.target] + group.parents.keys
-                + group.units.flatMap { self[$0].needs }
-                .filter(\.isService)
+        let reached = Side.allCases.flatMap { side in
+            let group = self[side]
+            // If the template belongs to the group too, one gate serves all its instances.
+            let templates = group.units.filter { lacksGate($0, side) }.map(\.template)
+            return [group.target] + group.parents.keys + templates
+                + group.units.flatMap { self[$0].needs }.filter(\.isService)
         }
         return Set(reached + [VitalUnits.daemon]).filter { facts[$0] == nil }.sorted()
     }
