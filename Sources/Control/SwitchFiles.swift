@@ -59,6 +59,10 @@ package struct UnitReport: Equatable, Sendable {
         /// `Fence=` names the unit, but the leader has no promotion.
         case idleFence = "idle-fence"
 
+        // The job can lose data, or fail.
+        /// The services in the detail can start without this mount.
+        case unordered
+
         // A limit applies.
         case outside, repeats, unfenced, mount
         case alsoEnabled = "also-enabled"

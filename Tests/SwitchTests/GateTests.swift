@@ -150,6 +150,26 @@ final class GateTests {
         }
     }
 
+    @Test("a service must require a mount and follow it, or precede it, perhaps through another")
+    func mountOrder() {
+        let mount = ["a.mount"]
+        var facts = [
+            "a.mount": UnitFacts(after: ["disk.service"]),
+            "disk.service": UnitFacts(),
+            "db.service": UnitFacts(requires: mount, after: mount),
+            "app.service": UnitFacts(requires: ["db.service"], after: ["db.service"]),
+            "all.service": UnitFacts(isPlaceholder: true),
+            "electd-address@10.0.0.1-24.service": UnitFacts(),
+            "only-after.service": UnitFacts(after: mount),
+            "only-requires.service": UnitFacts(requires: mount),
+        ]
+        facts[target] = UnitFacts(needs: facts.keys.sorted())
+        #expect(
+            UnitReport(UnitSet(facts).limits()).all(.unordered)
+                == [.init(.unordered, "a.mount", "only-after.service only-requires.service")]
+        )
+    }
+
     @Test("faults of the set-up are reported")
     func limits() {
         let facts = [

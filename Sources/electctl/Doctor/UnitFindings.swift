@@ -29,6 +29,7 @@ struct ReportedUnit: Finding {
         case .escapes: "unit-escapes"
         case .bothTargets: "unit-both-targets"
         case .badFence, .idleFence: "unit-bad-fence"
+        case .unordered: "unit-mount-order"
         case .outside: "unit-outside"
         case .repeats: "unit-timer-repeats"
         case .unfenced: "unit-no-fence"
@@ -41,7 +42,7 @@ struct ReportedUnit: Finding {
     var isFault: Bool {
         switch kind {
         case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
-            .badFence, .idleFence:
+            .badFence, .idleFence, .unordered:
             true
         case .running, .idle, .starting, .stopping, .outside, .repeats, .unfenced, .mount,
             .alsoEnabled, .notEnabled:
@@ -66,6 +67,8 @@ struct ReportedUnit: Finding {
         case .bothTargets: "\(unit) belongs to the leader and to the followers, so it never starts"
         case .badFence: "Fence= has no effect on \(unit), which \(detail)"
         case .idleFence: "Fence= never kills \(unit), because no unit of the leader is a promotion"
+        case .unordered:
+            "\(words.joined(separator: ", ")) can start without \(unit), and would write below it"
         case .outside:
             "\(detail) needs \(unit), which does not belong to the leader and can be active on every host"
         case .repeats: "\(unit) has \(detail), so each new leader can repeat its last run"
@@ -101,6 +104,9 @@ struct ReportedUnit: Finding {
             "name the service that has the processes, and run 'systemctl restart electd-switch'"
         case .idleFence:
             "give the unit that promotes it Type=oneshot, RemainAfterExit=yes and ExecStop="
+        case .unordered:
+            "run 'systemctl edit' for each, and add RequiresMountsFor= with the mount point to [Unit]; "
+                + "a service that provides the disk gets Before=\(unit) instead"
         case .outside:
             "if only the leader needs it, run 'systemctl edit electd-leader.target' and add Wants=\(unit) to [Unit]"
         case .repeats: "make the job safe to repeat, or use OnCalendar= without Persistent="

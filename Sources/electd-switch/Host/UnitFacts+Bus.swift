@@ -34,6 +34,7 @@ extension UnitFacts {
         }
         dependsOn = names(Self.stopsWith)
         (needs, neededBy) = (names(Self.starts), names(Self.startedBy))
+        requires = names(["Requires", "Requisite", "BindsTo"])
         (before, after) = (value("Before").texts, value("After").texts)
         dropIns = value("DropInPaths").texts.map(\.fileName)
         conditions = value("Conditions").list
@@ -46,6 +47,7 @@ extension UnitFacts {
         hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty
 
         let programs = commands("ExecStart").compactMap { $0.first?.fileName }
+        isPlaceholder = programs == ["true"]
         // The stop command of a promotion ends what it has started elsewhere.
         if !isPromotion {
             escape = programs.first { ["su", "docker", "docker-compose"].contains($0) }

@@ -80,6 +80,10 @@ extension UnitSet {
             lines += group.vital.map { .init(.vital, $0, group.chain(to: $0)) }
             for unit in group.units where self[unit].hasFile {
                 let facts = self[unit]
+                if unit.isMount, case let early = services(of: group, without: unit), !early.isEmpty
+                {
+                    lines.append(.init(.unordered, unit, early.joined(separator: " ")))
+                }
                 if !facts.conditions.contains(side.gate.path(runtime: runtime)) {
                     lines.append(.init(.ungated, unit))
                 }
@@ -106,6 +110,20 @@ extension UnitSet {
         if facts.isPromotion, fence.isEmpty { lines.append(.init(.unfenced, unit)) }
         if unit.isMount { lines.append(.init(.mount, unit)) }
         return lines
+    }
+
+    /// The services that can start before the mount, or after it has failed. electd cannot know
+    /// which of them keep data there, and an order that it guessed could block the mount forever.
+    private func services(of group: Group, without mount: String) -> [String] {
+        let earlier = search(from: [mount]) { self[$0].after }.units
+        let dependent = search(from: [mount]) { unit in
+            group.units.filter { self[$0].after.contains(unit) && self[$0].requires.contains(unit) }
+        }
+        return group.units.filter { unit in
+            unit.isService && unit.floatingAddress == nil && self[unit].hasFile
+                && !self[unit].isPlaceholder && !earlier.contains(unit)
+                && !dependent.units.contains(unit)
+        }
     }
 
     /// Whether a unit that the job needs starts on every host, and may not be meant to.

@@ -22,6 +22,8 @@ struct UnitFacts: Equatable {
     /// The units that a start of this one starts, and the reverse.
     var needs: [String] = []
     var neededBy: [String] = []
+    /// The units without which its start fails, if it is ordered after them.
+    var requires: [String] = []
     var before: [String] = []
     var after: [String] = []
     /// The file names of its drop-ins.
@@ -33,6 +35,8 @@ struct UnitFacts: Equatable {
     var isOneshot = false
     var remainsAfterExit = false
     var hasStopCommand = false
+    /// Its only program is true(1), as in a service that stands for its instances.
+    var isPlaceholder = false
     /// The setting by which its processes leave the control group.
     var escape: String?
     /// The setting by which a timer runs again on each new leader.

@@ -120,7 +120,7 @@ struct UnitSet {
 }
 
 /// A breadth-first search. The result does not contain the roots.
-private func search(
+func search(
     from roots: [String],
     next: (String) -> [String]
 ) -> (units: [String], parents: [String: String]) {
