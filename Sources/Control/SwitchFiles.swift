@@ -53,6 +53,8 @@ package struct UnitReport: Equatable, Sendable {
         // electd cannot keep the unit to one host.
         /// The host needs the unit. The detail is the chain of units from the target.
         case vital
+        /// The same for a tunnel or an early service, which is spared only until it is a member.
+        case link
         case ungated, escapes
         case bothTargets = "both-targets"
         case badFence = "bad-fence"
@@ -62,6 +64,8 @@ package struct UnitReport: Equatable, Sendable {
         // The job can lose data, or fail.
         /// The services in the detail can start without this mount.
         case unordered
+        /// This socket or path is active on every host, and starts the unit in the detail.
+        case trigger
 
         // A limit applies.
         case outside, repeats, unfenced, mount

@@ -61,7 +61,7 @@ struct Guard: ~Copyable {
     /// can run a demotion, close a socket, or cancel a restart that has passed the gate.
     private func stop() -> Bool {
         guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return false }
-        let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital).isEmpty
+        let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital, .link).isEmpty
         for unit in files.read(.units)?.words ?? [] { try? bus.stop(unit, alone: reachesVital) }
         // Requests that the service manager has not read are lost with the connection.
         return (try? bus.units(matching: [Side.leader.target])) != nil

@@ -59,6 +59,20 @@ final class GateTests {
         #expect(texts.values.allSatisfy { $0.contains("PartOf=\(target)") })
     }
 
+    @Test("a service follows the address, unless that order would be a cycle")
+    func afterAddress() throws {
+        let address = "electd-address@10.0.0.1-24.service"
+        let texts = try generated([
+            "\(target).wants/\(address)": "",
+            "electd-address@.service": "After=network.target",
+            "network.target": "After=network-pre.target",
+            "routes.service": "Before=network.target\n\(wanted)",
+            "filter.service": "Before=network-pre.target\n\(wanted)",
+            "web.service": "Before=network-online.target\n\(wanted)",
+        ])
+        #expect(texts.filter { $1.contains("After=\(address)") }.map(\.key) == ["web.service"])
+    }
+
     @Test("quadlets are found in subdirectories, by drop-ins and under other names")
     func quadlets() throws {
         let texts = try generated([
@@ -167,6 +181,23 @@ final class GateTests {
         #expect(
             UnitReport(UnitSet(facts).limits()).all(.unordered)
                 == [.init(.unordered, "a.mount", "only-after.service only-requires.service")]
+        )
+    }
+
+    @Test("an enabled socket of a member is named, and a tunnel is not called vital")
+    func neighbours() {
+        let set = UnitSet([
+            target: UnitFacts(needs: ["a.service"]),
+            "a.service": UnitFacts(
+                dependents: ["openvpn@b.service"],
+                triggeredBy: ["a.socket", "off.socket", "a.timer"]
+            ),
+            "a.socket": UnitFacts(neededBy: ["sockets.target"]),
+            "a.timer": UnitFacts(neededBy: ["timers.target"]),
+        ])
+        let lines = UnitReport(set.limits()).all(.trigger, .link, .vital)
+        #expect(
+            lines.map { "\($0.kind) \($0.unit)" } == ["link openvpn@b.service", "trigger a.socket"]
         )
     }
 

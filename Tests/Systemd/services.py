@@ -194,7 +194,7 @@ def host_unharmed():
     with installed(files) as leader:
         everywhere("systemctl restart ssh openvpn@lab")
         before = processes()
-        for text in ("needs ssh.service", "needs openvpn@lab.service", "unit-escapes: processes of work.service"):
+        for text in ("needs ssh.service", "openvpn@lab.service may carry", "unit-escapes: processes of work.service"):
             doctor_says(leader, text)
         cut_off(transferred(leader))
         expect("0" not in before and processes() == before, f"{before} became {processes()}")

@@ -24,12 +24,13 @@ struct ReportedUnit: Finding {
         case .stray, .inherited: "unit-stray"
         case .stopping: "unit-stopping"
         case .undemoted: "unit-not-demoted"
-        case .vital: "unit-vital"
+        case .vital, .link: "unit-vital"
         case .ungated: "unit-no-gate"
         case .escapes: "unit-escapes"
         case .bothTargets: "unit-both-targets"
         case .badFence, .idleFence: "unit-bad-fence"
         case .unordered: "unit-mount-order"
+        case .trigger: "unit-trigger"
         case .outside: "unit-outside"
         case .repeats: "unit-timer-repeats"
         case .unfenced: "unit-no-fence"
@@ -42,7 +43,7 @@ struct ReportedUnit: Finding {
     var isFault: Bool {
         switch kind {
         case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
-            .badFence, .idleFence, .unordered:
+            .badFence, .idleFence, .unordered, .link, .trigger:
             true
         case .running, .idle, .starting, .stopping, .outside, .repeats, .unfenced, .mount,
             .alsoEnabled, .notEnabled:
@@ -61,6 +62,10 @@ struct ReportedUnit: Finding {
         case .undemoted:
             "the stop command of \(unit) has not succeeded, so this host may still act as the primary"
         case .vital: "this host needs \(unit), so electd does not keep it to one host (\(detail))"
+        case .link:
+            "\(unit) may carry the network of this host, so it runs on every host (\(detail))"
+        case .trigger:
+            "\(unit) is active on every host, and fails where \(words.first ?? "") may not start"
         case .ungated: "\(unit) has no gate, so it can start on any host"
         case .escapes:
             "processes of \(unit) leave its control group (\(detail)), so electd cannot end them"
@@ -95,6 +100,9 @@ struct ReportedUnit: Finding {
             "remove one of these dependencies; to take the unit out of the target, run "
                 + "'rm /etc/systemd/system/\(words.first ?? "").wants/\(words.dropFirst(2).first ?? unit)' "
                 + "and 'systemctl daemon-reload'"
+        case .link:
+            "if only one host needs it, run 'systemctl add-wants \(words.first ?? "") \(unit)'; "
+                + "otherwise remove one of these dependencies"
         case .ungated: "run 'systemctl daemon-reload', and see 'journalctl -u electd-switch'"
         case .escapes:
             "run 'systemctl edit \(unit)'; use User=, 'runuser -u' or 'podman run' instead"
@@ -112,7 +120,7 @@ struct ReportedUnit: Finding {
         case .repeats: "make the job safe to repeat, or use OnCalendar= without Persistent="
         case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
         case .mount: "let only units of the leader use it, or let the storage fence this host"
-        case .alsoEnabled:
+        case .alsoEnabled, .trigger:
             "run 'systemctl disable \(unit)', then 'systemctl add-wants \(words.last ?? "") \(unit)'"
         case .notEnabled: "run 'systemctl enable \(unit)'"
         }

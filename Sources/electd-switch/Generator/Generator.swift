@@ -18,17 +18,30 @@ struct Generator {
             for unit in set[side].units { dropIns[unit, default: []].append(.gate(side, of: unit)) }
             let members = set[side].members.sorted()
             let addresses = members.filter { $0.floatingAddress != nil && !$0.isTemplate }
+            let early = Self.units(before: addresses, files.facts)
             for unit in members where oldMembers?.contains(unit) ?? true {
                 var text = "[Unit]\nPartOf=\(side.target)\nStartLimitIntervalSec=0\n"
                 // An address is there before the programs that use it, and goes after them. Other
                 // types of units precede all services, so the same order would be a cycle.
-                if unit.isService, unit.floatingAddress == nil, !addresses.isEmpty {
+                if unit.isService, !addresses.isEmpty, !early.contains(unit) {
                     text += "After=\(addresses.joined(separator: " "))\n"
                 }
                 if unit.isService, let own = files.texts[unit] { text += Self.restart(own) }
                 dropIns[unit]?.append(DropIn(name: DropIn.memberName(side), text: text))
             }
         }
+    }
+
+    /// The addresses, and the units that systemd starts before them, such as a routing daemon.
+    private static func units(before addresses: [String], _ facts: [String: UnitFacts]) -> [String]
+    {
+        guard !addresses.isEmpty else { return [] }
+        var earlier = facts.mapValues(\.after)
+        for (unit, facts) in facts {
+            for later in facts.before { earlier[later, default: []].append(unit) }
+        }
+        // Every ordinary service follows basic.target.
+        return addresses + search(from: addresses + ["basic.target"]) { earlier[$0] ?? [] }.units
     }
 
     /// A service without `Restart=` runs again a second after it has ended.

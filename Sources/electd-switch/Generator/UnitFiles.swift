@@ -91,7 +91,7 @@ struct UnitFiles {
         // A unit has its gate before it is enabled, so that `enable --now` finds it in place.
         facts.neededBy = names(UnitFacts.startedBy)
         facts.before = names(["Before"])
-        if unit == VitalUnits.daemon { facts.after = names(["After"]) }
+        facts.after = names(["After"])
         return facts
     }
 

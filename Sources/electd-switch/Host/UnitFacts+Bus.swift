@@ -12,7 +12,7 @@ extension UnitFacts {
 
     static let properties = Set(
         stops + stopsWith + starts + startedBy + [
-            "Id", "LoadState", "Triggers", "Accept", "Before", "After",
+            "Id", "LoadState", "Triggers", "TriggeredBy", "Accept", "Before", "After",
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName", "Persistent",
             "TimersMonotonic",
@@ -35,6 +35,7 @@ extension UnitFacts {
         dependsOn = names(Self.stopsWith)
         (needs, neededBy) = (names(Self.starts), names(Self.startedBy))
         requires = names(["Requires", "Requisite", "BindsTo"])
+        triggeredBy = value("TriggeredBy").texts
         (before, after) = (value("Before").texts, value("After").texts)
         dropIns = value("DropInPaths").texts.map(\.fileName)
         conditions = value("Conditions").list

@@ -77,7 +77,9 @@ extension UnitSet {
         }
         for side in Side.allCases {
             let group = self[side]
-            lines += group.vital.map { .init(.vital, $0, group.chain(to: $0)) }
+            lines += group.vital.map {
+                .init(isVital($0) ? .vital : .link, $0, group.chain(to: $0))
+            }
             for unit in group.units where self[unit].hasFile {
                 let facts = self[unit]
                 if unit.isMount, case let early = services(of: group, without: unit), !early.isEmpty
@@ -86,6 +88,13 @@ extension UnitSet {
                 }
                 if !facts.conditions.contains(side.gate.path(runtime: runtime)) {
                     lines.append(.init(.ungated, unit))
+                }
+                // A skipped start ends the run of a timer, but a socket or path tries until it fails.
+                for trigger in facts.triggeredBy
+                where !trigger.hasSuffix(".timer") && group.parents[trigger] == nil
+                    && self[trigger].bootTarget != nil
+                {
+                    lines.append(.init(.trigger, trigger, "\(unit) \(group.target)"))
                 }
                 if group.members.contains(unit) {
                     if let other = facts.bootTarget {

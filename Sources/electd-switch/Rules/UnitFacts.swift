@@ -24,6 +24,7 @@ struct UnitFacts: Equatable {
     var neededBy: [String] = []
     /// The units without which its start fails, if it is ordered after them.
     var requires: [String] = []
+    var triggeredBy: [String] = []
     var before: [String] = []
     var after: [String] = []
     /// The file names of its drop-ins.

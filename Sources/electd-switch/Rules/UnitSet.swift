@@ -68,6 +68,7 @@ struct UnitSet {
             let templates = group.units.filter { lacksGate($0, side) }.map(\.template)
             return [group.target] + group.parents.keys + templates
                 + group.units.flatMap { self[$0].needs }.filter(\.isService)
+                + group.units.flatMap { self[$0].triggeredBy }
         }
         return Set(reached + [VitalUnits.daemon]).filter { facts[$0] == nil }.sorted()
     }
