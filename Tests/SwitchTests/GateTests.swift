@@ -43,7 +43,7 @@ final class GateTests {
         ])
         let units =
             "a.timer b.service c.socket c@.service data.mount db.service db@.service dump@.service"
-        #expect(texts.keys.sorted() == units.words)
+        #expect(texts.filter { $1.contains("Condition") }.keys.sorted() == units.words)
         #expect(texts["db@.service"] == DropIn.gate(.leader, of: "db@.service").text)
         #expect(texts["c.socket"]?.contains("After=") == false)
     }
@@ -71,6 +71,18 @@ final class GateTests {
             "web.service": "Before=network-online.target\n\(wanted)",
         ])
         #expect(texts.filter { $1.contains("After=\(address)") }.map(\.key) == ["web.service"])
+    }
+
+    @Test("isolation spares what only the job needs, and other units get no lines")
+    func needed() throws {
+        let texts = try generated([
+            "multi-user.target.wants/ssh.service": "",
+            "a.service": "Requires=ssh.service b.target c.mount\n\(wanted)",
+            "b.target": "Wants=b.service",
+        ])
+        #expect(texts.keys.sorted() == ["a.service", "b.service", "b.target"])
+        #expect(texts.values.allSatisfy { $0.contains("IgnoreOnIsolate=yes") })
+        #expect(texts.filter { $1.contains("PartOf=multi-user") }.map(\.key) == ["b.service"])
     }
 
     @Test("quadlets are found in subdirectories, by drop-ins and under other names")
@@ -113,7 +125,7 @@ final class GateTests {
             "/etc/fstab": "/dev/a /srv/a-b ext4 defaults\n/dev/c /srv/c ext4 rw,noauto",
         ])
         #expect(
-            texts.keys.sorted() == [
+            texts.filter { $1.contains("Condition") }.keys.sorted() == [
                 "ifup@eth1.service", "job.service", "srv-c.mount", "user.service",
                 "wg-quick@out.service",
             ]

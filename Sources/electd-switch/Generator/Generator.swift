@@ -30,6 +30,17 @@ struct Generator {
                 dropIns[unit]?.append(DropIn(name: DropIn.memberName(side), text: text))
             }
         }
+        let boot = search(from: ["multi-user.target"]) { set[$0].needs }.units
+        let known = Set(boot + ["multi-user.target"] + Side.allCases.map(\.target))
+        let needed = search(from: set.leader.units + set.follower.units) { unit in
+            set[unit].needs.filter { !known.contains($0) }
+        }
+        // Isolation ignores mounts, devices and slices anyway.
+        for unit in needed.units
+        where [".service", ".socket", ".target", ".timer", ".path"].contains(where: unit.hasSuffix)
+        {
+            dropIns[unit] = [.needed(unit)]
+        }
     }
 
     /// The addresses, and the units that systemd starts before them, such as a routing daemon.

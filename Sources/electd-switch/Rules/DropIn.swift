@@ -12,10 +12,18 @@ struct DropIn: Equatable {
 
     static func memberName(_ side: Side) -> String { "10-electd-\(side).conf" }
 
+    /// For a unit that only the job needs. `systemctl isolate` would stop it, and so perhaps the
+    /// job. With these lines it stops only if the units that are enabled for the boot do.
+    static func needed(_ unit: String) -> DropIn {
+        // A target would be ordered after the unit of its PartOf=.
+        let part = unit.isTarget ? "" : "PartOf=multi-user.target\n"
+        return DropIn(name: "10-electd-needed.conf", text: "[Unit]\nIgnoreOnIsolate=yes\n\(part)")
+    }
+
     /// The name sorts last, so that no other drop-in resets the conditions. A gate has no command,
     /// because that would run with the unit's files and environment, which its user may control.
     static func gate(_ side: Side, of unit: String) -> DropIn {
-        var text = "[Unit]\nConditionPathExists=\(side.gate.path())\n"
+        var text = "[Unit]\nConditionPathExists=\(side.gate.path())\nIgnoreOnIsolate=yes\n"
         // An address follows the lease by itself.
         if unit.isService, unit.floatingAddress == nil {
             if side == .leader { text += "Requires=\(gateTarget)\nAfter=\(gateTarget)\n" }
