@@ -32,12 +32,14 @@ struct HostReadiness: ~Copyable {
         silentSince = isSystemdSilent ? silentSince ?? now : nil
         let isLost = now - (silentSince ?? now) >= Self.patience
         let addresses = seen.set.leader.members.filter { $0.floatingAddress != nil }.sorted()
-        let link = linkFailure(of: addresses, at: now)
+        let link = linkFailure(of: addresses, seen.set, at: now)
         let unit = failures.step(seen, at: now)
         reporter.report(isLost ? "electd-switch cannot reach systemd" : link ?? unit, of: "switch")
     }
 
-    private mutating func linkFailure(of units: [String], at now: Instant) -> String? {
+    private mutating func linkFailure(of units: [String], _ set: UnitSet, at now: Instant)
+        -> String?
+    {
         if units.isEmpty {
             links = nil
             return nil
@@ -47,7 +49,7 @@ struct HostReadiness: ~Copyable {
         let isDue = searchAt <= now
         if isDue { searchAt = now + Self.searchPause }
         for unit in units {
-            if isDue || interfaces[unit] == nil, let found = Self.interface(of: unit) {
+            if isDue || interfaces[unit] == nil, let found = Self.interface(of: unit, set[unit]) {
                 interfaces[unit] = found
             }
             guard let name = interfaces[unit] else {
@@ -61,9 +63,11 @@ struct HostReadiness: ~Copyable {
     }
 
     /// The interface that the unit would use.
-    private static func interface(of unit: String) -> String? {
-        let file = contents(of: "/etc/electd/address/\(unit.instance ?? "").conf") ?? ""
-        let lines = file.split(separator: "\n").map { $0.filter { !" \t\"'".contains($0) } }
+    private static func interface(of unit: String, _ facts: UnitFacts) -> String? {
+        // As in systemd.exec(5), the files override Environment=.
+        let files = facts.variableFiles.compactMap { contents(of: $0) }
+        let lines = (facts.variables + files).flatMap { $0.split(separator: "\n") }
+            .map { $0.filter { !" \t\"'".contains($0) } }
         let named = lines.last { $0.hasPrefix("INTERFACE=") }?.dropFirst("INTERFACE=".count)
         if let named, !named.isEmpty { return String(named) }
         guard let address = SocketAddress(numericHost: unit.floatingAddress ?? "", port: 0) else {

@@ -15,7 +15,7 @@ extension UnitFacts {
             "Id", "LoadState", "Triggers", "TriggeredBy", "Accept", "Before", "After",
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName", "Persistent",
-            "TimersMonotonic",
+            "TimersMonotonic", "Environment", "EnvironmentFiles",
         ]
     )
 
@@ -46,6 +46,8 @@ extension UnitFacts {
         isOneshot = value("Type").text == "oneshot"
         remainsAfterExit = value("RemainAfterExit").number == 1
         hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty
+        variables = value("Environment").texts
+        variableFiles = value("EnvironmentFiles").list.map { $0[0].text }
 
         let programs = commands("ExecStart").compactMap { $0.first?.fileName }
         isPlaceholder = programs == ["true"]

@@ -43,6 +43,10 @@ struct UnitFacts: Equatable {
     /// The setting by which a timer runs again on each new leader.
     var repetition: String?
 
+    /// `Environment=`, and the paths of `EnvironmentFile=`.
+    var variables: [String] = []
+    var variableFiles: [String] = []
+
     /// It is inactive again when its work is done.
     var isTask: Bool { isOneshot && !remainsAfterExit }
 
