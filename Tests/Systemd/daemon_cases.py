@@ -428,7 +428,7 @@ def reloaded():
         return leader.show("electd.service", "StatusText")["StatusText"]
 
     leader.write("/etc/electd/electd.conf", good + "Leese=1s\n")
-    leader.run("systemctl", "reload", "electd.service", check=True)
+    expect(leader.run("systemctl", "reload", "electd.service").returncode == 1, "the reload does not fail")
     eventually("the refusal in the status", lambda: line().endswith("configuration=refused"))
     expect(leader.is_active("electd.service"), "the daemon has ended")
     leader.write("/etc/electd/electd.conf", good)

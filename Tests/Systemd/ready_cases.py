@@ -86,7 +86,7 @@ def checks_need_no_second_service():
     with configured("[Ready]\nUnit=backend\nLink=eth0\nCommand=[ $(id -un) = electd-check ]\nStrict=yes\n"):
         everywhere("systemctl restart electd", [leader])
         wrong = "/etc/electd/electd.conf.d/wrong.conf"
-        everywhere(f"echo Wrong >{wrong}; systemctl reload electd; sleep 1; rm {wrong}", [leader])
+        everywhere(f"echo Wrong >{wrong}; systemctl reload electd || :; sleep 1; rm {wrong}", [leader])
         everywhere(f"printf '[Ready]\\nUnit=job\\n' >{wrong}", [leader])
         said = leader.run("sh", "-c", f"electctl doctor --json; rm {wrong}").stdout
         expect("ready-leader-unit" in said, f"the doctor accepts a unit of the leader as a condition: {said}")
