@@ -67,6 +67,7 @@ def drop_ins_of_the_pages():
             machine.run("systemctl", "daemon-reload", check=True)
             machine.run("systemctl", "restart", "electd", check=True)
             fleet.agreed()
+            machine.run("systemctl", "reload", "electd", check=True)
     finally:
         machine.run("rm", "-r", path, "/srv/electd", "/srv/cluster.key")
         machine.run("systemctl", "daemon-reload", check=True)

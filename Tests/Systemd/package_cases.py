@@ -104,6 +104,11 @@ def earlier_release(commit):
 
 def upgraded_from_the_last_release():
     """the job keeps running during an upgrade from the last release, and follows the leader after that"""
+    upgraded_from("176cabd3")
+
+
+def upgraded_from_the_second_release():
+    """the job keeps running during an upgrade from the second release, and follows the leader after that"""
     upgraded_from("d4ef23d")
 
 
@@ -219,7 +224,12 @@ def removed_and_purged():
     fleet.install(machine)
     fleet.ready()
     machine.run("systemctl", "disable", "job.service", check=True)
+    # electd(8) lets the state have a disk of its own.
+    machine.run("mount", "--bind", "/var/lib/electd", "/var/lib/electd", check=True)
     purge(machine)
+    machine.run("sh", "-ec", "umount /var/lib/electd; rmdir /var/lib/electd", check=True)
+    names = machine.run("sh", "-c", "grep ^electd /etc/passwd /etc/group").stdout
+    expect(not names, f"the package leaves {names}")
     left = machine.run(
         "sh", "-c", "find / -xdev -name '*electd*' ! -path '/proc/*' ! -path '/root/*' | sort"
     ).stdout.split()
@@ -246,6 +256,7 @@ CASES = [
     upgrade_keeps_the_socket,
     http_service,
     upgraded_from_the_first_release,
+    upgraded_from_the_second_release,
     upgraded_from_the_last_release,
     key_rotates_after_the_last_upgrade,
     removed_and_purged,

@@ -6,7 +6,7 @@ import re
 import shutil
 import textwrap
 
-from fleet import expect, fleet, status
+from fleet import DIST, expect, fleet, package, status
 from hosts import ROOT, eventually
 
 UNITS = ["one-job", "electd-address@10.0.0.100-24"]
@@ -45,6 +45,7 @@ def fresh_hosts(file=None, install=None):
             become(machine, f"db{number}", f"10.0.0.{number}")
         for machine in fleet.machines:
             purge(machine)
+            machine.run("sh", "-c", "rm -f /root/electd_*.deb")
             shutil.copy(file or fleet.package, machine.root / "root")
             machine.run("sh", "-c", f"cd /root && {install}", check=True)
             job = "#!/bin/sh\necho start >>/var/log/one-job\nexec sleep infinity\n"
@@ -112,6 +113,20 @@ def newcomer_follows_the_readme():
         eventually("db1 is back by itself", lambda: status(db1).get("role") == "follower")
 
 
+def readme_then_upgrade():
+    """after README's steps with the last release, an upgrade interrupts neither job nor address, and both can move"""
+    with fresh_hosts(package("electd", DIST / "old/176cabd3", "old-release")) as (db1, db2, db3):
+        follow_readme()
+        address = db1.show(UNITS[1], "MainPID")
+        for machine in (db2, db1, db3):
+            fleet.install(machine)
+            serves([db1])
+        job_began_once(db1)
+        expect(db1.show(UNITS[1], "MainPID") == address, "the address was interrupted")
+        eventually("a transfer", lambda: db1.run("electctl", "transfer").returncode == 0)
+        serves([db2, db3])
+
+
 def two_hosts_and_a_witness():
     """README's steps with a witness; then the first host is reinstalled, and its token founds nothing"""
     with fresh_hosts() as (db1, db2, _):
@@ -154,4 +169,4 @@ def setup_meets_obstacles():
         expect(len({status(machine)["cluster_id"] for machine in fleet.machines}) == 1, "there are two clusters")
 
 
-CASES = [newcomer_follows_the_readme, two_hosts_and_a_witness, setup_meets_obstacles]
+CASES = [newcomer_follows_the_readme, readme_then_upgrade, two_hosts_and_a_witness, setup_meets_obstacles]

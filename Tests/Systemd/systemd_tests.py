@@ -9,8 +9,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
 import address_cases
 import cases
+import comparison
 import daemon_cases
 import example_cases
+import harm_cases
 import host_cases
 import install_cases
 import job_cases
@@ -36,6 +38,8 @@ CASES = [
     *example_cases.CASES,
     *job_cases.CASES,
     *unit_cases.CASES,
+    *harm_cases.CASES,
+    *comparison.CASES,
     *package_cases.CASES,
 ]
 

@@ -329,7 +329,7 @@ def blocked_without_the_package():
 
 
 def upgrade_stops_nothing():
-    """units that the last release let run on followers survive the upgrade, and the doctor names them"""
+    """units that the second release let run on followers survive the upgrade, and the doctor names them"""
     idle = "[Service]\nExecStart=sleep 999\n"
     files = {
         **SHELL,

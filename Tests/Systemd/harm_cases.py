@@ -1,0 +1,324 @@
+# SPDX-License-Identifier: Apache-2.0
+"""electd does no harm to a job that worked without it, and its gate holds without a command in the job."""
+
+import contextlib
+import os
+import re
+import signal
+import time
+
+import ticks
+from address_cases import there_alone
+from example_cases import example
+from fleet import expect, fleet, page, status
+from job_cases import WANTED, runs_on
+from package_cases import earlier_release
+from unit_cases import (
+    INSTALL,
+    ONESHOT,
+    STORE,
+    TICKS,
+    UNITS,
+    cut_off,
+    doctor_says,
+    everywhere,
+    findings,
+    installed,
+    is_promoted,
+    is_ticking,
+    prints,
+    soon,
+    transferred,
+)
+
+MOUNT = f"[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n{INSTALL}"
+
+
+@contextlib.contextmanager
+def without_companion(machine):
+    """Kills electd-switch, and keeps it away."""
+    drop_in = f"{UNITS}/electd-switch.service.d/away.conf"
+    machine.write(drop_in, "[Service]\nRestart=no\n")
+    try:
+        machine.run("sh", "-ec", "systemctl daemon-reload; systemctl kill -s KILL electd-switch", check=True)
+        soon("the companion is gone", lambda: not machine.is_active("electd-switch"))
+        yield
+    finally:
+        machine.run("sh", "-ec", f"rm {drop_in}; systemctl daemon-reload; systemctl start electd-switch", check=True)
+
+
+def no_way_to_root():
+    """only the job's own commands run with an environment that its user can write, and none as root"""
+    own = "User=daemon\nEnvironmentFile=/etc/app.env\nStandardOutput=append:/run/loaded\n"
+    files = {
+        # The dynamic loader then prints the user of each program.
+        "/etc/app.env": "LD_SHOW_AUXV=1\n",
+        "app.service": f"{ONESHOT}{own}ExecStart=/bin/true\nExecStop=/bin/true\n{INSTALL}",
+    }
+    with installed(files) as leader:
+        runs_on(leader, "app.service")
+        runs_on(transferred(leader), "app.service")
+        users = re.findall(r"AT_EUID: +(\d+)", leader.run("cat", "/run/loaded").stdout)
+        everywhere("rm -f /run/loaded")
+        expect(users == ["1", "1"], f"programs ran as the users {users}")
+
+
+def failed_start_is_repeated():
+    """a job whose directory is missing on the new leader is reported as failing, and starts when it appears"""
+    everywhere("mkdir -p /srv/late")
+    with installed({"late.service": ticks.unit("late", WANTED, service="WorkingDirectory=/srv/late\n")}) as leader:
+        fleet.others(leader)[0].run("rmdir", "/srv/late", check=True)
+        heir = transferred(leader)
+        doctor_says(heir, "unit-not-running: late.service is restarting")
+        heir.run("mkdir", "/srv/late", check=True)
+        is_ticking(heir, "late")
+
+
+def restart_behind_the_gate():
+    """systemd restarts no service behind a closed gate, and the service starts when the gate opens again"""
+    unit = ticks.unit("again", WANTED, service="Restart=always\nRestartSec=1ms\n")
+    with installed({"again.service": unit}) as leader:
+        is_ticking(leader, "again")
+        prints(leader, "cat /run/electd-switch/units", "again")
+        with without_companion(leader):
+            script = "rm /run/electd-switch/permitted; systemctl kill -s KILL again"
+            leader.run("sh", "-ec", script, check=True)
+            prints(leader, "systemctl show -p NRestarts again", "=1")
+            time.sleep(0.5)
+            expect(leader.show("again", "MainPID") == {"MainPID": "0"}, "the service has started again")
+        is_ticking(leader, "again")
+
+
+def guard_waits_for_systemd():
+    """the guard stops the units when systemd answers again, although it hung at the end of the lease"""
+    files = {
+        "talk.socket": f"[Socket]\nListenStream=127.0.0.1:7001\nAccept=yes\n{INSTALL}",
+        "talk@.service": ticks.unit("talk"),
+        # A new guard would ask again anyway.
+        "electd-guard.service.d/patient.conf": "[Service]\nWatchdogSec=0\n",
+    }
+    with installed(files) as leader:
+        leader.run("systemctl", "restart", "electd-guard", check=True)
+        prints(leader, "cat /run/electd-switch/units", "talk.socket")
+        with without_companion(leader):
+            os.kill(leader.pid(), signal.SIGSTOP)
+            try:
+                runs_on(cut_off(leader), "talk.socket", fleet.others(leader))
+            finally:
+                os.kill(leader.pid(), signal.SIGCONT)
+            soon("the socket is closed", lambda: not leader.is_active("talk.socket"))
+
+
+def restarted_promotion_is_killed():
+    """the guard does not take a promotion for a demotion if it has started again without the companion"""
+    start = f"ExecStart=/bin/sh -c '[ ! -e /run/slow ] || STOP=60 exec {TICKS} promoting'"
+    with installed({"promote.service": f"{ONESHOT}{start}\nExecStop=/bin/true\n{INSTALL}"}) as leader:
+        prints(leader, "cat /run/electd-switch/undo/*", "finished")
+        with without_companion(leader):
+            leader.run("sh", "-ec", "touch /run/slow; systemctl --no-block restart promote", check=True)
+            is_ticking(leader, "promoting")
+            leader.run("rm", "/run/slow")
+            cut_off(leader)
+            expect(leader.run("pgrep", "-f", "[t]icks.promoting").returncode == 1, "the promotion outlasts the lease")
+
+
+def hidden_subgroup():
+    """a job that has moved into a control group which only its user can list ends with the lease"""
+    group = "/sys/fs/cgroup$(sed -n s/^0:://p /proc/self/cgroup)/main"
+    files = {
+        "/usr/local/bin/hide": f"set -e; mkdir {group}; echo 0 >{group}/cgroup.procs; trap '' TERM; exec sleep 7777",
+        "hide.service": "[Service]\nUser=daemon\nDelegate=yes\nUMask=0077\nTimeoutStopSec=4\n"
+        f"ExecStart=/bin/sh /usr/local/bin/hide\n{INSTALL}",
+    }
+    with installed(files) as leader:
+        prints(leader, "pgrep -fxa 'sleep 7777'; cat /run/electd-switch/units", "7777\nelectd-leader.target\nhide")
+        cut_off(leader)
+        expect(leader.run("pgrep", "-fx", "sleep 7777").returncode == 1, "the job outlasts the lease")
+
+
+def upheld_and_bound():
+    """a unit that the target upholds follows the leader; the doctor names a bound unit, a socket and an idle fence"""
+    files = {
+        "electd-leader.target.d/more.conf": "[Unit]\nUpholds=upheld.service\n",
+        "upheld.service": ticks.unit("upheld"),
+        "bound.service": "[Service]\nExecStart=sleep 999\n",
+        "work.service": ticks.unit("work", WANTED, more="BindsTo=bound.service\nAfter=bound.service"),
+        "work.socket": "[Socket]\nListenStream=127.0.0.1:7001\n[Install]\nWantedBy=sockets.target\n",
+        "db.service": "[Service]\nExecStart=sleep 999\n",
+    }
+    # systemd refuses to start a socket whose service runs.
+    files["work.socket"] = f"[Unit]\nConditionPathExists=/absent\n{files['work.socket']}"
+    with installed(files, switch="Fence=db.service") as leader:
+        is_ticking(leader, "upheld", "work")
+        doctor_says(leader, "unit-outside: work.service needs bound.service")
+        doctor_says(leader, "unit-trigger: work.socket")
+        doctor_says(leader, "unit-bad-fence: Fence= never kills db.service")
+        is_ticking(transferred(leader), "upheld", "work")
+
+
+def instances_share_a_gate():
+    """instances that use a mount of the leader cost one file and no further reload, and start on no follower"""
+    files = {
+        "srv-data.mount": MOUNT,
+        "task@.service": "[Service]\nType=oneshot\nWorkingDirectory=/srv/data\nExecStart=sleep 0.3\n",
+    }
+
+    def reloads():
+        return len(re.findall(r"(?m)^Reloading\.", leader.journal("_PID=1")))
+
+    with installed(files) as leader:
+        runs_on(leader, "srv-data.mount")
+        leader.run("systemctl", "start", "task@0", check=True)
+        prints(leader, "systemctl show -P DropInPaths task@1", "task@.service.d/zz-electd.conf")
+        before = reloads()
+        for number in range(5):
+            leader.run("systemctl", "start", f"task@{number}", check=True)
+        leader.run("sh", "-ec", "systemctl daemon-reload; systemctl restart electd-switch; sleep 1", check=True)
+        gates = [gate.parent.name for gate in (leader.root / UNITS[1:]).glob("*/zz-electd.conf")]
+        expect(gates == ["task@.service.d"] and reloads() == before + 1, f"{gates}, {reloads() - before} reloads")
+        transferred(leader)
+        leader.run("systemctl", "start", "task@9", check=True)
+        expect("Finished task@9" not in leader.journal("-u", "task@9"), "an instance has run on a follower")
+    soon("the gate is gone", lambda: not list((leader.root / UNITS[1:]).glob("*/zz-electd.conf")))
+
+
+def data_on_a_mount():
+    """with the lines of the manual, a service waits for a slow or absent disk; without them the doctor finds a fault"""
+    order = "db.service.d/disk.conf"
+    files = {
+        "/etc/fstab": "disk /srv/data slow noauto 0 0\n",
+        "electd-leader.target.d/data.conf": example("electd-switch.8", "# systemctl edit electd-leader"),
+        "db.service": ticks.unit("db", WANTED, service="ExecStartPre=touch /srv/data/written\n"),
+        order: example("electd-switch.8", "# systemctl edit postgresql"),
+    }
+    for machine in fleet.machines:
+        helper = '#!/bin/sh\nsleep 1; [ ! -e /run/absent ] && exec mount -t tmpfs tmpfs "$2"\n'
+        machine.write("/usr/sbin/mount.slow", helper, mode=0o755)
+    everywhere("rm -rf /srv/data; mkdir /srv/data")
+    with installed(files) as leader:
+        is_ticking(leader, "db")
+        expect("unit-mount-order: job.service can" in findings(leader), findings(leader))
+        fleet.others(leader)[0].run("touch", "/run/absent", check=True)
+        heir = transferred(leader)
+        prints(heir, "journalctl -u db", "Dependency failed")
+        heir.run("rm", "/run/absent", check=True)
+        is_ticking(heir, "db")
+        below = [machine.name for machine in fleet.machines if (machine.root / "srv/data/written").exists()]
+        expect(not below, f"the service has written below the mount point on {below}")
+        leader.write(f"{UNITS}/{order}", "")
+        leader.run("systemctl", "daemon-reload", check=True)
+        doctor_says(leader, "unit-mount-order: db.service, job.service can start without srv-data.mount")
+        heir.run("systemctl", "stop", "srv-data.mount", check=True)
+
+
+def isolated():
+    """`init 3` stops no unit of the leader or of a follower, and a leader in rescue mode hands over"""
+    address = "electd-address@10.88.0.100-24"
+    files = {
+        "work.service": ticks.unit("work", WANTED, more="Requires=helper.service network-online.target"),
+        "helper.service": "[Service]\nExecStart=sleep 999\n",
+        "follow.service": "[Service]\nExecStart=sleep 999\n[Install]\nWantedBy=electd-follower.target\n",
+        "electd-leader.target.d/address.conf": f"[Unit]\nWants={address}.service\n",
+        # The machines have no console for the shell.
+        "rescue.service.d/lab.conf": "[Service]\nExecStart=\nExecStart=sleep 999\nStandardInput=null\n",
+    }
+
+    def processes():
+        return [m.run("systemctl", "show", "-P", "MainPID", "work", "follow", address).stdout for m in fleet.machines]
+
+    with installed(files) as leader:
+        is_ticking(leader, "work")
+        there_alone(leader)
+        for machine in fleet.others(leader):
+            prints(machine, "systemctl show -p SubState follow", "running")
+        before = processes()
+        everywhere("systemctl isolate multi-user.target")
+        time.sleep(1)
+        expect(processes() == before, f"{before} became {processes()}")
+        # On systemd 252, the fault depended on the order of a hash table.
+        for _ in range(3):
+            epoch = page(leader).epoch
+            leader.run("systemctl", "isolate", "rescue.target", check=True)
+            heir = fleet.agreed(fleet.others(leader), above=epoch)
+            is_ticking(heir, "work")
+            soon("the helper has stopped", lambda old=leader: not old.is_active("helper"))
+            leader.run("systemctl", "isolate", "multi-user.target", check=True)
+            leader = fleet.agreed()
+        leader.run("systemctl", "stop", address, check=True)
+
+
+def interface_in_a_drop_in():
+    """an address outside the host's networks moves if a drop-in names its interface"""
+    unit = "electd-address@10.98.0.100-24.service"
+    files = {
+        "electd-address@.service.d/link.conf": "[Service]\nEnvironment=INTERFACE=eth0\n",
+        "electd-leader.target.d/address.conf": f"[Unit]\nWants={unit}\n",
+        "work.service": ticks.unit("work", WANTED),
+    }
+    with installed(files) as leader:
+        there_alone(leader, address="10.98.0.100")
+        expect(leader.show(unit, "Slice") == {"Slice": "system.slice"}, "its slice has no weight")
+        heir = transferred(leader)
+        there_alone(heir, address="10.98.0.100")
+        expect(not status(heir).get("unready"), f"{status(heir)}")
+        heir.run("systemctl", "stop", unit, check=True)
+
+
+def guard_of_a_second_cluster():
+    """after a mistake in its configuration, a guard watches its own lease or none, but never that of another cluster"""
+    leader = fleet.ready()
+    leader.write("/root/web.conf", "[Cluster]\nNmae=web\n[Paths]\nRuntime=/run/web\n")
+    leader.run("sh", "-ec", "mkdir -p /run/web-switch; cd /run/web-switch; touch units permitted", check=True)
+    guard = ["timeout", "2", "electd-switch", "--guard", "--config"]
+    leader.run(*guard, "/root/web.conf")
+    expect(leader.run("test", "-e", "/run/web-switch/permitted").returncode == 1, "its gate is open without a lease")
+    leader.run("rm", "-r", "/run/web-switch", "/root/web.conf")
+    expect(leader.run(*guard, "/root/web.conf").returncode == 78, "it runs without knowing its cluster")
+
+
+def upgrade_removes_the_commands():
+    """an upgrade takes the commands of 0.2.0 out of all gates, stops nothing, and keeps a promotion fenced"""
+    files = {
+        **STORE,
+        "srv-data.mount": MOUNT,
+        # Only systemd knows that this unit needs the mount, so its gate is in /etc.
+        "user.service": "[Service]\nWorkingDirectory=/srv/data\nExecStart=sleep 999\n",
+        "srv-data.mount.d/user.conf": "[Unit]\nWants=user.service\n",
+    }
+    shown = "systemctl cat promote user job | grep Exec.*=+"
+
+    def processes():
+        return leader.run("systemctl", "show", "-P", "InvocationID", "promote", "user", "job", "store").stdout
+
+    with earlier_release("176cabd3"), installed(files, switch="Fence=store.service") as leader:
+        process = is_promoted(leader)
+        runs_on(leader, "user.service")
+        prints(leader, f"cat {UNITS}/user.service.d/zz-electd.conf", "ExecCondition=+")
+        before = processes()
+        for machine in fleet.machines:
+            fleet.install(machine)
+            soon("the commands are gone", lambda m=machine: not m.run("sh", "-c", shown).stdout)
+            fleet.agreed()
+        expect(processes() == before, "a unit was started again")
+        heir = transferred(leader)
+        expect(leader.show("store", "MainPID") == process, "the service was killed after a good demotion")
+        is_promoted(heir)
+        heir.write("/usr/local/bin/before-demotion", "exit 1")
+        is_promoted(transferred(heir))
+
+
+CASES = [
+    no_way_to_root,
+    failed_start_is_repeated,
+    restart_behind_the_gate,
+    guard_waits_for_systemd,
+    restarted_promotion_is_killed,
+    hidden_subgroup,
+    upheld_and_bound,
+    instances_share_a_gate,
+    data_on_a_mount,
+    isolated,
+    interface_in_a_drop_in,
+    guard_of_a_second_cluster,
+    upgrade_removes_the_commands,
+]
