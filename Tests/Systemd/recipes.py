@@ -39,6 +39,9 @@ while True:
     time.sleep(0.02)
 """
 
+# The operator runs this line of the recipe for Redis on only one host.
+CURRENT = "touch /run/redis/current"
+
 VRRP_ADDRESS = "10.0.0.101"
 VRRP = """vrrp_script haproxy {{
     script "/usr/bin/curl -fs http://127.0.0.1/up"
@@ -75,7 +78,7 @@ def follow(title, machines):
             if block.startswith("# /"):
                 script = 'mkdir -p "${0%/*}"; cat >>"$0"'
                 machine.run("sh", "-ec", script, block.split()[1], given=block, check=True)
-            else:
+            elif not block.startswith(CURRENT):
                 everywhere(block, [machine])
 
 
@@ -155,26 +158,54 @@ def redis(machine, *words):
 
 
 def redis_with_promotion():
-    """when Redis hangs or is stopped on the leader, another host has the data, and only that one accepts writes"""
+    """each replicated key survives when Redis, electd or the host fails; only the leader accepts writes"""
+    keys = 0
 
-    def is_replicated(leader, replicas, value):
-        eventually("the leader accepts a write", lambda: redis(leader, "set", "key", value) == "OK")
-        eventually("it is replicated", lambda: all(redis(m, "get", "key") == value for m in replicas))
-        expect(all("READONLY" in redis(m, "set", "key", "wrong") for m in replicas), "a follower accepts writes")
+    def writer(machines):
+        found = [machine for machine in machines if redis(machine, "set", "key", "value") == "OK"]
+        expect(len(found) < 2 or redis(found[0], "set", "key", "value") != "OK", "two hosts accept writes")
+        return found and found[-1]
 
-    with removed_afterwards("redis-primary redis-replica"):
+    def replicated():
+        """Checks that no key is lost, adds 100, waits until all hosts have them, and returns the primary."""
+        nonlocal keys
+        all_ready()
+        primary = eventually("a host accepts writes", lambda: writer(fleet.machines), within=30)
+        expect(redis(primary, "hlen", "keys") == str(keys), f"{redis(primary, 'hlen', 'keys')} of {keys} keys are left")
+        redis(primary, "hset", "keys", *(str(word) for key in range(keys, keys + 100) for word in (key, 1)))
+        keys += 100
         for machine in fleet.machines:
-            for unit in ("redis-primary", "redis-replica"):
-                machine.write(f"/etc/systemd/system/{unit}.service", example("electd-switch.8", f"# {unit}"))
+            eventually("a copy", lambda m=machine: redis(m, "hlen", "keys") == str(keys), within=30)
+            eventually("a current copy", lambda m=machine: not m.run("test", "-e", "/run/redis/current").returncode)
+        return primary
+
+    faults = {
+        "Redis crashes": lambda machine: everywhere("systemctl kill -s KILL redis-server", [machine]),
+        "Redis hangs": lambda machine: everywhere("systemctl kill -s STOP redis-server", [machine]),
+        "Redis is stopped": lambda machine: everywhere("systemctl stop redis-server", [machine]),
+        "electd hangs, and is killed": lambda machine: everywhere("systemctl kill -s STOP electd", [machine]),
+        "the host crashes": lambda machine: machine.cut(),
+    }
+    with removed_afterwards("redis-primary redis-replica"):
         follow("Redis", fleet.machines)
-        for fault in ("kill -s STOP", "stop"):
-            old = all_ready()
-            is_replicated(old, fleet.others(old), fault)
-            epoch = page(old).epoch
-            everywhere(f"systemctl {fault} redis-server", [old])
-            new = fleet.agreed(above=epoch)
-            expect(redis(new, "get", "key") == fault, "the data is lost")
-            is_replicated(new, fleet.others(old, new), "next")
+        everywhere(example("electd-recipes.7", CURRENT), fleet.others(fleet.agreed())[:1])
+        # electd is usually back within its lease.
+        everywhere("systemctl kill -s KILL electd", [replicated()])
+        for name, fault in faults.items():
+            old = replicated()
+            fault(old)
+            eventually(f"another primary after: {name}", lambda m=old: writer(fleet.others(m)), within=30)
+            fleet.ready()
+            everywhere("systemctl start redis-server; systemctl restart electd", [old])
+        # After a crash on all hosts, only the operator knows which snapshot is the newest.
+        best = fleet.others(replicated())[0]
+        redis(best, "save")
+        everywhere("systemctl stop redis-server")
+        everywhere("systemctl start redis-server")
+        time.sleep(4)
+        expect(not writer(fleet.machines), "a Redis with old data is promoted")
+        everywhere(CURRENT, [best])
+        expect(replicated() is best, "another host is promoted")
 
 
 def worker_with_a_fence():

@@ -10,6 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
 import cases
 import effects
+import recipes
 from example_cases import example
 from fleet import expect, fleet, page
 from hosts import Failed
@@ -129,18 +130,17 @@ def named_services():
             "/etc/cron.d/long": "@reboot root rm /run/crond.reboot; /usr/local/bin/cron-job 999\n",
             "timed.timer": f"[Timer]\nOnCalendar=*:*:*\nAccuracySec=1ms\n{INSTALL}",
             "timed.service": "[Service]\nExecStart=/usr/local/bin/timed-job 999\n",
-            "redis-primary.service": example("electd-switch.8", "# redis-primary"),
-            "redis-replica.service": example("electd-switch.8", "# redis-replica"),
+            "postgresql@.service.d/disk.conf": example("electd-switch.8", "# systemctl edit postgresql"),
         }
     )
     everywhere(r"""
         ln -s /bin/sleep /usr/local/bin/cron-job; ln -s /bin/sleep /usr/local/bin/timed-job; rm -f /run/crond.reboot
         runuser -u postgres -- psql -c 'CREATE ROLE root SUPERUSER LOGIN' -c 'CREATE TABLE writes (n int)'
-        printf '%s\n' 'replicaof 127.0.0.1 1' 'bind *' 'protected-mode no' 'unixsocket /run/redis/redis.sock' \
-            >>/etc/redis/redis.conf
-        printf '[Switch]\nFence=redis-server.service\n' >>/etc/electd/electd.conf
-        systemctl restart cron redis-server electd-switch
+        echo unixsocket /run/redis/redis.sock >>/etc/redis/redis.conf
+        systemctl restart cron
     """)
+    recipes.follow("Redis", fleet.machines)
+    fleet.agreed().run("sh", "-c", recipes.CURRENT, check=True)
     own = f"electd-address@{ADDRESS}-24 timed.timer redis-primary redis-replica"
     everywhere(f"systemctl enable --now {own}")
     packaged = "postgresql.service nginx.service cron.service uuidd.socket"
