@@ -64,7 +64,7 @@ for page, beginning in [
     ("electd.8", "vrrp_script "),
 ]:
     ELSEWHERE[page, beginning] = (MACHINES, f'"{page}", "{beginning}"')
-for beginning in ("systemctl disable ", "# systemctl edit electd-leader", "# redis-primary", "# redis-replica"):
+for beginning in ("systemctl disable ", "# systemctl edit electd-leader", "# systemctl edit postgresql"):
     ELSEWHERE["electd-switch.8", beginning] = ("Tests/Systemd/services.py", f'"electd-switch.8", "{beginning}"')
 
 used = set()
