@@ -29,7 +29,7 @@ release-%: needs
 	$(RELEASE) --product $*
 
 demo: debug-electd debug-electctl ## three daemons on this machine: a job moves at a hand-over, and when its leader is killed
-	@Tests/Demo/demo.sh
+	@Tests/known-environment.sh Tests/Demo/demo.sh
 
 test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl electsim electbench) ## the tests that need no root, on the debug build
 	@Tests/run.sh

@@ -8,8 +8,6 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# A container or a CI service may set it, and the daemons of the tests would report there.
-unset NOTIFY_SOCKET
 tests=".build/debug/electdPackageTests.xctest --testing-library swift-testing"
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
@@ -18,7 +16,7 @@ trap 'rm -rf "$logs"' EXIT
 suite() { # NAME COMMAND...
     local name=$1 log=$logs/${1//\//-} began=$SECONDS
     shift
-    if "$@" >"$log" 2>&1 </dev/null; then
+    if Tests/known-environment.sh Tests/reap.py "$@" >"$log" 2>&1 </dev/null; then
         printf '%s, %s s\n%s\n' "$name" $((SECONDS - began)) "$(sed -n '/^skip /{p;d};$p' "$log")"
     else
         echo "$name" >>"$logs/failed"

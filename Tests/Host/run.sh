@@ -12,4 +12,4 @@ if [ "$(id -u)" -eq 0 ]; then
     Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 fi
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/release}
-exec python3 -B Tests/Host/host_tests.py "$@"
+exec Tests/known-environment.sh Tests/reap.py python3 -B Tests/Host/host_tests.py "$@"
