@@ -108,12 +108,12 @@ struct ControlServerTests {
         }
     }
 
-    @Test("a slow sender must complete a call within ten seconds")
-    func slowCall() throws {
+    @Test("a slow sender must complete a call within ten seconds", arguments: [false, true])
+    func slowCall(afterOneway: Bool) throws {
         let server = try SocketUnderTest()
         let caller = try server.connect()
-        try caller.send(Call(.getLeader))
-        #expect(try caller.replies().count == 1)
+        try caller.send(Call(.getLeader, oneway: afterOneway))
+        #expect(try caller.replies().count == (afterOneway ? 0 : 1))
         #expect(server.control?.deadline == nil)
         let began = Instant.now()
         try caller.send("{")

@@ -181,6 +181,15 @@ struct HoldTests {
         #expect(server.callOffs == 0)
     }
 
+    @Test("no deadline is left if the lease ends while a hand-over waits for units")
+    func leaseEndsDuringTheWait() throws {
+        change { ($0.unitsMayRun, $0.handsOver) = (true, true) }
+        change { $0.answer = FakeElectd.Samples.answer(.unsure) }
+        #expect(server.control?.deadline == nil)
+        change { $0.unitsMayRun = false }
+        #expect(server.control?.deadline == nil)
+    }
+
     @Test(
         "a failed demotion calls a transfer off at once, but not a stop",
         arguments: [false, true]

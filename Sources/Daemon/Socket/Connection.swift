@@ -66,7 +66,7 @@ final class Connection {
     var deadline: Instant? {
         let unread = unreadSince.map { $0 + Self.patience }
         return switch waitsFor {
-        case .none: earlier(unread, incompleteSince.map { $0 + Self.patience })
+        case .none: isEnding ? unread : earlier(unread, incompleteSince.map { $0 + Self.patience })
         case .events: unread
         case .hold(let phase): earlier(unread, phase.until)
         case .leader(_, let until): earlier(unread, until)

@@ -146,7 +146,8 @@ final class ControlServer {
             // `updateHolds` handles programs that do not let go in time.
             case .hold: continue
             case .none:
-                connection.isEnding = true
+                // The previous call may have been oneway, and then nothing would close the connection.
+                (connection.isEnding, connection.isOneway) = (true, false)
                 say(ControlError.malformed(Self.incompleteCallText).reply(), to: connection)
             case .findings(_, let reply): finish(connection, reply())
             case .command(let command):

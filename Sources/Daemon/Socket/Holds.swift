@@ -68,14 +68,14 @@ extension ControlServer {
         if let end = holdersReturnBy, end <= now { holdersReturnBy = nil }
         let mayReturn = holdersReturnBy != nil
         let hasClaims = connections.contains { $0.holding != nil }
-        guard isHeld || hasClaims || mayReturn || host.unitsMayRun else { return }
+        guard isHeld || hasClaims || mayReturn || unitsWait != nil || host.unitsMayRun else { return }
         let answer = host.leader(at: now)
         let epoch = answer.role == .leader ? answer.epoch : nil
         if epoch != nil, !isHeld, !jobsMustEnd, hasClaims {
             // The election must know about the hold before the program does.
             tellHost(true)
         }
-        let unitsHold = epoch != nil && waitForUnits(at: now)
+        let unitsHold = waitForUnits(leads: epoch != nil, at: now)
         let mustEnd = jobsMustEnd
         for connection in connections {
             guard !connection.isClosed, let phase = connection.holding else { continue }
@@ -98,10 +98,10 @@ extension ControlServer {
     }
 
     /// Returns whether units hold the leadership. Calls the hand-over off after `holdLimit`.
-    private func waitForUnits(at now: Instant) -> Bool {
-        guard host.unitsMayRun, handsOver else {
+    private func waitForUnits(leads: Bool, at now: Instant) -> Bool {
+        guard leads, host.unitsMayRun, handsOver else {
             unitsWait = nil
-            return host.unitsMayRun
+            return leads && host.unitsMayRun
         }
         let until = unitsWait?.until ?? now + host.holdLimit
         unitsWait = (until, now + Self.unitsLook)
