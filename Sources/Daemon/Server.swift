@@ -55,8 +55,9 @@ final class Server {
         try node.watch(loop)
         try control.start()
         manager.ready(node.status(at: .now()), at: .now())
+        var brake = SpinBrake()
         while true {
-            let due = deadline
+            let due = brake.wakeTime(for: deadline, at: .now(), report: reportSpin)
             try timer.arm(at: due)
             let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
             node.withdrawIfOver()
@@ -90,6 +91,18 @@ final class Server {
 
     private var deadline: Instant {
         min(node.deadline, control.deadline ?? .never, manager.deadline ?? .never)
+    }
+
+    /// Ends a debug build, so that every test with a real daemon finds such a bug.
+    private func reportSpin() {
+        let owners = [
+            ("the election", node.replica.deadline), ("the network", node.network.deadline),
+            ("the socket", control.deadline), ("the watchdog", manager.deadline),
+        ]
+        let owner = owners.first { ($0.1 ?? .never) <= .now() }?.0 ?? "the node"
+        let text = "a deadline of \(owner) stays in the past: report this bug, and restart electd"
+        node.say(.error, text)
+        assertionFailure(text)
     }
 
     private func take(_ ready: Ready) throws(SystemError) {
