@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Glibc
 
 /// An address and a port as an operator writes them: `10.0.0.1:7377`, `[fd00::1]:7377`,
@@ -125,23 +126,23 @@ public enum EndpointError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .openBracket(let text):
-            "'\(text)' has a [ without a ]: write an IPv6 address as in [fd00::1]:7377"
+            "\(text.quoted) has a [ without a ]: write an IPv6 address as in [fd00::1]:7377"
         case .notAnIPv6Address(let text):
-            "'\(text)' has no valid IPv6 address in its brackets: write one as in [fd00::1]:7377"
+            "\(text.quoted) has no valid IPv6 address in its brackets: write one as in [fd00::1]:7377"
         case .needsBrackets(let text):
-            "'\(text)' is an IPv6 address and needs brackets, as in [fd00::1]:7377"
+            "\(text.quoted) is an IPv6 address and needs brackets, as in [fd00::1]:7377"
         case .tooManyColons(let text):
-            "'\(text)' has more than one colon: write 10.0.0.1:7377, or an IPv6 address as in [fd00::1]:7377"
+            "\(text.quoted) has more than one colon: write 10.0.0.1:7377, or an IPv6 address as in [fd00::1]:7377"
         case .notAlone(let text):
-            "'\(text)' has a slash: write only the address and the port, as in 10.0.0.1:7377"
+            "\(text.quoted) has a slash: write only the address and the port, as in 10.0.0.1:7377"
         case .leadingZeros(let text, let plain):
-            "'\(text)' has leading zeros, which some programs read as octal numbers: write \(plain)"
+            "\(text.quoted) has leading zeros, which some programs read as octal numbers: write \(plain)"
         case .notAnIPv4Address(let text):
-            "'\(text)' is not an IPv4 address: write four numbers from 0 to 255, as in 10.0.0.1:7377"
+            "\(text.quoted) is not an IPv4 address: write four numbers from 0 to 255, as in 10.0.0.1:7377"
         case .notAName(let text):
-            "'\(text)' is neither an address nor a host name: write 10.0.0.1:7377 or db1.example:7377"
+            "\(text.quoted) is neither an address nor a host name: write 10.0.0.1:7377 or db1.example:7377"
         case .notAPort(let text):
-            "'\(text)' has no valid port: write a colon and a number from 1 to 65535"
+            "\(text.quoted) has no valid port: write a colon and a number from 1 to 65535"
         }
     }
 }
@@ -153,9 +154,15 @@ private func isIPv4(_ text: Substring) -> Bool {
 
 private func isIPv6(_ text: Substring) -> Bool {
     let parts = text.split(separator: "%", maxSplits: 1, omittingEmptySubsequences: false)
-    if parts.count == 2, parts[1].isEmpty { return false }
+    // The C library would stop at a NUL, and does not see the zone.
+    guard AddressText.isPlain(text), parts.dropFirst().allSatisfy(isZone) else { return false }
     var address = in6_addr()
     return unsafe inet_pton(AF_INET6, String(parts[0]), &address) == 1
+}
+
+/// The name or the index of a network interface.
+private func isZone(_ text: Substring) -> Bool {
+    (1..<Int(IF_NAMESIZE)).contains(text.utf8.count) && text.utf8.allSatisfy(isNameByte)
 }
 
 /// A DNS name, but not what the C library reads as a number, such as 0x7f000001 (127.0.0.1).
@@ -172,10 +179,5 @@ private func isHostName(_ text: Substring) -> Bool {
 }
 
 private func isNameByte(_ byte: UInt8) -> Bool {
-    switch byte {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-        UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
-        true
-    default: false
-    }
+    HostName.isPart(byte) || byte == UInt8(ascii: "_")
 }

@@ -15,6 +15,7 @@ struct EndpointTests {
             ("[::]:7377", "[::]:7377", .ipv6),
             ("[fd00::1]", "[fd00::1]:7377", .ipv6),
             ("[fe80::1%eth0]:1", "[fe80::1%eth0]:1", .ipv6),
+            ("[fe80::1%br_a-0.100]", "[fe80::1%br_a-0.100]:7377", .ipv6),
             ("db1", "db1:7377", .name),
             ("db-1.example.com:65535", "db-1.example.com:65535", .name),
         ]
@@ -24,6 +25,17 @@ struct EndpointTests {
         #expect(endpoint.description == printed)
         #expect(endpoint.kind == kind)
         #expect(try Endpoint(printed) == endpoint)
+    }
+
+    @Test(
+        "no other text hides in the brackets of an address, or breaks the line of the error",
+        arguments: [
+            "%a\nB=c", "%a b", "%$a", "%a%b", "%a:b", "\0\n", "%\u{301}", "%sixteen-letters0",
+        ]
+    )
+    func hiddenText(rest: String) throws {
+        let error = #expect(throws: EndpointError.self) { try Endpoint("[fe80::1\(rest)]:7377") }
+        #expect(try !#require(error).description.contains("\n"))
     }
 
     @Test("wildcard addresses are recognized")

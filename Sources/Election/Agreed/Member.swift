@@ -83,6 +83,9 @@ public struct Member: Hashable, Sendable {
         for address in allAddresses where address.utf8.count > Self.addressLength {
             return "an address of \(id) has more than \(Self.addressLength) bytes"
         }
+        for address in allAddresses where !AddressText.isPlain(address) {
+            return "\(id) has the invalid address \(address.quoted); give it another one"
+        }
         for label in labels {
             guard !label.key.isEmpty, !label.key.utf8.contains(Label.equals) else {
                 return "a label of \(id) has no name: write key=value"

@@ -16,7 +16,10 @@ struct ObservedAddress: Hashable, Sendable {
         (location, isHomeSince) = (address, address == nil ? isHomeSince ?? now : nil)
     }
 
-    mutating func hearsThisHost(from address: String?) { ownLocation = address }
+    /// The address is text from the peer, and may become part of a decree.
+    mutating func hearsThisHost(from address: String?) {
+        ownLocation = address.flatMap { AddressText.isPlain($0) ? $0 : nil }
+    }
 }
 
 extension Replica {

@@ -48,6 +48,7 @@ struct Founding: Hashable, Sendable {
             let answer = canvass.replies.last { reply in
                 guard reply.node.name == name, let blank = reply.reply.blank else { return false }
                 return blank.list == digest && blank.member.id == reply.node
+                    && blank.member.objection == nil
             }
             guard let answer, let member = answer.reply.blank?.member else { return nil }
             members.append(member)

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The characters of an address with its port, such as `[fe80::1%eth0]:7377`.
+///
+/// Addresses are written to journals and to the environment of units, which could interpret any
+/// other character. A stored decree may have an address from a release without this rule, so
+/// decoders must not apply it.
+package enum AddressText {
+    package static func isPlain(_ text: some StringProtocol) -> Bool {
+        text.utf8.allSatisfy { HostName.isPart($0) || "_:%[]".utf8.contains($0) }
+    }
+}
