@@ -141,6 +141,19 @@ def token_is_pasted():
         assert files(second)["cluster.key"][0] == files(first)["cluster.key"][0]
 
 
+def the_shell_gets_no_pasted_text():
+    """text after a good or a damaged token is discarded, even if it is longer than the buffer of the terminal"""
+    with new_hosts() as (first, second, _):
+        token = run(first, "create prod").stdout
+        for pasted, status in ((token[:30] + "0" * 16 + token[46:], 5), (token, 0)):
+            keyboard, terminal = pty.openpty()
+            with open(keyboard, "wb", buffering=0) as keys, open(terminal, "rb", buffering=0) as given:
+                keys.write((pasted + "> a quoted line\n" * 400 + "half a line").encode())
+                run(second, "join", None, status, stdin=given)
+                keys.write(b"typed later\n")
+                assert (line := given.readline()) == b"typed later\n", line
+
+
 def silence_is_explained():
     """with the token of an old key, join names port and key while it waits, and the new token then works"""
     with new_hosts() as (first, second, _):
@@ -200,6 +213,7 @@ CASES = [
     three_commands_make_a_cluster,
     nothing_is_overwritten,
     token_is_pasted,
+    the_shell_gets_no_pasted_text,
     silence_is_explained,
     create_is_killed_at_every_step,
     join_is_killed_at_every_step,

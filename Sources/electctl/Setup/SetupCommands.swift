@@ -124,7 +124,9 @@ struct JoinCommand: ParsableCommand {
     }
 
     func run() throws {
-        let token = try readToken()
+        let source = try tokenSource()
+        defer { Self.discardInput(of: source) }
+        let token = try readToken(from: source)
         var host = try HostSetup.begin(token.cluster, options)
         try check(host, against: token)
         if host.state?.member == nil {
@@ -168,15 +170,26 @@ struct JoinCommand: ParsableCommand {
         }
     }
 
+    private func tokenSource() throws(Failure) -> FileDescriptor {
+        guard let tokenFile, tokenFile != "-" else { return .standardInput }
+        do { return try .open(FilePath(tokenFile), .readOnly, options: .closeOnExec) } catch {
+            throw Failure(.failure, "cannot read \(tokenFile): \(error)")
+        }
+    }
+
+    /// The shell would run the text that was pasted after the token. A long paste arrives in
+    /// pieces, so this waits for a pause.
+    private static func discardInput(of source: FileDescriptor) {
+        var more = pollfd(fd: source.rawValue, events: Int16(POLLIN), revents: 0)
+        while tcflush(source.rawValue, TCIFLUSH) == 0, unsafe poll(&more, 1, 300) > 0 {}
+        // A line without its end does not wake poll(2).
+        tcflush(source.rawValue, TCIFLUSH)
+    }
+
     /// Stops reading at the end of the token, so that a person need not end the input.
-    private func readToken() throws -> Token {
+    private func readToken(from source: FileDescriptor) throws -> Token {
         var fault = Token.Fault.missing
         do {
-            let path = tokenFile == "-" ? nil : tokenFile
-            let file = try path.map {
-                try FileDescriptor.open(FilePath($0), .readOnly, options: .closeOnExec)
-            }
-            let source = file ?? .standardInput
             let isTerminal = isatty(source.rawValue) == 1
             if isTerminal { standardError("paste the token, and press Enter:") }
             var input: [UInt8] = []
@@ -193,8 +206,6 @@ struct JoinCommand: ParsableCommand {
                     standardError("\(fault.rawValue): paste the rest and press Enter, or Ctrl-C")
                 }
             }
-            // The shell must not get the rest of a secret.
-            if isTerminal { tcflush(source.rawValue, TCIFLUSH) }
         } catch {
             throw Failure(.failure, "cannot read \(tokenFile ?? "the token"): \(error)")
         }
