@@ -126,6 +126,18 @@ def nothing_is_overwritten():
         refused(first, "create prod", "", "has no key")
 
 
+def a_floating_address_is_not_the_hosts():
+    """create takes the permanent address of the host, and not one that follows another cluster's leader"""
+    network = "ip link add one type veth peer two && ip address add 10.0.0.1/24 dev one"
+    inside = ["unshare", "--map-root-user", "--net", "sh", "-c"]
+    if subprocess.run([*inside, network], capture_output=True).returncode:
+        raise cases.Skipped("needs a network namespace")
+    with new_hosts() as (first, _, _):
+        script = f'{network} && ip address add 10.0.0.100/32 dev one valid_lft 60 preferred_lft 60 && exec "$@"'
+        token = run(first, "create prod", under=[*inside, script, "sh", "env", "-u", "ELECTD_CONF_NODE_LISTEN"]).stdout
+        assert b"prod 10.0.0.1:7377".hex() in token, token
+
+
 def token_is_pasted():
     """a terminal needs no end of input; a damaged token, or one in an argument, is refused and not repeated"""
     with new_hosts() as (first, second, _):
@@ -212,6 +224,7 @@ def join_is_killed_at_every_step():
 CASES = [
     three_commands_make_a_cluster,
     nothing_is_overwritten,
+    a_floating_address_is_not_the_hosts,
     token_is_pasted,
     the_shell_gets_no_pasted_text,
     silence_is_explained,

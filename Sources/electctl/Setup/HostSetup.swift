@@ -123,12 +123,14 @@ struct HostSetup: ~Copyable {
         return [options.address ?? [], configuration.addresses, listening].first { !$0.isEmpty }
     }
 
-    /// The addresses of the interfaces on which electd will listen, except loopback and link-local.
+    /// The addresses of the interfaces on which electd will listen, except loopback, link-local and
+    /// the floating addresses of another cluster.
     func localAddresses(where fits: (InterfaceAddress) -> Bool) -> [Endpoint] {
         let listen = configuration.listen
         return ((try? InterfaceAddress.all()) ?? []).filter(fits).compactMap { found in
             var address = found.address
             guard found.interface != "lo", address.scope == 0, !address.host.hasPrefix("169.254."),
+                !found.isFloating,
                 let socket = listen.first(where: { ($0.kind == .ipv4) == found.address.isIPv4 })
             else { return nil }
             address.port = socket.port
