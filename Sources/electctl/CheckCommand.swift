@@ -20,10 +20,7 @@ struct CheckCommand: ParsableCommand {
     @OptionGroup var file: ConfigurationOption
 
     func run() throws {
-        let configuration: Configuration
-        do { configuration = try file.read() } catch {
-            throw Failure(.configuration, error.description)
-        }
+        let configuration = try file.read()
         let settings = configuration.ready
         guard !settings.checks.isEmpty else {
             return standardError("nothing to check: [Ready] has no Unit=, Link= or Command=")
@@ -32,7 +29,7 @@ struct CheckCommand: ParsableCommand {
         let checks = settings.checks.map { Check($0, settings, user: user) }
         defer { for check in checks { check.kill() } }
         do throws(SystemError) {
-            try run(checks, ReadyReporter(socket: "\(configuration.runtimeDirectory)/electd.sock"))
+            try run(checks, ReadyReporter(socket: configuration.socket))
         } catch {
             throw Failure(.failure, error.description)
         }

@@ -87,7 +87,7 @@ extension KeyCommand {
 
         func run() throws {
             var electd = try socket.connect()
-            let file = keyFile(of: &electd)
+            let file = try keyFile(of: &electd)
             // The new key stays here until electd has it, even if this run is interrupted.
             let next = KeyFile(file.target + ".next")
             do {
@@ -121,10 +121,14 @@ extension KeyCommand {
             }
         }
 
-        private func keyFile(of electd: inout Electd) -> KeyFile {
+        private func keyFile(of electd: inout Electd) throws(Failure) -> KeyFile {
             if let file { return KeyFile(file) }
             let setup = try? electd.measure().setup
-            return KeyFile(setup, try? Configuration(readingFrom: setup?.configuration))
+            let configuration = try? Configuration(readingFrom: setup?.configuration)
+            if setup == nil, configuration?.isForeign(socket: socket.path) == true {
+                throw Failure(.usage, "electd does not say which key file it uses: name the file")
+            }
+            return KeyFile(setup, configuration)
         }
 
         /// Replaces the file by a copy of itself. Only a rename shows whether it is a mount point.

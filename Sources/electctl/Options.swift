@@ -34,8 +34,15 @@ struct ConfigurationOption: ParsableArguments {
     )
     var config: String?
 
-    func read() throws(ConfigurationError) -> Configuration {
-        try Configuration(readingFrom: config)
+    /// Nil for the default file.
+    func path() throws(Failure) -> String? {
+        if config == nil { try Configuration.refuseDefault(beside: Electd.socket) }
+        return config
+    }
+
+    func read() throws(Failure) -> Configuration {
+        let path = try path()
+        do { return try Configuration(readingFrom: path) } catch { throw Failure(error) }
     }
 }
 
@@ -51,10 +58,7 @@ struct HostOptions: ParsableArguments {
     var stateDir: String?
 
     func configuration() throws(Failure) -> Configuration {
-        var configuration: Configuration
-        do { configuration = try file.read() } catch {
-            throw Failure(.configuration, error.description)
-        }
+        var configuration = try file.read()
         if let stateDir { configuration.stateDirectory = stateDir }
         return configuration
     }
@@ -90,11 +94,13 @@ struct PatienceOption: ParsableArguments {
     )
     var timeout: Span?
 
-    var limit: Duration? {
+    func limit(at socket: String) -> Duration? {
         if let timeout { return timeout == .zero ? nil : Duration(timeout) }
         // A hand-over waits for the job of the leader for up to HoldLimit=.
-        let holdLimit = (try? Configuration(readingFrom: nil))?.holdLimit ?? .seconds(90)
-        return Duration(holdLimit + .seconds(10))
+        let own = (try? Configuration(readingFrom: nil)).flatMap {
+            $0.isForeign(socket: socket) ? nil : $0
+        }
+        return Duration((own?.holdLimit ?? .seconds(90)) + .seconds(10))
     }
 }
 
@@ -110,7 +116,7 @@ struct ChangeOptions: ParsableArguments {
         electd.delayNotice = (silence, { reportWait(for: "the decree", at: path) })
         let reply: ChangeReply
         do {
-            reply = try electd.make(change, force: force, timeout: patience.limit)
+            reply = try electd.make(change, force: force, timeout: patience.limit(at: path))
         } catch {
             // electd 0.1.0 can only replace all labels.
             if error == .answered(.invalidParameter("label_keys")),

@@ -50,7 +50,7 @@ struct TransferCommand: ParsableCommand {
         let path = socket.path
         electd.delayNotice = (silence, { reportWait(for: "the decree", at: path) })
         do {
-            return try electd.transfer(to: to, timeout: patience.limit)
+            return try electd.transfer(to: to, timeout: patience.limit(at: path))
         } catch {
             throw Failure(error)
         }
@@ -60,7 +60,7 @@ struct TransferCommand: ParsableCommand {
     /// If another host gets the lease because that one is too slow, waiting ends.
     private func waitFor(_ reply: TransferReply, taken: Span) throws {
         let wanted = WaitLeader(.anyone, afterEpoch: max(reply.epoch, 1) - 1)
-        let left = patience.limit.map { max(.zero, $0 - Duration(taken)) }
+        let left = patience.limit(at: socket.path).map { max(.zero, $0 - Duration(taken)) }
         let answer: LeaderReply
         do {
             answer = try Electd.waitLeader(wanted, socket: socket.path, timeout: left)

@@ -241,6 +241,30 @@ def doctor_after_changes():
         expect("configuration-renamed" in findings(host), "the new name is missed")
 
 
+def two_clusters_on_one_host():
+    """no command uses the socket of one daemon together with the files of another, even if one is stopped"""
+    with alone() as prod, alone() as web:
+        # These variables stand for the default file, which is that of prod.
+        paths = {"CLUSTER_NAME": "test", "PATHS_STATE": prod.state, "PATHS_RUNTIME": prod.runtime}
+        default = ["env", *(f"ELECTD_CONF_{key}={value}" for key, value in paths.items())]
+        default.append(f"ELECTD_CONF_CLUSTER_KEY={prod.directory.parent}/cluster.key")
+
+        def says(host, *words, status):
+            return does(host, *words, ask=False, inside=[*default, f"ELECTD_SOCKET={host.socket}"], status=status)
+
+        expect("electd_token" in says(prod, "token", status=0), "no token")
+        text = web.electctl("doctor", "--config", str(prod.configuration), inside=[])
+        expect(text[0] == 2 and "is not the socket of" in text[1], text)
+        inside = ["env", f"ELECTD_SOCKET={prod.socket}"]
+        text = web.electctl("doctor", "--config", str(web.configuration), ask=False, inside=inside)[1]
+        expect(web.endpoint in text and prod.endpoint not in text, text)
+        web.kill()
+        for words in (["token"], ["create", "test"], ["check"], ["recover", "--keep", "n1", "--yes"]):
+            expect("with --config" in says(web, *words, status=2), words)
+        text = says(web, "doctor", status=69)
+        expect("with --config" in text and str(prod.state) not in text, text)
+
+
 def key_behind_a_link():
     """key rotate finds the file of Key=, keeps a link, and refuses a repetition even after a restart"""
     with alone() as host:
@@ -288,6 +312,7 @@ CASES = [
     entry_point_of_a_container,
     second_recovery,
     doctor_after_changes,
+    two_clusters_on_one_host,
     key_behind_a_link,
     key_in_a_secret,
 ]

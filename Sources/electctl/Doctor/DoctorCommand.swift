@@ -23,13 +23,14 @@ struct DoctorCommand: ParsableCommand {
     @Flag(help: "Print the findings as JSON.") var json = false
 
     func run() throws {
+        let path = try socketPath()
         let diagnosis: Diagnosis
         var failure: ClientError?
         do throws(ClientError) {
-            let figures = try DaemonFigures(asking: socket.path)
-            diagnosis = Diagnosis(read(figures.setup?.configuration), figures)
+            let figures = try DaemonFigures(asking: path)
+            diagnosis = Diagnosis(read(figures.setup?.configuration, of: path), figures)
         } catch {
-            diagnosis = Diagnosis(withoutDaemon: read(nil), error)
+            diagnosis = Diagnosis(withoutDaemon: read(nil, of: path), error)
             failure = error
         }
         if json {
@@ -41,9 +42,27 @@ struct DoctorCommand: ParsableCommand {
         if diagnosis.faults > 0 { throw Failure(.failure) }
     }
 
-    private func read(_ used: String?) -> Result<Configuration, ConfigurationError> {
+    /// `--config` also selects the daemon, unless `--socket` does.
+    private func socketPath() throws(Failure) -> String {
+        guard let file = configuration.config, let named = try? Configuration(readingFrom: file),
+            named.isForeign(socket: socket.path)
+        else { return socket.path }
+        guard let other = socket.socket else { return named.socket }
+        throw Failure(.usage, "\(other) is not the socket of \(file): leave one of them out")
+    }
+
+    /// - Parameter used: the file that the daemon has named.
+    private func read(_ used: String?, of socket: String) -> Result<
+        Configuration, ConfigurationError
+    > {
         Result { () throws(ConfigurationError) in
-            try Configuration(readingFrom: configuration.config ?? used)
+            let path = configuration.config ?? used
+            let found = try Configuration(readingFrom: path)
+            guard path == nil, found.isForeign(socket: socket) else { return found }
+            throw ConfigurationError(
+                file: Configuration.defaultPath,
+                "it does not belong to \(socket): name the file of that daemon with --config"
+            )
         }
     }
 }
@@ -114,11 +133,13 @@ extension Diagnosis {
         }
         if let setup = figures.setup { examinations.append(examine(filesOf: setup)) }
         let state = figures.setup?.stateDirectory ?? configuration?.stateDirectory
-        if let process = Self.process(state) {
+        let runtime = figures.setup?.runtimeDirectory ?? configuration?.runtimeDirectory
+        let isMainUnit = [nil, SwitchFile.defaultRuntime].contains(runtime)
+        if let process = Self.process(state, isMainUnit: isMainUnit) {
             examinations.append(process.examined())
         }
         let units = UnitFigures.here(
-            runtime: configuration?.runtimeDirectory ?? SwitchFile.defaultRuntime,
+            runtime: runtime ?? SwitchFile.defaultRuntime,
             stopGuard: configuration?.stopGuard ?? .milliseconds(timing.lease / 3)
         )
         if let units {
@@ -201,12 +222,13 @@ extension Diagnosis {
     }
 
     /// The process that has locked the state directory, or else the main process of the unit.
-    private static func process(_ state: String?) -> ProcessFigures? {
+    private static func process(_ state: String?, isMainUnit: Bool) -> ProcessFigures? {
         if let path = state, let directory = try? Directory.open(path),
             let holder = directory.lockHolder()
         {
             return ProcessFigures(of: holder)
         }
+        guard isMainUnit else { return nil }
         let main = Look.program("systemctl", "show", "-P", "MainPID", "electd.service")
         guard let main, let process = Int32(main.filter(\.isNumber)), process > 0 else {
             return nil

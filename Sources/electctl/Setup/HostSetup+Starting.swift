@@ -71,7 +71,7 @@ extension HostSetup {
 
     private func status() -> Status? {
         do throws(ClientError) {
-            var electd = try Electd(socket: "\(configuration.runtimeDirectory)/electd.sock")
+            var electd = try Electd(socket: configuration.socket)
             return try electd.status()
         } catch {
             return nil

@@ -39,10 +39,11 @@ struct HostSetup: ~Copyable {
     }
 
     static func begin(_ cluster: String, _ options: SetupOptions) throws(Failure) -> HostSetup {
+        let path = try options.file.path()
         let found: Configuration
         do {
             found = try Configuration(
-                readingFrom: options.file.config,
+                readingFrom: path,
                 hostName: options.name,
                 clusterName: cluster
             )

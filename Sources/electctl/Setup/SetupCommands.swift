@@ -225,9 +225,7 @@ struct TokenCommand: ParsableCommand {
     @OptionGroup var file: ConfigurationOption
 
     func run() throws {
-        let configuration: Configuration
-        do { configuration = try file.read() } catch { throw Failure(error) }
-        standardOutput(try Token(of: configuration).text)
+        standardOutput(try Token(of: file.read()).text)
     }
 }
 

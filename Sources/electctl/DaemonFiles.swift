@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A host may run several daemons. The socket and the configuration file are named separately, so a
+// command that uses one while the other is named must check that both belong to the same daemon.
+
+import Config
+import Control
+import ElectClient
+import FoundationEssentials
+import Glibc
+
+extension Configuration {
+    var socket: String { "\(runtimeDirectory)/electd.sock" }
+
+    /// Whether there is evidence that the socket belongs to another daemon. A different path is not
+    /// enough, because `electd --runtime-dir` or a mount may have moved the socket.
+    func isForeign(socket other: String) -> Bool {
+        if Self.isSameFile(other, socket) { return false }
+        let directory = other.lastIndex(of: "/").map { String(other[...$0]) } ?? "./"
+        if Self.isSameFile(directory, runtimeDirectory) { return false }
+        // The status file outlasts its daemon.
+        if unsafe access("\(runtimeDirectory)/status.json", F_OK) == 0 { return true }
+        guard let text = Look.file(directory + "status.json"),
+            let status = try? JSONDecoder().decode(Status.self, from: Data(text.utf8))
+        else { return false }
+        return status.cluster != clusterName
+    }
+
+    /// Refuses the default configuration if the operator has named the socket of another daemon.
+    static func refuseDefault(beside socket: String) throws(Failure) {
+        guard socket != Electd.defaultSocket, let standard = try? Configuration(readingFrom: nil),
+            standard.isForeign(socket: socket)
+        else { return }
+        throw Failure(
+            .usage,
+            "\(socket) is not the socket of \(defaultPath): name the file of that daemon with --config"
+        )
+    }
+
+    private static func isSameFile(_ one: String, _ other: String) -> Bool {
+        var (first, second) = (stat(), stat())
+        guard unsafe stat(one, &first) == 0, unsafe stat(other, &second) == 0 else {
+            return one == other
+        }
+        return (first.st_dev, first.st_ino) == (second.st_dev, second.st_ino)
+    }
+}
