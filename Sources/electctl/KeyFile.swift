@@ -31,7 +31,7 @@ struct KeyFile {
     init(_ setup: Setup?, _ configuration: Configuration?) {
         let configured = configuration?.clusterKeyPath ?? Self.defaultPath
         guard let setup else {
-            self.init(Self.ownCredential ?? configured)
+            self.init(Self.ownCredential ?? configuration?.keySource ?? configured)
             return
         }
         guard setup.key.contains("/credentials/"), setup.key.hasSuffix(".service/cluster.key")
@@ -40,11 +40,30 @@ struct KeyFile {
             isSecret = setup.keyIsCredential ?? isSecret
             return
         }
-        let listed =
-            Look.program("systemctl", "show", "-P", "LoadCredential", "electd.service") ?? ""
-        let source = listed.split(whereSeparator: \.isWhitespace)
-            .first { $0.hasPrefix("cluster.key:") }?.dropFirst("cluster.key:".count)
-        self.init(source.map(String.init) ?? configured, copy: setup.key)
+        let unit = String(setup.key.split(separator: "/").dropLast().last ?? "")
+        self.init(Self.credentialSource(of: unit) ?? configured, copy: setup.key)
+    }
+
+    /// The file that systemd passes to a unit as `cluster.key`. `systemctl show` cannot print it.
+    static func credentialSource(of unit: String) -> String? {
+        Look.program("systemctl", "cat", "--", unit).flatMap(credentialSource(inUnitText:))
+    }
+
+    /// Returns nil if only systemd can tell the path, because it is relative or has a specifier.
+    static func credentialSource(inUnitText text: String) -> String? {
+        var source: Substring?
+        for line in text.split(separator: "\n") {
+            let parts = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+                .map { $0.drop(while: \.isWhitespace) }
+            guard parts.count == 2, parts[0].prefix(while: { !$0.isWhitespace }) == "LoadCredential"
+            else { continue }
+            if parts[1].isEmpty { source = nil }
+            if parts[1].hasPrefix("cluster.key:") {
+                source = parts[1].drop { $0 != ":" }.dropFirst()
+            }
+        }
+        while source?.last?.isWhitespace == true { source?.removeLast() }
+        return source.flatMap { $0.hasPrefix("/") && !$0.contains("%") ? String($0) : nil }
     }
 
     func read() throws(ConfigurationError) -> ClusterKey {
@@ -57,5 +76,17 @@ struct KeyFile {
         guard let resolved = unsafe realpath(path, nil) else { return path }
         defer { unsafe free(resolved) }
         return unsafe String(cString: resolved)
+    }
+}
+
+extension Configuration {
+    /// The file with the cluster key. A credential of `electd.service` comes before `Key=`.
+    var keySource: String {
+        guard runtimeDirectory == SwitchFile.defaultRuntime,
+            unsafe access("/run/systemd/system", F_OK) == 0,
+            let source = KeyFile.credentialSource(of: "electd.service"),
+            unsafe access(source, F_OK) == 0
+        else { return clusterKeyPath }
+        return source
     }
 }

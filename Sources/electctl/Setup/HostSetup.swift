@@ -193,7 +193,7 @@ extension Configuration {
     /// The keys that electd would read; nil if there is no key file.
     func clusterKeys() throws(Failure) -> [ClusterKey]? {
         let passed = unsafe getenv("CREDENTIALS_DIRECTORY").map { unsafe String(cString: $0) }
-        do { return try ClusterKey.all(path: clusterKeyPath, credentialsDirectory: passed) } catch {
+        do { return try ClusterKey.all(path: keySource, credentialsDirectory: passed) } catch {
             if (try? FileIdentity(error.problems[0].place.file)) == nil { return nil }
             throw Failure(error)
         }
