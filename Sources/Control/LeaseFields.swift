@@ -38,6 +38,8 @@ public enum LeasePageLayout {
     public static let clockShiftOffset = 216
     /// The inode again if the shift is valid, 8 bytes. Release 0.1.0 writes neither field.
     public static let shiftNamespaceOffset = 224
+    /// When the daemon last ended for a planned restart, on `CLOCK_BOOTTIME`, 8 bytes.
+    package static let restartedAtOffset = 232
 
     public static let nameLength = 64
     /// The first protected word. The answer is before it.

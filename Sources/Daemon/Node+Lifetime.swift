@@ -92,8 +92,8 @@ extension Node {
         if network.sessions.drops.total > 0 {
             say(.info, "datagrams dropped in this run: \(network.sessions.drops)")
         }
-        guard !lifetime.isRestarting else { return }
         let now = Instant.now()
+        if lifetime.isRestarting { return reporter.publisher.noteRestart(at: now) }
         reporter.publisher.close(status(at: now), at: now)
     }
 

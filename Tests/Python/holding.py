@@ -76,6 +76,22 @@ def a_restart_is_no_loss():
         operator.join()
 
 
+def a_crash_is_a_loss_at_once():
+    """a job has the whole rest of the lease to stop after a crash, even if a planned restart came before"""
+    with leading() as (_, host), electd.Hold() as hold:
+        expect(hold.next(PATIENCE).state == "held", "not held")
+        host.send(signal.SIGUSR1)
+        host.ended()
+        began = electd.now()
+        host.start()
+        eventually("the next run", lambda: (page := host.page()) and page.written_at > began)
+        expect(hold.next(1.5) is None, "a notice after the restart")
+        host.kill()
+        # Most of the 30 s of the grace are left, so a hold that waits for their end is too late here.
+        notice = hold.next(5)
+        expect(notice and notice.state == "lost", f"{notice}")
+
+
 def a_child_neither_keeps_nor_ends_a_hold():
     """a child's `close` leaves its parent's hold, and a pool does not delay a hand-over"""
     with leading() as (_, host), electd.Hold() as hold:
@@ -207,6 +223,7 @@ def never_mixes_two_answers():
 CASES = [
     a_hung_daemon_is_noticed,
     a_restart_is_no_loss,
+    a_crash_is_a_loss_at_once,
     a_child_neither_keeps_nor_ends_a_hold,
     closing_ends_the_loop_of_a_thread,
     values_and_errors_cross_processes,

@@ -231,7 +231,7 @@ class _Watch:
 
 
 class _Claim:
-    """A hold from its first call until `lost` or `let_go`. It outlasts a restart of electd that keeps the lease."""
+    """A hold from its first call until `lost` or `let_go`. It outlasts a planned restart of electd."""
 
     def __init__(self, path: str, page: _page.Page):
         self._path = path
@@ -241,6 +241,8 @@ class _Claim:
         self._answer: Optional[_page.Answer] = None
         # Whether electd has replied on the present connection.
         self._is_confirmed = False
+        # The last planned restart before that reply.
+        self._restarted_at = 0
         self.has_ended = False
 
     def end(self) -> None:
@@ -290,6 +292,8 @@ class _Claim:
             raise
         if reply is None:
             return None
+        if not self._is_confirmed and (answer := self._page.read()):
+            self._restarted_at = answer.restarted_at
         self._is_confirmed = True
         return Notice(
             reply["state"],
@@ -305,6 +309,8 @@ class _Claim:
             return math.inf
         if (answer.role, answer.epoch) != (_page.LEADER, notice.epoch):
             return 0
+        if not self._is_confirmed and answer.restarted_at == self._restarted_at:
+            return 0  # electd has crashed, and the job may need the whole rest of the lease to stop
         # Without electd no renewal is under way, so the job gets the same time to stop as that of `electctl run`.
         warning = 0 if self._is_confirmed else (answer.valid_until - answer.written_at) // 3
         return (answer.valid_until - warning - now()) / 1e9
@@ -364,9 +370,9 @@ class Hold(_Holder):
                 stop()
                 hold.let_go()
 
-    `lost` comes at the end of the lease at the latest, even if electd is dead or hangs. A restart of electd
-    that keeps the lease causes no notice. The claim does not extend the lease, and `stop` takes time: check a
-    `Lease` right before each action of the leader.
+    `lost` comes at once if electd crashes, and at the end of the lease if it hangs. A planned restart of electd
+    causes no notice if it ends while a third of the lease is left. The claim does not extend the lease, and `stop`
+    takes time: check a `Lease` right before each action of the leader.
 
     One thread reads the notices; any thread may call `let_go` and `close`. A forked child neither keeps nor ends
     the claim of its parent. electd elects a host, so all holds on that host get `held`.

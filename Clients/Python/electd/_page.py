@@ -27,6 +27,7 @@ class Answer(NamedTuple):
     epoch: int
     valid_until: int
     written_at: int
+    restarted_at: int
 
 
 class Page:
@@ -94,7 +95,7 @@ class _Mapping:
             _fence()
             role = self._halves[3]
             *boot, epoch, _, valid_until, written_at = self._words[2:8]
-            namespace, offset, offset_of = self._words[26:29]
+            namespace, offset, offset_of, restarted_at = self._words[26:30]
             _fence()
             if sequence == self._halves[2] and not sequence & 1:
                 break
@@ -108,7 +109,7 @@ class _Mapping:
         knows_offsets = offset_of == namespace and self._offset is not None
         if offset != self._offset if knows_offsets else namespace != self._namespace:
             raise _OtherClock
-        return Answer(role, epoch, valid_until, written_at)
+        return Answer(role, epoch, valid_until, written_at, restarted_at)
 
 
 def _fence() -> None:

@@ -123,6 +123,13 @@ struct LeasePage: ~Copyable {
         SharedMapping.fence(.sequentiallyConsistent)
     }
 
+    /// The lease stays. A program that loses its connection can tell this from a crash.
+    func noteRestart(at now: Instant) {
+        let odd = beginWriting()
+        mapping.store64(UInt64(now), at: LeasePageLayout.restartedAtOffset, .relaxed)
+        mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)
+    }
+
     /// The daemon stops, and readers must open the file again.
     mutating func close(after answer: Answer, at now: Instant) {
         var over = answer

@@ -119,6 +119,8 @@ struct Publisher: ~Copyable {
         }
     }
 
+    func noteRestart(at now: Instant) { page.noteRestart(at: now) }
+
     mutating func close(_ status: Status, at now: Instant) {
         page.close(after: published, at: now)
         published = .unsure
