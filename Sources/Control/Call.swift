@@ -58,6 +58,7 @@ extension ControlError {
 package enum AnyCall {
     case request(Call)
     case setReady(SetReady, oneway: Bool)
+    case keepHold(oneway: Bool)
 }
 
 /// Parses calls. Use one decoder for each connection.
@@ -78,6 +79,8 @@ public struct CallDecoder {
         case .request(let call): return call
         case .setReady(_, let oneway):
             throw CallFault(error: .methodNotFound(SetReady.method), oneway: oneway)
+        case .keepHold(let oneway):
+            throw CallFault(error: .methodNotFound(KeepHoldReply.method), oneway: oneway)
         }
     }
 
@@ -110,6 +113,10 @@ private func parse(_ message: [UInt8]) throws(CallFault) -> AnyCall {
     do {
         if head.method == SetReady.method {
             return .setReady(try SetReady(parsing: data), oneway: oneway)
+        }
+        if head.method == KeepHoldReply.method {
+            try demandNoParameters(in: data)
+            return .keepHold(oneway: oneway)
         }
         let method = try findMethod(head)
         return .request(Call(try request(method, data), more: head.more ?? false, oneway: oneway))

@@ -112,6 +112,10 @@ func request(_ method: Method, _ message: Data) throws(ControlError) -> Request 
     }
 }
 
+func demandNoParameters(in message: Data) throws(ControlError) {
+    _ = try Parameters(message, names: [])
+}
+
 extension SetReady {
     init(parsing message: Data) throws(ControlError) {
         let given = try Parameters(message, names: ["name", "ready", "reason", "for_ms"])

@@ -10,6 +10,7 @@ extension Node: ControlHost {
     var name: String { me.name }
     var sequence: UInt64 { reporter.sequence }
     var holdLimit: Span { settings.holdLimit }
+    var publishedAt: Instant { reporter.publisher.writtenAt }
     var isStopping: Bool { lifetime.isStopping }
     var handsOver: Bool { isStopping || replica.handsOver }
     /// Looks at the file once a millisecond at most, because programs may call more often.

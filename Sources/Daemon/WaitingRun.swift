@@ -99,6 +99,7 @@ extension WaitingRun: ControlHost {
     var sequence: UInt64 { 0 }
     var handsOver: Bool { false }
     var holdLimit: Span { .zero }
+    var publishedAt: Instant { since }
     var isStopping: Bool { false }
     var unitsMayRun: Bool { false }
     var hasFailedDemotion: Bool { false }

@@ -51,7 +51,8 @@ struct ControlErrorTests {
                 .compactMap { $0.split(separator: " ")[1].split(separator: "(").first }
                 .map { "\(interface.rawValue).\($0)" }
         }
-        #expect(Set(described) == Set(Method.allCases.map(\.rawValue) + [SetReady.method]))
+        let served = Method.allCases.map(\.rawValue) + [SetReady.method, KeepHoldReply.method]
+        #expect(Set(described) == Set(served))
     }
 
     @Test("each error that scripts must distinguish has its own exit status")

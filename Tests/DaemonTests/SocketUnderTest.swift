@@ -26,6 +26,7 @@ final class SocketUnderTest: ControlHost {
     /// Whether this host is about to give up leadership.
     var handsOver = false
     var holdLimit = Span.milliseconds(5000)
+    var publishedAt = Instant.now()
     var isStopping = false
     var unitsMayRun = false
     var hasFailedDemotion = false

@@ -17,7 +17,7 @@ struct Publisher: ~Copyable {
     private var page: LeasePage
     private var files = StatusFile()
     private(set) var published: Answer
-    private var writtenAt = Instant.zero
+    private(set) var writtenAt = Instant.zero
     private var renewedAt = Instant.zero
     private var filesWrittenAt = Instant.zero
     private(set) var trouble: SystemError?

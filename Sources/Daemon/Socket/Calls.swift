@@ -46,7 +46,7 @@ extension ControlServer {
             connection.waitsFor = .events
             say(snapshot(at: now), to: connection)
         case .hold:
-            connection.waitsFor = .hold(.waiting)
+            (connection.waitsFor, connection.holding) = (.hold, .waiting)
             updateHolds(at: now)
         case .transfer(let asked):
             guard allows(connection, unless: asked.to.flatMap(HostName.objection)) else { return }

@@ -15,7 +15,9 @@ final class Connection {
         case leader(WaitLeader, until: Instant?)
         case events
         /// See Holds.swift.
-        case hold(HoldPhase)
+        case hold
+        /// See KeptHold.swift.
+        case holdNews
         case command(PendingCommand)
         /// Waits for the result of a measurement.
         case findings(until: Instant, reply: () -> [UInt8])
@@ -26,6 +28,9 @@ final class Connection {
     let user: UInt32?
     let stream: UnixStream
     var waitsFor = Wait.none
+    /// Nil unless the program holds the leadership, or waits for it.
+    var holding: HoldPhase?
+    var kept = KeptHold()
     var isOneway = false
     var inputHasEnded = false
     var isEnding = false
@@ -67,8 +72,7 @@ final class Connection {
         let unread = unreadSince.map { $0 + Self.patience }
         return switch waitsFor {
         case .none: isEnding ? unread : earlier(unread, incompleteSince.map { $0 + Self.patience })
-        case .events: unread
-        case .hold(let phase): earlier(unread, phase.until)
+        case .events, .hold, .holdNews: unread
         case .leader(_, let until): earlier(unread, until)
         case .command(let command): earlier(unread, command.until)
         case .findings(let until, _): earlier(unread, until)

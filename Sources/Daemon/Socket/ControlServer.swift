@@ -77,7 +77,7 @@ final class ControlServer {
 
     var deadline: Instant? {
         let own = earlier(earlier(acceptAgainAt, holdersReturnBy), unitsWait?.lookAt)
-        return connections.reduce(own) { earlier($0, $1.deadline) }
+        return connections.reduce(own) { earlier($0, earlier($1.deadline, $1.holding?.until)) }
     }
 
     func handle(_ ready: Ready) {
@@ -143,8 +143,6 @@ final class ControlServer {
                 continue
             }
             switch connection.waitsFor {
-            // `updateHolds` handles programs that do not let go in time.
-            case .hold: continue
             case .none:
                 // The previous call may have been oneway, and then nothing would close the connection.
                 (connection.isEnding, connection.isOneway) = (true, false)
@@ -217,6 +215,9 @@ final class ControlServer {
             case .call(.setReady(let call, let isOneway)):
                 connection.isOneway = isOneway
                 setReady(call, of: connection)
+            case .call(.keepHold(let isOneway)):
+                connection.isOneway = isOneway
+                keepHold(of: connection)
             case .call(.request(let call)):
                 begin(call, of: connection)
             case .fault(let error, let isOneway):
@@ -305,6 +306,9 @@ protocol ControlHost: AnyObject {
     var handsOver: Bool { get }
 
     var holdLimit: Span { get }
+
+    /// When the lease page was last written.
+    var publishedAt: Instant { get }
 
     var isStopping: Bool { get }
 

@@ -68,7 +68,9 @@ extension ControlServer {
         if let end = holdersReturnBy, end <= now { holdersReturnBy = nil }
         let mayReturn = holdersReturnBy != nil
         let hasClaims = connections.contains { $0.holding != nil }
-        guard isHeld || hasClaims || mayReturn || unitsWait != nil || host.unitsMayRun else { return }
+        guard isHeld || hasClaims || mayReturn || unitsWait != nil || host.unitsMayRun else {
+            return
+        }
         let answer = host.leader(at: now)
         let epoch = answer.role == .leader ? answer.epoch : nil
         if epoch != nil, !isHeld, !jobsMustEnd, hasClaims {
@@ -82,6 +84,7 @@ extension ControlServer {
             if let next = next(after: phase, epoch, mustEnd, at: now) {
                 enter(next, connection, answer)
             }
+            tellKeptHold(connection, answer, at: now)
         }
         let isHeld = mayReturn || unitsHold || holders > 0
         if isHeld != self.isHeld { tellHost(isHeld) }
@@ -154,6 +157,11 @@ extension ControlServer {
                     + "continuing the hand-over"
             )
         }
+        connection.holding = phase.epoch == nil ? nil : phase
+        guard case .hold = connection.waitsFor else {
+            if connection.holding == nil { connection.kept.lostEpoch = epoch }
+            return
+        }
         var reply = HoldReply(
             .held,
             epoch: epoch,
@@ -161,7 +169,6 @@ extension ControlServer {
             validUntil: answer.validUntil,
             letGoBy: phase.until.map(UInt64.init)
         )
-        connection.waitsFor = .hold(phase)
         switch phase {
         case .held: say(reply.reply(continues: true), to: connection)
         case .lettingGo:
@@ -172,12 +179,5 @@ extension ControlServer {
             (reply.state, reply.validUntil) = (.lost, 0)
             finish(connection, reply.reply())
         }
-    }
-}
-
-extension Connection {
-    fileprivate var holding: HoldPhase? {
-        if case .hold(let phase) = waitsFor { return phase }
-        return nil
     }
 }
