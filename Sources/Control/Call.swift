@@ -161,6 +161,12 @@ public struct FrameSplitter {
     /// The first byte that has not been returned; nil if there is none.
     public var first: UInt8? { isEmpty ? nil : bytes[start] }
 
+    /// Whether the bytes that have not been returned end with `}` and a line break.
+    package var endsWithLine: Bool {
+        let rest = bytes[start...].reversed()
+        return ["\n}", "\n\r}"].contains { rest.starts(with: $0.utf8) }
+    }
+
     public mutating func append(_ more: ArraySlice<UInt8>) {
         makeRoom()
         bytes.append(contentsOf: more)

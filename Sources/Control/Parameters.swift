@@ -17,20 +17,46 @@ private struct Parameters {
         init(from decoder: any Decoder) throws { fields = try decoder.container(keyedBy: Key.self) }
     }
 
-    private struct Envelope: Decodable {
-        let parameters: Object?
-    }
-
     private let fields: KeyedDecodingContainer<Key>?
 
     /// Other names are errors: a misspelled `timeot_ms` must not mean "wait forever".
     init(_ message: Data, names: [String]) throws(ControlError) {
-        guard let envelope = try? JSONDecoder().decode(Envelope.self, from: message) else {
+        let top: KeyedDecodingContainer<Key>
+        do {
+            top = try JSONDecoder().decode(Object.self, from: message).fields
+            fields = try top.decodeIfPresent(Object.self, forKey: Key(stringValue: "parameters"))?
+                .fields
+        } catch {
             throw .invalidParameter("parameters")
         }
-        fields = envelope.parameters?.fields
+        let misplaced = top.allKeys.filter { isMisplaced($0, in: top, names) }
+        if let key = misplaced.map(\.stringValue).min() {
+            throw .malformed(
+                """
+                \(key.quoted) is not a key of a call, and electd would ignore it: put all parameters into an \
+                object with the key "parameters"
+                """
+            )
+        }
         let unknown = fields?.allKeys.map(\.stringValue).filter { !names.contains($0) }
         if let first = unknown?.min() { throw .invalidParameter(first) }
+    }
+
+    /// Whether a key beside `parameters` was meant to be a parameter, or to contain them. Without
+    /// them, WaitLeader would succeed on any host. Other keys, such as `id`, are ignored.
+    private func isMisplaced(_ key: Key, in top: KeyedDecodingContainer<Key>, _ names: [String])
+        -> Bool
+    {
+        func isName(_ key: Key) -> Bool { names.contains(key.stringValue.lowercased()) }
+        if isName(key) { return fields?.contains(key) != true }
+        guard !names.isEmpty, fields?.allKeys.isEmpty ?? true else { return false }
+        let isForParameters = ["param", "arg"].contains(
+            where: key.stringValue.lowercased().hasPrefix
+        )
+        if let inner = try? top.decode(Object.self, forKey: key).fields.allKeys {
+            return inner.contains { isForParameters || isName($0) }
+        }
+        return isForParameters && (try? top.nestedUnkeyedContainer(forKey: key).isAtEnd) == false
     }
 
     /// Returns nil if the parameter is missing or null.

@@ -119,6 +119,9 @@ struct WaitLeaderCommand: ParsableCommand {
         discussion: """
             It does not poll: electd reports the change. If electd does not run yet, it waits for that \
             too. Write times as 1500ms, 2s or 5min.
+
+            A job that starts after this command continues when the leadership ends. To stop it in time, \
+            use 'electctl run -- JOB' instead.
             """
     )
 

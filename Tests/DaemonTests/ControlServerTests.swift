@@ -130,6 +130,49 @@ struct ControlServerTests {
         #expect(server.control?.count == 0)
     }
 
+    @Test("a call that ends with a line break gets the reason soon", arguments: ["\n", "\r\n"])
+    func lineBreak(ending: String) throws {
+        let server = try SocketUnderTest()
+        let caller = try server.connect()
+        let line = #"{"method":"io.electd.GetLeader"}"# + ending
+        try caller.send(line)
+        try caller.send("\0")
+        #expect(try caller.replies().first?.contains("follower") == true)
+        #expect(server.control?.deadline == nil)
+        try caller.send(line)
+        server.control?.expire(at: .now() + .seconds(1))
+        #expect(try caller.replies().first?.contains("ends with a line break") == true)
+    }
+
+    @Test(
+        "parameters in a wrong place are refused with the cause",
+        arguments: [
+            #""params":{"kind":"self"}"#, #""Parameters":{"Kind":"self"}"#, #""kind":"self""#,
+            #""Kind":"self""#, #""data":{"kind":"self"}"#, #""params":["self"]"#,
+            #""args":{"self":true}"#, #""parameters":{"timeout_ms":5},"kind":"self""#,
+            #""parameters":{},"params":{"kind":"self"}"#,
+        ]
+    )
+    func misplaced(keys: String) throws {
+        let caller = try SocketUnderTest().connect()
+        try caller.send(#"{"method":"io.electd.WaitLeader",\#(keys)}"# + "\0")
+        #expect(try caller.replies().first?.contains("put all parameters into") == true)
+    }
+
+    @Test(
+        "other keys of a call are ignored",
+        arguments: [
+            #""id":7,"jsonrpc":"2.0""#, #""params":{}"#, #""params":[]"#, #""params":null"#,
+            #""trace":{"id":"a"}"#, #""parameters":{"kind":"any"},"trace":{"host":"a"}"#,
+            #""parameters":{"kind":"any"},"kind":"any""#,
+        ]
+    )
+    func harmless(keys: String) throws {
+        let caller = try SocketUnderTest().connect()
+        try caller.send(#"{"method":"io.electd.WaitLeader",\#(keys)}"# + "\0")
+        #expect(try caller.replies().first?.contains(#""role":"follower""#) == true)
+    }
+
     @Test("without permission every change is refused and nothing happens")
     func noRight() throws {
         let server = try SocketUnderTest(mayChange: false)

@@ -37,7 +37,9 @@ final class Connection {
     var isClosed = false
     var interest = Interest.readable
     private(set) var unreadSince: Instant?
-    private(set) var incompleteSince: Instant?
+    private var incompleteSince: Instant?
+    /// When a line break arrived as the last byte of an incomplete call.
+    private var lineEndedAt: Instant?
 
     private var splitter = FrameSplitter()
     private var decoder = CallDecoder()
@@ -47,6 +49,8 @@ final class Connection {
     /// With more unread bytes, the connection is closed.
     static let outputMax = 256 << 10
     static let patience = Span.seconds(10)
+    /// Some encoders end JSON with a line break, and the program writes the NUL right after that.
+    private static let patienceAfterLine = Span.seconds(1)
 
     init(token: UInt64, user: UInt32?, stream: consuming UnixStream) {
         self.token = token
@@ -71,12 +75,28 @@ final class Connection {
     var deadline: Instant? {
         let unread = unreadSince.map { $0 + Self.patience }
         return switch waitsFor {
-        case .none: isEnding ? unread : earlier(unread, incompleteSince.map { $0 + Self.patience })
+        case .none: isEnding ? unread : earlier(unread, incompleteUntil)
         case .events, .hold, .holdNews: unread
         case .leader(_, let until): earlier(unread, until)
         case .command(let command): earlier(unread, command.until)
         case .findings(let until, _): earlier(unread, until)
         }
+    }
+
+    private var incompleteUntil: Instant? {
+        earlier(
+            incompleteSince.map { $0 + Self.patience },
+            lineEndedAt.map { $0 + Self.patienceAfterLine }
+        )
+    }
+
+    /// The error for a call that is still incomplete at the deadline.
+    var incompleteCall: ControlError {
+        .malformed(
+            splitter.endsWithLine
+                ? "the call ends with a line break: end it with a NUL byte instead"
+                : "the call was incomplete after 10 seconds: send it in one piece, with a NUL byte at the end"
+        )
     }
 
     /// Whether to read from the program: not while its last message is waiting.
@@ -103,9 +123,10 @@ final class Connection {
             guard let frame = try splitter.next() else {
                 try checkRest()
                 incompleteSince = splitter.isEmpty ? nil : incompleteSince ?? now
+                lineEndedAt = splitter.endsWithLine ? now : nil
                 return .nothing
             }
-            incompleteSince = nil
+            (incompleteSince, lineEndedAt) = (nil, nil)
             do throws(CallFault) {
                 return .call(try decoder.decodeAny(frame))
             } catch {

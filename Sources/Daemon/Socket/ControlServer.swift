@@ -146,7 +146,7 @@ final class ControlServer {
             case .none:
                 // The previous call may have been oneway, and then nothing would close the connection.
                 (connection.isEnding, connection.isOneway) = (true, false)
-                say(ControlError.malformed(Self.incompleteCallText).reply(), to: connection)
+                say(connection.incompleteCall.reply(), to: connection)
             case .findings(_, let reply): finish(connection, reply())
             case .command(let command):
                 guard case .postponed(let refusal) = command.stage else { fallthrough }
@@ -156,10 +156,6 @@ final class ControlServer {
             }
         }
     }
-
-    private static let incompleteCallText = """
-        the call was incomplete after 10 seconds: send it in one piece, with a NUL byte at the end
-        """
 
     private static let timedOutText = """
         timed out: see 'electctl status', or use a longer timeout
