@@ -141,7 +141,7 @@ def values_and_errors_cross_processes():
 
 
 def works_with_asyncio():
-    """cancelled waits leave nothing behind, and the task of the README ends before the hand-over"""
+    """cancelled waits leave nothing behind, and the task of the README lets go when it fails or at a hand-over"""
     example = {}
     exec(re.findall(r"```python\n(.*?)```", (ROOT / "Clients/Python/README.md").read_text(), re.S)[2], example)
 
@@ -151,6 +151,13 @@ def works_with_asyncio():
             with raises(asyncio.TimeoutError):
                 await asyncio.wait_for(aio.wait_leader("not_self"), 0.01)
         expect(len(os.listdir("/proc/self/fd")) <= before[0] and threading.active_count() <= before[1], "a leak")
+
+        async def fail(_):
+            raise KeyError
+
+        with raises(KeyError):
+            await example["lead"](fail)
+        eventually("the end of the hold", lambda: "\nelectd_job_running 0" in host.electctl("metrics")[1])
         seen = asyncio.Queue()
 
         async def work(epoch):
