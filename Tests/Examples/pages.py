@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The examples of the manual pages, of README.md and of ElectClient's first page, as a reader copies them."""
 
+import json
 import pathlib
 import re
 
@@ -21,6 +22,12 @@ def examples():
 def listings(text):
     """The code blocks of AsciiDoc: the lines between two lines of four hyphens."""
     return re.findall(r"(?ms)^----\n(.*?)^----$", text)
+
+
+def exchanges(text):
+    """The calls in the text of electd-socket(7), each with its reply. Omitted objects and arrays are empty."""
+    pairs = [block[2:].split("\n< ") for block in listings(text) if block.startswith("> ")]
+    return [(json.loads(call), json.loads(re.sub(r"(?<=[{\[])\.\.\.", "", reply))) for call, reply in pairs]
 
 
 def indented(text):

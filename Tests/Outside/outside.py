@@ -10,9 +10,10 @@ import cases
 import checks
 import fencing
 import serving
+import socket_clients
 import table
 import watching
 
 if __name__ == "__main__":
-    parts = [checks, serving, watching, balancing, browsing, table, fencing]
+    parts = [checks, serving, watching, balancing, browsing, socket_clients, table, fencing]
     sys.exit(cases.run([case for part in parts for case in part.CASES]))

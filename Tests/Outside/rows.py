@@ -16,6 +16,7 @@ from servers import ROOT, ask, pages
 
 import checks
 import serving
+import socket_clients
 
 HERE = pathlib.Path(__file__).parent
 
@@ -52,6 +53,9 @@ def local_rows(host, inside, stack):
     def swift(call):
         return program(pathlib.Path(os.environ["ELECTD_HTTP"]).with_name("swift-reader"), call)
 
+    def client(command):
+        return socket_clients.Output(start(*command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)).works
+
     def example(beginning):
         text = next(text for page, text in pages.examples() if page == "electd-status.5" and text.startswith(beginning))
         return text.replace("/run/electd", str(host.runtime))
@@ -72,6 +76,7 @@ def local_rows(host, inside, stack):
     subprocess.run(["gcc", "-I", ROOT / "Packaging/dev", HERE / "reader.c", "-o", place / "reader"], check=True)
     return [
         Row("socket", python("socket")),
+        *(Row(name, client(command)) for name, command in socket_clients.commands(place).items()),
         Row("status.json", python("status.json")),
         Row("status.env", python("command", "sh", "-c", example("#!/bin/sh")), pause=0.2),
         Row("lease page", python("page"), is_steady=True),

@@ -46,6 +46,9 @@ if wanted the_page_ every_answer_is_true; then
     Packaging/need.sh chromium chromium-driver gcc iproute2 nftables openssl util-linux
     unpack sbin/nginx nginx
 fi
+if wanted a_late_reply_ every_answer_is_true; then
+    Packaging/need.sh golang-go nodejs
+fi
 if wanted a_textfile_; then
     unpack bin/prometheus-node-exporter prometheus-node-exporter
 fi

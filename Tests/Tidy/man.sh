@@ -307,10 +307,8 @@ section man/electd.8 SIGNALS | tags | tr -s ' ' '\n' | sed '/^$/d' >"$work/page"
 code Daemon | sed -n 's/.*signalNumbers = \[\(.*\)\]/\1/p' | tr -d ' ' | tr , '\n' >"$work/code"
 same "man/electd.8: signals"
 
-between man/electd.8 methods | tags | tr -d ' ' >"$work/page"
-type Control Method | sed -n 's/^ *case [A-Za-z]* = "\(.*\..*\)"$/\1/p' >"$work/code"
-code Control | sed -n 's/.* static let method = "\(.*\)"$/\1/p' >>"$work/code"
-same "man/electd.8: methods"
+python3 -B Tests/Tidy/socket_page.py >"$work/said" 2>&1 || echo "socket_page.py fails" >>"$work/said"
+silent "man/electd-socket.7: methods and errors"
 
 columns man/electctl.1 kinds 1 >"$work/page"
 {

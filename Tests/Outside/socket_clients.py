@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The clients of electd-socket(7). Each prints `working …` when its work starts, and `stopped` when it has ended."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import time
+
+from servers import SERVERS, Cluster, eventually, expect, pages
+
+
+def commands(directory):
+    """The command of each client, by its name. `ELECTD_CLIENT` is the shell command of one more."""
+    for file, beginning in (("client.go", "package main"), ("client.js", "const net")):
+        found = (text for page, text in pages.examples() if page == "electd-socket.7" and text.startswith(beginning))
+        (directory / file).write_text(next(found))
+    build = ["env", f"GOCACHE={SERVERS}/go", "CGO_ENABLED=0", "go", "build", "client.go"]
+    subprocess.run(build, cwd=directory, check=True)
+    own = {"ELECTD_CLIENT": ["sh", "-c", f"exec {line}"]} if (line := os.environ.get("ELECTD_CLIENT")) else {}
+    return {"Go KeepHold": [directory / "client"], "Node KeepHold": ["node", directory / "client.js"], **own}
+
+
+class Output:
+    """The lines of a client. They are read at each question, so the answer is never older than the question."""
+
+    def __init__(self, process):
+        self._pipe, self._text = process.stdout, b""
+        os.set_blocking(self._pipe.fileno(), False)
+
+    def lines(self):
+        self._text += self._pipe.read() or b""
+        return self._text.decode().splitlines()
+
+    def works(self):
+        return any(line.startswith("working") for line in self.lines()[-1:])
+
+
+def a_late_reply_starts_no_work():
+    """a client that reads `held` after the leadership has moved on does not work, and later works without a break"""
+    with Cluster(os.environ["ELECTD_PROGRAMS"], election="Lease=2s\n[Node]\nHoldLimit=3s") as cluster:
+        leader = cluster.start()
+        host = cluster.others(leader)[0]
+
+        def transfer(to):
+            eventually("the transfer", lambda: host.electctl("transfer", "--to", to.name, "--wait")[0] == 0)
+
+        for name, command in commands(cluster.directory).items():
+            names = {**os.environ, "ELECTD_SOCKET": str(host.socket)}
+            with contextlib.ExitStack() as stack:
+                client = stack.enter_context(subprocess.Popen(command, env=names, stdout=subprocess.PIPE))
+                stack.callback(client.kill)
+                output = Output(client)
+                transfer(host)
+                eventually(f"{name} works", output.works)
+                transfer(leader)
+                expect(not output.works(), f"the hand-over did not wait for {name}")
+                # The client connects again, and waits.
+                time.sleep(1)
+                client.send_signal(signal.SIGSTOP)
+                before = len(output.lines())
+                transfer(host)
+                expect("\nelectd_job_running 1" in host.electctl("metrics")[1], f"no reply waits for {name}")
+                transfer(leader)
+                client.send_signal(signal.SIGCONT)
+                time.sleep(1)
+                transfer(host)
+                eventually(f"{name} works again", output.works)
+                time.sleep(3)
+                seen = output.lines()[before:]
+                expect(seen == [f"working under epoch {host.page().epoch}"], f"{name} says {seen}")
+            transfer(leader)
+
+
+CASES = [a_late_reply_starts_no_work]
