@@ -41,7 +41,6 @@ test-all: lint test explore simulate proof model-small test-outside test-package
 build: $(DAEMON) release-electd-switch release-electsim ## electd, electctl, electd-switch and electsim into .build/release
 
 http: needs ## electd-http into HTTP/.build/release
-	@Packaging/need.sh libcurl4-openssl-dev
 	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product electd-http
 
 deb: build ## Debian packages into dist/

@@ -4,13 +4,12 @@
 import PackageDescription
 
 // A separate package, so that building electd does not build an HTTP server.
-// It uses FlyingFox because that library has no dependencies.
 let package = Package(
     name: "electd-http",
     dependencies: [
         .package(name: "electd", path: ".."),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        .package(url: "https://github.com/swhitty/FlyingFox", from: "0.27.1"),
+        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     ],
     targets: [
         .executableTarget(
@@ -18,18 +17,16 @@ let package = Package(
             dependencies: [
                 .product(name: "ElectClient", package: "electd"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "FlyingFox", package: "FlyingFox"),
-                .product(name: "FlyingSocks", package: "FlyingFox"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
             ],
             resources: [.embedInCode("page.html")],
             swiftSettings: [
                 .enableUpcomingFeature("ExistentialAny"),
                 .enableUpcomingFeature("InternalImportsByDefault"),
-                .enableExperimentalFeature("Extern"),
                 .treatAllWarnings(as: .error),
-            ],
-            // See Connections.swift.
-            linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=accept"])]
+            ]
         ),
         .executableTarget(
             name: "swift-reader",

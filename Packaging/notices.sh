@@ -30,7 +30,12 @@ done
 title "BoringSSL with fiat-crypto (Apache-2.0) and XKCP (CC0-1.0), as parts of swift-crypto"
 grep -rh '^// Copyright' .build/checkouts/swift-crypto/Sources/CCryptoBoringSSL | cut -c4- | LC_ALL=C sort -u
 
-if [ -d HTTP/.build/checkouts/FlyingFox ]; then
-    title "FlyingFox, in electd-http"
-    cat HTTP/.build/checkouts/FlyingFox/LICENSE*
+if [ -d HTTP/.build/checkouts/swift-nio ]; then
+    for package in swift-nio swift-atomics swift-collections; do
+        title "$package, in electd-http"
+        cat "HTTP/.build/checkouts/$package/LICENSE.txt"
+    done
+    cat HTTP/.build/checkouts/swift-nio/NOTICE.txt
+    title "llhttp, as a part of swift-nio"
+    cat HTTP/.build/checkouts/swift-nio/Sources/CNIOLLHTTP/LICENSE
 fi

@@ -8,6 +8,7 @@ import os
 import pathlib
 import signal
 import socket
+import threading
 import time
 
 from servers import CONTAINER, Site, eventually, expect
@@ -115,6 +116,77 @@ def survives_its_file_limit():
                 expect(answer and answer[0] == 200, f"{path} beside {request}: {answer}")
 
 
+def odd_requests_are_answered():
+    """a request may have 16 KiB and no more, may be followed by others, and may end the input"""
+    with Site() as site:
+
+        def statuses(request):
+            with socket.create_connection(("127.0.0.1", site.port(site.leader)), 30) as one:
+                one.sendall(request)
+                one.shutdown(socket.SHUT_WR)
+                with one.makefile("rb") as lines:
+                    return [int(line.split()[1]) for line in lines if line.startswith(b"HTTP/")]
+
+        start = b"GET /leader HTTP/1.1\r\n"
+        for request, wanted in (
+            ((start + b"X: ").ljust(16380, b"a") + b"\r\n\r\n", [200]),
+            ((start + b"X: ").ljust(16385, b"a"), [431]),
+            ((start + b"X:").ljust(16385), [431]),
+            ((start + b"Content-Length: 99999\r\n\r\n").ljust(16385), [431]),
+            (start + b"Content-Length: -1\r\n\r\n", [400]),
+            ((b"GET /livez HTTP/1.1\r\n\r\n" + start + b"\r\n") * 5, [200] * 10),
+            (b"OPTIONS * HTTP/1.0\r\n\r\n", [200]),
+            (b"GET /leader HTTP/1.0\n\n", [200]),
+            (b"GET http://db1/follower HTTP/1.0\r\n\r\n", [503]),
+            (b"GET //follower HTTP/1.0\r\n\r\n", [404]),
+        ):
+            expect((seen := statuses(request)) == wanted, f"{request[:60]}: {seen[:9]} of {len(seen)}")
+
+
+def endless_requests_delay_no_check():
+    """beside 100 clients with endless heads, bodies or requests, each check is answered, and memory returns"""
+    start = b"GET /leader HTTP/1.1\r\n"
+    floods = [
+        (start + b"X: ", b"a"),
+        (start, b"a:1\r\n"),
+        (b"", b"\r\n"),
+        (start + b"Transfer-Encoding: chunked\r\n\r\n", b"1\r\na\r\n"),
+        (b"", start + b"\r\n"),
+    ]
+    with Site() as site:
+        port, is_over = site.port(site.leader), threading.Event()
+
+        def memory(field):
+            text = pathlib.Path(f"/proc/{site.servers[site.leader].pid}/status").read_text()
+            return int(text.split(f"{field}:")[1].split()[0]) / 1024
+
+        def flood(first, rest):
+            while not is_over.wait(0.01):
+                with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1) as one:
+                    one.sendall(first)
+                    while not is_over.is_set():
+                        one.sendall(rest * 4096)
+
+        before, times = memory("VmRSS"), []
+        clients = [threading.Thread(target=flood, args=floods[number % len(floods)]) for number in range(100)]
+        for client in clients:
+            client.start()
+        try:
+            end = time.monotonic() + 3
+            while (began := time.monotonic()) < end:
+                answer = site.ask(site.leader, "/leader")
+                expect(answer and '"role"' in answer[2], f"a check gets {answer}")
+                times.append(time.monotonic() - began)
+        finally:
+            is_over.set()
+            for client in clients:
+                client.join()
+        eventually("the memory returns", lambda: memory("VmRSS") < before + 16)
+        print(f"   {len(times)} checks, slowest {max(times) * 1000:.0f} ms; RSS {before:.0f} MiB before, ", end="")
+        print(f"{memory('VmHWM'):.0f} at most, {memory('VmRSS'):.0f} after", flush=True)
+        expect(memory("VmHWM") < 128, "more than half of the unit's MemoryMax=")
+
+
 def ends_as_process_one():
     """SIGTERM ends electd-http in a container"""
     with Site() as site:
@@ -130,5 +202,7 @@ CASES = [
     events_begin_with_the_present,
     checks_do_not_wait_for_electd,
     survives_its_file_limit,
+    odd_requests_are_answered,
+    endless_requests_delay_no_check,
     ends_as_process_one,
 ]

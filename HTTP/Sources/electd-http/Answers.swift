@@ -2,6 +2,7 @@
 
 import ElectClient
 import Foundation
+import NIOCore
 
 /// A question to electd that an HTTP client can ask.
 enum Question: Hashable {
@@ -26,7 +27,8 @@ enum Question: Hashable {
 
 /// Caches the answers of electd, so that its load does not grow with the number of clients.
 actor Answers {
-    typealias Answer = Result<[UInt8], ClientError>
+    /// The body of a response. All clients share its memory.
+    typealias Answer = Result<ByteBuffer, ClientError>
 
     private struct Entry {
         var task: Task<Answer, Never>
@@ -63,13 +65,14 @@ actor Answers {
     func forgetStatus() { entries[.status] = nil }
 
     /// Asks on a new thread. Dispatch shares its few threads with all tasks, so an electd that
-    /// hangs would delay the health checks.
+    /// hangs would delay the events.
     private static func ask(_ question: Question, _ socket: String) async -> Answer {
         await withCheckedContinuation { continuation in
             Thread.detachNewThread {
                 do throws(ClientError) {
                     var electd = try Electd(socket: socket)
-                    continuation.resume(returning: .success(try question.ask(&electd)))
+                    let text = try question.ask(&electd) + [0x0A]
+                    continuation.resume(returning: .success(ByteBuffer(bytes: text)))
                 } catch {
                     continuation.resume(returning: .failure(error))
                 }

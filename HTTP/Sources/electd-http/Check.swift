@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectClient
-import FlyingFox
 
 /// A health check: the hosts on which it succeeds. The paths are those of Patroni.
 enum Check {
@@ -26,7 +25,7 @@ enum Check {
     }
 
     /// - Parameter member: the entry of this host, if electd has sent it.
-    func succeeds(for role: Role, member: Member?, query: [HTTPRequest.QueryItem]) -> Bool {
+    func succeeds(for role: Role, member: Member?, query: [(name: String, value: String)]) -> Bool {
         let hasTags = query.allSatisfy {
             !$0.name.hasPrefix("tag_") || member?.labels[String($0.name.dropFirst(4))] == $0.value
         }

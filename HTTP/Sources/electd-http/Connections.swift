@@ -1,56 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Glibc
-import Synchronization
+import NIOCore
 
-/// Keeps the number of clients below the limit of open files. At the limit, the clients that have
-/// been silent longest make room for new ones.
-enum Connections {
-    /// Clients get the descriptors below this number. The rest is for asking electd.
-    static let limit = max(8, Int(getdtablesize()) - 16)
+/// Limits the number of clients. At the limit, the client with the oldest last request makes room
+/// for a new one, so a health check always gets a connection.
+final class Connections {
+    /// The remaining descriptors are for the event loop and for asking electd.
+    private static let files = max(8, Int(getdtablesize()) - 32)
+    /// The most readers of events. They are never closed to make room.
+    static let readerLimit = files / 2
+    /// The most other clients. Each can fill a buffer of twice `RequestBytes.limit`.
+    private static let limit = min(files / 2, 2048)
+    /// Few enough that a new client is served long before it is the oldest.
+    static let acceptsPerTurn = UInt(1 + limit / 32)
 
-    /// Since when each descriptor has been waiting for its client.
-    private static let waiting = Mutex<[Int32: ContinuousClock.Instant]>([:])
+    private var clients: [ObjectIdentifier: (channel: any Channel, since: NIODeadline)] = [:]
 
-    static func hasRoom(at listener: Int32) -> Bool {
-        // The kernel always takes the lowest free number.
-        let next = dup(listener)
-        guard next >= 0 else { return false }
-        close(next)
-        return next < limit
+    /// Must be called for a new client, and at each request.
+    func note(_ channel: any Channel) {
+        clients[ObjectIdentifier(channel)] = (channel, .now())
+        guard clients.count > Self.limit,
+            let oldest = clients.values.min(by: { $0.since < $1.since })?.channel
+        else { return }
+        forget(oldest)
+        oldest.close(promise: nil)
     }
 
-    static func makeRoom(at listener: Int32) async throws {
-        while !hasRoom(at: listener) {
-            waiting.withLock { waiting in
-                let oldest = waiting.sorted { $0.value < $1.value }.prefix(1 + waiting.count / 8)
-                for (descriptor, _) in oldest { shutdown(descriptor, Int32(SHUT_RDWR)) }
-            }
-            try await Task.sleep(for: .milliseconds(5))
-        }
-    }
-
-    static func note(_ descriptor: Int32, isWaiting: Bool) {
-        waiting.withLock { $0[descriptor] = isWaiting ? .now : nil }
-    }
+    func forget(_ channel: any Channel) { clients[ObjectIdentifier(channel)] = nil }
 }
-
-/// Replaces accept(2) at link time. FlyingFox has no limit for connections, and ends the server at
-/// every error of accept but EAGAIN. After EAGAIN it waits in `PatientPool`.
-@_cdecl("__wrap_accept")
-public func acceptIfThereIsRoom(
-    _ listener: Int32,
-    _ address: UnsafeMutableRawPointer?,
-    _ length: UnsafeMutableRawPointer?
-) -> Int32 {
-    let client = Connections.hasRoom(at: listener) ? realAccept(listener, address, length) : -1
-    if client < 0 { errno = EAGAIN }
-    return client
-}
-
-@_extern(c, "__real_accept")
-private func realAccept(
-    _ listener: Int32,
-    _ address: UnsafeMutableRawPointer?,
-    _ length: UnsafeMutableRawPointer?
-) -> Int32

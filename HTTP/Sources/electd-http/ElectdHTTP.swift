@@ -2,9 +2,9 @@
 
 import ArgumentParser
 import ElectClient
-import FlyingFox
-import FlyingSocks
 import Foundation
+import NIOCore
+import NIOPosix
 
 import func Linux.endOnSignalsAsProcessOne
 
@@ -73,30 +73,43 @@ struct ElectdHTTP: AsyncParsableCommand {
         )
         Task { [socket] in await site.events.follow(socket: socket) }
         Task { await site.events.sample() }
-        let configuration = HTTPServer.Configuration(
-            address: address,
-            pool: PatientPool(pool: HTTPServer.defaultPool()),
-            logger: .disabled
-        )
         do {
-            try await HTTPServer(config: configuration, handler: site).run()
+            try await Self.server(for: site).bind(to: address).get().closeFuture.get()
         } catch {
-            Self.say("cannot listen on \(listen): \(error.localizedDescription)")
+            Self.say("cannot listen on \(listen): \(error)")
             throw ExitCode.failure
         }
     }
 
-    private func address() throws -> (any SocketAddress, port: UInt16) {
+    /// One thread serves all clients in turn, and reads 1 KiB of each at a time.
+    private static func server(for site: Site) async throws -> ServerBootstrap {
+        let loop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+        let all = try await loop.submit { NIOLoopBound(Connections(), eventLoop: loop) }.get()
+        return ServerBootstrap(group: loop)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelOption(.backlog, value: SOMAXCONN)
+            .serverChannelOption(.maxMessagesPerRead, value: Connections.acceptsPerTurn)
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelOption(.maxMessagesPerRead, value: 1)
+            .childChannelOption(
+                .recvAllocator,
+                value: FixedSizeRecvByteBufferAllocator(capacity: 1024)
+            )
+            .childChannelInitializer { channel in
+                loop.makeCompletedFuture { try Client.serve(channel, with: site, among: all.value) }
+            }
+    }
+
+    private func address() throws -> (SocketAddress, port: UInt16) {
         let colon = listen.lastIndex(of: ":") ?? listen.endIndex
         let name = String(listen[..<colon])
         let host = ["": "0.0.0.0", "localhost": "127.0.0.1"][name] ?? name
         do {
             guard let port = UInt16(listen[colon...].dropFirst()) else { throw ExitCode.failure }
-            guard host.hasPrefix("["), host.hasSuffix("]") else {
-                return (try sockaddr_in.inet(ip4: host, port: port), port)
-            }
-            let digits = String(host.dropFirst().dropLast())
-            return (try sockaddr_in6.inet6(ip6: digits, port: port), port)
+            let isIPv6 = host.hasPrefix("[") && host.hasSuffix("]")
+            guard isIPv6 == host.contains(":") else { throw ExitCode.failure }
+            let digits = isIPv6 ? String(host.dropFirst().dropLast()) : host
+            return (try SocketAddress(ipAddress: digits, port: Int(port)), port)
         } catch {
             throw ValidationError(
                 "--listen \(listen) is not an address and a port: write 127.0.0.1:7378 or [::1]:7378"

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectClient
-import FlyingSocks
 import Foundation
+import NIOCore
 import Synchronization
 
 /// The events of electd as server-sent events. One `Watch` serves all readers.
 final class Events: Sendable {
     private struct Reader {
         let number: Int
-        let chunks: AsyncStream<[UInt8]>.Continuation
+        let chunks: AsyncStream<ByteBuffer>.Continuation
         let wantsLease: Bool
         var last: Notice?
 
@@ -75,8 +75,8 @@ final class Events: Sendable {
         for count in 1... {
             try? await Task.sleep(for: Self.samplePause)
             let look = lease.look()
-            let sample = Array("event: lease\ndata: \(look.millisecondsLeft)\n\n".utf8)
-            let sign = count.isMultiple(of: Self.samplesPerSign) ? Array(":\n\n".utf8) : nil
+            let sample = ByteBuffer(string: "event: lease\ndata: \(look.millisecondsLeft)\n\n")
+            let sign = count.isMultiple(of: Self.samplesPerSign) ? ByteBuffer(string: ":\n\n") : nil
             send { $0.wantsLease ? sample : sign }
             if look.isAbandoned {
                 tell(.gap(reason: "electd is silent, and its last answer has expired"))
@@ -88,20 +88,20 @@ final class Events: Sendable {
 
     /// Returns the stream for a new reader, starting with the current state. Returns nil if the
     /// reader would leave too few connections for health checks.
-    func stream(withLease: Bool) -> EventBody? {
-        let (stream, chunks) = AsyncStream<[UInt8]>.makeStream(
+    func stream(withLease: Bool) -> AsyncStream<ByteBuffer>? {
+        let (stream, chunks) = AsyncStream<ByteBuffer>.makeStream(
             bufferingPolicy: .bufferingOldest(Self.backlog)
         )
         defer { catchUp() }
         return state.withLock { state in
-            guard state.readers.count < Connections.limit / 2 else { return nil }
+            guard state.readers.count < Connections.readerLimit else { return nil }
             let number = state.next
             state.next += 1
             state.readers[number] = Reader(number: number, chunks: chunks, wantsLease: withLease)
             chunks.onTermination = { [weak self] _ in
                 self?.state.withLock { _ = $0.readers.removeValue(forKey: number) }
             }
-            return EventBody(stream: stream)
+            return stream
         }
     }
 
@@ -117,7 +117,7 @@ final class Events: Sendable {
         Task {
             let notice: Notice
             do {
-                let json = try await answers.answer(to: .status).get()
+                let json = try await answers.answer(to: .status).get().readableBytesView
                 notice = .snapshot(try JSONDecoder().decode(Status.self, from: Data(json)))
             } catch {
                 notice = .gap(reason: "\(error)")
@@ -136,7 +136,7 @@ final class Events: Sendable {
         }
     }
 
-    private func send(_ chunkFor: (inout Reader) -> [UInt8]?) {
+    private func send(_ chunkFor: (inout Reader) -> ByteBuffer?) {
         let slow = state.withLock { state in
             var slow: [Reader] = []
             for (number, var reader) in state.readers {
@@ -150,8 +150,8 @@ final class Events: Sendable {
         for reader in slow { reader.chunks.finish() }
     }
 
-    private static func chunk(_ notice: Notice) -> [UInt8] {
-        Array("data: ".utf8) + notice.json + Array("\n\n".utf8)
+    private static func chunk(_ notice: Notice) -> ByteBuffer {
+        ByteBuffer(bytes: Array("data: ".utf8) + notice.json + Array("\n\n".utf8))
     }
 }
 
@@ -162,24 +162,5 @@ extension Notice {
         case .event(let reply): reply.status
         case .gap: nil
         }
-    }
-}
-
-/// The events for one reader as the body of a response. Their end closes the connection.
-struct EventBody: AsyncBufferedSequence {
-    typealias Element = UInt8
-    let stream: AsyncStream<[UInt8]>
-
-    func makeAsyncIterator() -> Iterator { Iterator(chunks: stream.makeAsyncIterator()) }
-
-    struct Iterator: AsyncBufferedIteratorProtocol {
-        var chunks: AsyncStream<[UInt8]>.Iterator
-
-        mutating func nextBuffer(suggested count: Int) async throws -> [UInt8]? {
-            guard let chunk = await chunks.next() else { throw SocketError.disconnected }
-            return chunk
-        }
-
-        mutating func next() async throws -> UInt8? { try await nextBuffer(suggested: 1)?.first }
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import FlyingFox
-import Foundation
+import NIOHTTP1
 
 /// Refuses DNS rebinding: a foreign web page whose name suddenly resolves to this server.
 ///
@@ -13,10 +12,10 @@ struct HostNames {
     /// In lower case. Nil allows every name.
     let allowed: [String]?
 
-    func admit(_ request: HTTPRequest) -> Bool {
-        guard let allowed, let host = request.headers[.host]?.lowercased(),
-            host.hasSuffix(":\(port)"), request.version == .http11,
-            request.headers[HTTPHeader("Via")] == nil
+    func admit(_ request: HTTPRequestHead) -> Bool {
+        guard let allowed, let host = request.headers.first(name: "Host")?.lowercased(),
+            host.hasSuffix(":\(port)"), request.version == .http1_1,
+            !request.headers.contains(name: "Via")
         else { return true }
         let name = host.dropLast(":\(port)".count)
         let isAddress = name.hasPrefix("[") || name.allSatisfy { "0123456789.".contains($0) }
