@@ -28,7 +28,7 @@ def every_path_answers():
     """each path of electd-http(8) answers GET, HEAD and OPTIONS as the page says"""
     with Site() as site:
         follower = site.cluster.others(site.leader)[0]
-        wanted = {"leads or": (200, 200), "a replica": (503, 200), "never": (503, 503)}
+        wanted = {"primary or": (200, 200), "a replica": (503, 200), "never": (503, 503)}
         wanted |= {"another": (503, 200), "leads": (200, 503), "knows": (200, 200), "runs": (200, 200)}
         for paths, row in table("checks"):
             statuses = next(value for word, value in wanted.items() if word in row)

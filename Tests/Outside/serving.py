@@ -13,6 +13,8 @@ import time
 
 from servers import CONTAINER, Site, eventually, expect
 
+import electd
+
 
 @contextlib.contextmanager
 def response(port, request):
@@ -47,6 +49,29 @@ def a_replica_is_what_patroni_calls_one():
         expect(site.ask(site.leader, "/primary?tag_zone=a")[0] == 200, "a tag counts for the primary")
         change(host, "label=noloadbalance=true")
         eventually("noloadbalance", lambda: site.ask(host, "/replica")[0] == 503)
+
+
+def checks_follow_readiness():
+    """a failed condition of [Ready] ends a replica, and the primary only with Strict=yes; other paths stay"""
+    paths = ("/", "/primary", "/replica", "/read-only", "/leader", "/follower", "/readiness", "/health")
+    with Site(election="Lease=2s\n[Ready]\nProgram=db") as site:
+        leader, follower = site.leader, site.cluster.others(site.leader)[0]
+
+        def passes(host, *wanted):
+            wanted = [*wanted, "/readiness", "/health"]
+            eventually(wanted, lambda: [path for path in paths if site.ask(host, path)[0] == 200] == wanted)
+
+        passes(follower, "/follower")
+        passes(leader, "/", "/primary", "/read-only", "/leader")
+        leader.configuration.write_text(leader.configuration.read_text().replace("[Ready]", "[Ready]\nStrict=yes"))
+        leader.send(signal.SIGHUP)
+        passes(leader, "/leader")
+        electd.set_ready("db", duration=600, socket=leader.socket)
+        passes(leader, "/", "/primary", "/read-only", "/leader")
+        electd.set_ready("db", duration=600, socket=follower.socket)
+        passes(follower, "/replica", "/read-only", "/follower")
+        electd.set_ready("db", False, duration=600, socket=follower.socket)
+        passes(follower, "/follower")
 
 
 def headers_are_right():
@@ -198,6 +223,7 @@ def ends_as_process_one():
 
 CASES = [
     a_replica_is_what_patroni_calls_one,
+    checks_follow_readiness,
     headers_are_right,
     events_begin_with_the_present,
     checks_do_not_wait_for_electd,

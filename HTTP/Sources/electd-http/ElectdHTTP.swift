@@ -59,7 +59,7 @@ struct ElectdHTTP: AsyncParsableCommand {
 
     func run() async throws {
         let directory = socket.lastIndex(of: "/").map { socket[..<$0] } ?? "."
-        let lease = LeaseView(path: "\(directory)/lease")
+        let lease = LeaseView(directory: String(directory))
         let answers = Answers(socket: socket, lease: lease)
         let (address, port) = try address()
         // On other addresses, clients use names that this program cannot know.

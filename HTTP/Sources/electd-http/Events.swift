@@ -28,7 +28,7 @@ final class Events: Sendable {
     private struct State {
         var readers: [Int: Reader] = [:]
         var next = 0
-        var member: Member?
+        var status: Status?
         var isCatchingUp = false
     }
 
@@ -47,18 +47,15 @@ final class Events: Sendable {
         self.answers = answers
     }
 
-    /// The entry of this host in the newest decree.
-    var member: Member? { state.withLock { $0.member } }
+    /// The status after the last event.
+    var status: Status? { state.withLock { $0.status } }
 
     /// Reads the events of electd, for as long as the process lives.
     func follow(socket: String) async {
         while true {
             do {
                 for try await notice in Electd.changes(socket: socket) {
-                    if let status = notice.status {
-                        let member = status.members.first { $0.name == status.selfName }
-                        state.withLock { $0.member = member }
-                    }
+                    if let status = notice.status { state.withLock { $0.status = status } }
                     await answers.forgetStatus()
                     tell(notice)
                 }

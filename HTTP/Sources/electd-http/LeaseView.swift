@@ -31,14 +31,17 @@ final class LeaseView: Sendable {
     /// A running electd withdraws an expired answer within this many nanoseconds.
     private static let patience: UInt64 = 100_000_000
 
-    private let path: String
+    private let directory: String
     private let page = Mutex<LeasePageReader?>(nil)
 
-    init(path: String) { self.path = path }
+    init(directory: String) { self.directory = directory }
+
+    /// Whether `Strict=yes` forbids the leader's job. The file is right even while electd restarts.
+    var isBlocked: Bool { access("\(directory)/blocked", F_OK) == 0 }
 
     func look() -> Look {
         page.withLock { page in
-            if page == nil { page = try? LeasePageReader(path: path) }
+            if page == nil { page = try? LeasePageReader(path: "\(directory)/lease") }
             // This also maps the page again after electd has replaced it.
             let own = page?.lease()
             guard let fields = page?.read() else { return Look() }

@@ -24,7 +24,12 @@ struct Site {
         guard Self.methods.contains(method), !wantsPage, let check = Check(path: request.path)
         else { return nil }
         let standing = lease.look().standing
-        let isUp = check.succeeds(for: standing.role, member: events.member, query: request.query)
+        let isUp = check.succeeds(
+            request,
+            role: standing.role,
+            isBlocked: lease.isBlocked,
+            status: events.status
+        )
         let body = ByteBuffer(bytes: standing.json + [0x0A])
         return Response(isUp ? .ok : .serviceUnavailable, type: "application/json", .bytes(body))
     }
