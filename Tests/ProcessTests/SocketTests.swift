@@ -27,6 +27,7 @@ extension ProcessTests {
             #expect(waiting.isRunning)
             try cluster["n3"].start()
             #expect(try waiting.waitForEnd() == 0)
+            try cluster.agreed()
             let answers = try cluster.hosts.map { try $0.run("electctl", ["is-leader"]).status }
             #expect(answers.sorted() == [0, 3, 3])
         }

@@ -100,7 +100,7 @@ def restart(host):
     host.ended()
     began = boottime()
     host.start()
-    eventually(f"{host.name} is back", lambda: host.page().written_at > began)
+    eventually(f"{host.name} is back", lambda: (page := host.page()) and page.written_at > began)
 
 
 def checks_move_the_leader():
