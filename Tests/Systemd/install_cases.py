@@ -5,7 +5,7 @@ import re
 
 from fleet import DIST, expect, fleet, status
 from hosts import ROOT, eventually
-from setup_cases import follow_readme, fresh_hosts, job_began_once, serves
+from setup_cases import UNITS, follow_readme, fresh_hosts, job_began_once, serves
 
 from cases import Skipped
 
@@ -46,12 +46,12 @@ def whole_life(file, install, upgrade, remove):
             does(db1, f"{install}; systemctl start electd")
             eventually("db1 is a member again", lambda: status(db1).get("role") == "follower")
         finally:
-            # Only the Debian package can purge.
+            # Only the Debian package has a script that deletes the state.
+            purge = (ROOT / "Packaging/debian/electd.postrm").read_text()
             for machine in fleet.machines:
+                machine.run("systemctl", "disable", "--now", *UNITS)
                 machine.run("sh", "-c", f"cd /root; {remove}")
-                fleet.install(machine)
-        done = db1.run("sh", "-c", f"cd /root; {remove}")
-        expect(done.returncode != 0 and (db1.root / "usr/sbin/electd").exists(), f"it removes a package: {done}")
+                machine.run("sh", "-s", "purge", given=purge)
 
 
 def installed_from_the_tar_file():
@@ -59,6 +59,11 @@ def installed_from_the_tar_file():
     install = re.search(r"`(tar xf .*?)`", (ROOT / "README.md").read_text())[1]
     remove = "electd-*/install.sh --uninstall"
     whole_life(newest("electd-*.tar.gz", "tar"), install, install, remove)
+
+    machine = fleet.machines[0]
+    fleet.install(machine)
+    done = machine.run("sh", "-c", f"cd /root; {install}")
+    expect("use the package manager" in done.stderr, f"the script overwrites a package: {done}")
 
 
 def installed_from_the_rpm():
