@@ -130,6 +130,7 @@ extension Heartbeat {
         invariant(table.count <= ClusterState.memberLimit, "a table of \(table.count)")
         row.put(Tag.ballot, ballot)
         row.put(Tag.openSlot, number: slot)
+        if let decree { row.put(Tag.decreeID, decree) }
         row.put(Tag.sentAt, sentAt)
         row.put(Tag.lease, lease)
         row.put(Tag.leaseLeft, leaseLeft)
@@ -144,6 +145,7 @@ extension Heartbeat {
         self.init(
             ballot: try row.ballot(Tag.ballot),
             slot: try row.number(Tag.openSlot),
+            decree: try row.digest(ifAny: Tag.decreeID),
             sentAt: try row.instant(Tag.sentAt),
             lease: try row.span(Tag.lease),
             leaseLeft: try row.span(Tag.leaseLeft),

@@ -85,7 +85,7 @@ import Wire
         ]
         for (tag, _) in row.fields where !optional.contains(tag) {
             let isAccepted = sample.name == "promise-accepted" && tag == 18
-            if isAccepted { continue }
+            if isAccepted || (sample.name == "heartbeat-decree" && tag == 19) { continue }
             expect(row.removing(tag), is: .fields(.missing(tag: tag)))
         }
     }

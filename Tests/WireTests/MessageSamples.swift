@@ -211,6 +211,20 @@ struct MessageSample: CustomTestStringConvertible {
             )
         ),
         MessageSample(
+            "heartbeat-decree",
+            "The same to a voter that has not shown the leader's slot yet.",
+            .heartbeat(
+                Heartbeat(
+                    ballot: ballot,
+                    slot: 1,
+                    decree: Digest([UInt8](repeating: 0xD1, count: Digest.length)),
+                    sentAt: sentAt,
+                    lease: lease,
+                    leaseLeft: .milliseconds(430)
+                )
+            )
+        ),
+        MessageSample(
             "heartbeat-future-voter",
             "The same to a host that the next decree makes a voter.",
             .heartbeat(

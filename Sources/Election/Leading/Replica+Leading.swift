@@ -160,11 +160,13 @@ extension Replica {
             return
         }
         if leader.noteAsked() { giveTime(at: now) }
-        let heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
+        var heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
         let future = futureVoters
         for member in decided.state.members where !future.contains(member.id) {
+            heartbeat.decree = member.role.votes ? decree(missedBy: member.id) : nil
             send(to: member.id, .heartbeat(heartbeat), isInDoubt: isSilent(member.id, at: now))
         }
+        heartbeat.decree = nil
         for joiner in maintenance.joiners where joiner.place != nil {
             send(to: joiner.member.id, .heartbeat(heartbeat))
         }
@@ -180,7 +182,15 @@ extension Replica {
         }
         var heartbeat = heartbeat(under: newest.ballot, by: decided, at: now)
         heartbeat.isForFutureVoter = futureVoters.contains(node)
+        heartbeat.decree = decree(missedBy: node)
         send(to: node, .heartbeat(heartbeat), isRetry: isRetry)
+    }
+
+    /// The name of the newest decree, if the node has not shown its slot. A voter grants nothing before
+    /// it has learned that decree, and on a narrow link a second copy of it may come too late.
+    private func decree(missedBy node: NodeID) -> DecreeID? {
+        guard let at = place(of: node), peers[at].shownSlot < learner.slot else { return nil }
+        return learner.decided?.id
     }
 
     private func heartbeat(under ballot: Ballot, by decided: Decree, at now: Instant) -> Heartbeat {

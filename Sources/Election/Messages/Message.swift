@@ -228,6 +228,8 @@ public struct AcceptedReply: Hashable, Sendable {
 public struct Heartbeat: Hashable, Sendable {
     public var ballot: Ballot
     public var slot: Slot
+    /// The decree of `slot`, for a voter that may have accepted it and not yet learned it.
+    public var decree: DecreeID?
     public var sentAt: Instant
     public var lease: Span
     /// The rest of the sender's lease; zero if it does not lead.
@@ -257,6 +259,7 @@ public struct Heartbeat: Hashable, Sendable {
     public init(
         ballot: Ballot,
         slot: Slot,
+        decree: DecreeID? = nil,
         sentAt: Instant,
         lease: Span,
         leaseLeft: Span,
@@ -266,6 +269,7 @@ public struct Heartbeat: Hashable, Sendable {
     ) {
         self.ballot = ballot
         self.slot = slot
+        self.decree = decree
         self.sentAt = sentAt
         self.lease = lease
         self.leaseLeft = leaseLeft

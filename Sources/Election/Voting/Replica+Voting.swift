@@ -88,6 +88,10 @@ extension Replica {
     }
 
     mutating func handleHeartbeat(_ heartbeat: Heartbeat, from node: NodeID, at now: Instant) {
+        // A decree's name is its digest, so this says the same as a Decided (R12, chosen).
+        if let accepted = voter.acceptor.accepted?.value, accepted.id == heartbeat.decree {
+            handleDecided(accepted, from: node, at: now)
+        }
         guard heartbeat.ballot.owner == node, isAwake, heartbeat.slot == learner.slot,
             let decided = learner.decided
         else { return }

@@ -198,9 +198,7 @@ package final class TLATraceWriter {
 
     private func know(_ host: Int, _ decree: Decree, by input: Input) {
         let slot = "slot |-> \(decree.slot)"
-        if case .received(let message, _, _) = input, case .decided(let told) = message.body,
-            told.id == decree.id
-        {
+        if case .received(let message, _, _) = input, message.body.decided == decree.id {
             note("learn", host, nil, slot)
         } else {
             note("choose", host, players[host]?.proposing, slot)
@@ -208,6 +206,17 @@ package final class TLATraceWriter {
             if let newest, newest.epoch != decree.epoch { elections += 1 }
             if let newest, newest.quorum != decree.quorum { voterChanges += 1 }
             newest = decree
+        }
+    }
+}
+
+extension Message.Body {
+    /// The decree that this message reports as chosen.
+    fileprivate var decided: DecreeID? {
+        switch self {
+        case .decided(let decree): decree.id
+        case .heartbeat(let heartbeat): heartbeat.decree
+        default: nil
         }
     }
 }
