@@ -41,22 +41,26 @@ struct Fragment: Equatable {
     }
 
     static func split(_ message: [UInt8], number: UInt64) -> [[UInt8]] {
-        (0..<count(messageBytes: message.count)).map { place in
-            let start = place * chunkBytes
-            let chunk = message[start..<min(start + chunkBytes, message.count)]
-            var plaintext: [UInt8] = []
-            plaintext.reserveCapacity(headerBytes + chunk.count)
-            plaintext.append(littleEndian: number)
-            plaintext.append(littleEndian: UInt32(message.count))
-            plaintext.append(littleEndian: UInt16(place))
-            plaintext.append(contentsOf: chunk)
-            return plaintext
+        (0..<count(messageBytes: message.count)).map {
+            plaintext(of: message, number: number, place: $0)
         }
+    }
+
+    static func plaintext(of message: [UInt8], number: UInt64, place: Int) -> [UInt8] {
+        let start = place * chunkBytes
+        let chunk = message[start..<min(start + chunkBytes, message.count)]
+        var plaintext: [UInt8] = []
+        plaintext.reserveCapacity(headerBytes + chunk.count)
+        plaintext.append(littleEndian: number)
+        plaintext.append(littleEndian: UInt32(message.count))
+        plaintext.append(littleEndian: UInt16(place))
+        plaintext.append(contentsOf: chunk)
+        return plaintext
     }
 }
 
-/// The incomplete messages of one peer. If there is no room for a new message, the oldest one is
-/// dropped. Fragments of a later session can complete a message.
+/// The incomplete messages of one peer. If there is no room for a new message, the one that has waited
+/// longest for a fragment is dropped. Fragments of a later session can complete a message.
 ///
 /// A message can be delivered twice: a peer repeats its request if the reply was lost.
 struct Reassembly: Sendable, Equatable {
@@ -66,7 +70,7 @@ struct Reassembly: Sendable, Equatable {
 
     private struct Partial: Sendable, Equatable {
         let number: UInt64
-        let begun: Instant
+        var heardAt: Instant
         var bytes: [UInt8]
         var missing: [Bool]
         var missingCount: Int
@@ -92,25 +96,26 @@ struct Reassembly: Sendable, Equatable {
     }
 
     mutating func add(_ fragment: Fragment, at now: Instant, dropped: inout UInt64) -> Outcome {
-        dropped += removeFirst { now - $0.begun >= Self.patience }
-        let position: Int
+        dropped += removeFirst { now - $0.heardAt >= Self.patience }
+        var partial: Partial
         if let known = partials.firstIndex(where: { $0.number == fragment.number }) {
             guard partials[known].bytes.count == fragment.messageBytes else {
                 return .contradiction
             }
-            position = known
+            partial = partials.remove(at: known)
+            partial.heardAt = now
         } else {
             var bytes = fragment.messageBytes + partials.reduce(0) { $0 + $1.bytes.count }
             while partials.count >= Self.messagesMax || bytes > Self.bytesMax {
                 bytes -= partials.removeFirst().bytes.count
                 dropped += 1
             }
-            position = partials.count
-            partials.append(Self.begin(fragment, at: now))
+            partial = Self.begin(fragment, at: now)
         }
-        partials[position].place(fragment)
-        guard partials[position].missingCount == 0 else { return .waiting }
-        return .complete(partials.remove(at: position).bytes)
+        partial.place(fragment)
+        guard partial.missingCount > 0 else { return .complete(partial.bytes) }
+        partials.append(partial)
+        return .waiting
     }
 
     private mutating func removeFirst(while isOld: (Partial) -> Bool) -> UInt64 {
@@ -123,7 +128,7 @@ struct Reassembly: Sendable, Equatable {
         let count = Fragment.count(messageBytes: fragment.messageBytes)
         return Partial(
             number: fragment.number,
-            begun: now,
+            heardAt: now,
             bytes: [UInt8](repeating: 0, count: fragment.messageBytes),
             missing: [Bool](repeating: true, count: count),
             missingCount: count

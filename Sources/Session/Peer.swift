@@ -85,6 +85,8 @@ struct PeerState: Sendable {
     private(set) var roamed: SocketAddress?
     /// All of `configured`, and `roamed` if that is another one.
     private(set) var targets: [SocketAddress] = []
+    /// Which of `targets` answer.
+    var paths = Paths()
     /// The addresses at which it was found before its key was known; empty for a member.
     var found: [SocketAddress] = []
     /// The oldest first. Datagrams are sent on the last one.
@@ -122,9 +124,11 @@ struct PeerState: Sendable {
     /// Notes the source of the peer's newest datagram as one more address. It never replaces the
     /// configured ones, because an attacker can send a captured datagram from another address.
     mutating func heard(from source: SocketAddress) {
-        guard roamed != source else { return }
-        roamed = source
-        updateTargets()
+        if roamed != source {
+            roamed = source
+            updateTargets()
+        }
+        paths.answered(at: source)
     }
 
     /// The addresses for message 1. A peer that is not a member may have returned to the address at
@@ -134,6 +138,7 @@ struct PeerState: Sendable {
     private mutating func updateTargets() {
         targets = configured
         if let roamed, !configured.contains(roamed) { targets.append(roamed) }
+        paths.replace(by: targets)
     }
 
     var keyTrial: Instant {

@@ -58,11 +58,18 @@ extension Sessions {
         let plaintext: [UInt8]
         switch peers[place.peer].sessions[place.session].open(datagram, at: now) {
         case .dropped(let cause):
+            // The slower of two networks delivers only copies. A forged one can only cause more
+            // datagrams to an address of the peer.
+            if cause == .replay { peers[place.peer].paths.answered(at: source) }
             return cause
         case .plaintext(let opened, let isNewest):
             plaintext = opened
             peers[place.peer].speaksOn = index
-            if isNewest { peers[place.peer].heard(from: source) }
+            if isNewest {
+                peers[place.peer].heard(from: source)
+            } else {
+                peers[place.peer].paths.answered(at: source)
+            }
         }
         guard !isWhole else {
             effects.events.append(.message(plaintext, over: session, from: source))
@@ -127,6 +134,7 @@ extension Sessions {
             earliest = min(earliest, rekeying(of: peer), departure(of: peer))
             earliest = min(earliest, peer.keyTrial)
         }
+        for at in longMessages.indices { earliest = min(earliest, longMessages[at].deadline) }
         return earliest == .never ? nil : earliest
     }
 
@@ -144,6 +152,7 @@ extension Sessions {
             effects.outgoing += tryNewestKey(known, at: now, &random)
         }
         retryOpenings(at: now, &effects, &random)
+        effects.outgoing += continueRepetitions(at: now)
         return effects
     }
 

@@ -19,6 +19,8 @@ public import Paxos
 public struct Sessions: Sendable {
     /// A decree of 64 KiB and its envelope.
     public static let messageBytesMax = 65 << 10
+    /// The longest message that fits into one datagram. A fragment has this length too.
+    public static let wholeBytesMax = DatagramSize.plaintextMax
 
     let identity: StaticKey
     let introduction: Introduction
@@ -32,9 +34,12 @@ public struct Sessions: Sendable {
     var halfOpen: [HalfOpen] = []
     /// The proofs of messages 1 whose handshakes were not finished in time.
     var unfinished: [[UInt8]] = []
+    var longMessages: [LongMessage] = []
     var generation: UInt64 = 0
     private var nextNumber: UInt64
 
+    /// The lease in force. An address must be silent for that long before it gets fewer datagrams.
+    public var lease = Span.zero
     public internal(set) var drops = DropCounts()
 
     /// - Parameters:
@@ -83,6 +88,11 @@ public struct Sessions: Sendable {
         position(of: peer).map { peers[$0].targets } ?? []
     }
 
+    /// Whether a datagram of the peer has come from this address in this run.
+    public func hasAnswered(_ peer: PublicKey, at address: SocketAddress) -> Bool {
+        position(of: peer).map { peers[$0].paths.hasAnswered(at: address) } ?? false
+    }
+
     /// An empty list means that the peer is no longer a member: its sessions continue, but no
     /// handshake is started.
     public mutating func setEndpoints(_ endpoints: [SocketAddress], of peer: PublicKey) {
@@ -105,17 +115,20 @@ public struct Sessions: Sendable {
         }
     }
 
-    /// Encrypts a message for all endpoints of a peer. Without a session there are no datagrams:
-    /// call `begin`, and send again later.
+    /// Encrypts a message for the endpoints of a peer (`Paths`). Without a session there are no
+    /// datagrams: call `begin`, and send again later. If a long message is sent again, `wake` returns
+    /// its fragments one at a time.
     ///
     /// - Parameters:
     ///   - message: 1 to `messageBytesMax` bytes.
     ///   - number: the number of an earlier attempt to send the same bytes, so that the peer can
     ///     complete it. It can be used for several peers.
+    ///   - endpoint: the only address for the first copy, even if it is silent.
     public mutating func seal(
         _ message: [UInt8],
         number: UInt64? = nil,
         to peer: PublicKey,
+        only endpoint: SocketAddress? = nil,
         at now: Instant
     ) -> Sealed {
         precondition(
@@ -126,23 +139,40 @@ public struct Sessions: Sendable {
         guard let known = position(of: peer), !peers[known].sessions.isEmpty else {
             return Sealed(number: number, outgoing: [])
         }
+        let isWhole = message.count <= Self.wholeBytesMax
+        if let at = recognize(message, number: number, to: peer, at: now) {
+            longMessages[at].ask(at: now)
+            let number = longMessages[at].number
+            return Sealed(number: number, outgoing: continueRepetitions(at: now))
+        }
+        let parts = isWhole ? [message] : Fragment.split(message, number: number)
+        let kind = isWhole ? DatagramKind.whole : .fragment
+        return Sealed(
+            number: number,
+            outgoing: seal(parts, as: kind, to: peer, only: endpoint, at: now)
+        )
+    }
+
+    mutating func seal(
+        _ plaintexts: [[UInt8]],
+        as kind: DatagramKind,
+        to peer: PublicKey,
+        only endpoint: SocketAddress? = nil,
+        at now: Instant
+    ) -> [Outgoing] {
+        guard let known = position(of: peer), !peers[known].sessions.isEmpty else { return [] }
+        let targets = endpoint.map { [$0] } ?? peers[known].paths.choose(lease: lease, at: now)
+        guard !targets.isEmpty else { return [] }
         let replyOn = peers[known].replyOn.take().flatMap { place(ofSession: $0)?.session }
         let chosen = replyOn ?? peers[known].sessions.count - 1
-        let targets = peers[known].targets
         var outgoing: [Outgoing] = []
-        func send(_ datagram: [UInt8]) {
+        for plaintext in plaintexts {
+            let datagram = peers[known].sessions[chosen].seal(plaintext, as: kind)
             for target in targets {
                 outgoing.append(Outgoing(datagram: datagram, endpoint: target))
             }
         }
-        if message.count <= DatagramSize.plaintextMax {
-            send(peers[known].sessions[chosen].seal(message, as: .whole))
-        } else {
-            for plaintext in Fragment.split(message, number: number) {
-                send(peers[known].sessions[chosen].seal(plaintext, as: .fragment))
-            }
-        }
-        return Sealed(number: number, outgoing: outgoing)
+        return outgoing
     }
 
     private mutating func takeNumber() -> UInt64 {
@@ -300,7 +330,7 @@ public enum DropCause: Int, CaseIterable, Sendable {
     /// Damaged, forged, or not from the peer of its session.
     case authentication
     case badFragment
-    /// A message that was not complete after ten seconds, or had to make room for newer ones.
+    /// A message that got no fragment for ten seconds, or had to make room for newer ones.
     case incomplete
 }
 

@@ -84,9 +84,8 @@ struct FragmentTests {
         #expect(messages(in: town.hosts[1]).isEmpty)
         let again = seal(first.number)
         #expect(again.number == first.number)
-        // This time only the missing fragment arrives.
-        town.post(again.outgoing[2], by: 0)
-        town.deliver()
+        // The repetition begins with the second fragment, so the missing one is the next.
+        town.pass(LongMessage.firstGap)
         #expect(messages(in: town.hosts[1]) == [message])
     }
 
@@ -101,14 +100,8 @@ struct FragmentTests {
         town.begin(0, with: 1)
         town.deliver()
         town.hosts[1].events = []
-        let again = town.hosts[0].sessions.seal(
-            message,
-            number: first.number,
-            to: town.hosts[1].key,
-            at: town.now
-        )
-        town.post(again.outgoing[4], by: 0)
-        town.deliver()
+        _ = town.hosts[0].sessions.seal(message, to: town.hosts[1].key, at: town.now)
+        town.pass(LongMessage.firstGap * 3)
         #expect(messages(in: town.hosts[1]) == [message])
     }
 
@@ -128,7 +121,7 @@ struct FragmentTests {
                 )
                 number = sealed.number
                 town.post(sealed, by: 0)
-                town.deliver()
+                town.pass(.seconds(1))
             }
             #expect(messages(in: town.hosts[1]) == [message, message])
         }

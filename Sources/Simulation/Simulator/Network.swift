@@ -60,7 +60,7 @@ struct Datagram {
     var bytes: [UInt8]
     /// Copies of a datagram have the same number.
     let serial: UInt64
-    /// The complete message, even if the datagram carries a fragment; nil for a handshake.
+    /// The message that it carries; nil for a fragment or a handshake.
     let message: [UInt8]?
 }
 

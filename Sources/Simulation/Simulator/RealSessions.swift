@@ -57,7 +57,9 @@ extension World {
             to: key,
             at: at
         )
-        for one in sealed?.outgoing ?? [] { post(host, one, bytes) }
+        let isWhole = bytes.count <= Sessions.wholeBytesMax
+        if !isWhole { longMessages.insert(bytes) }
+        for one in sealed?.outgoing ?? [] { post(host, one, isWhole ? bytes : nil) }
         if envelope.doubtsSession {
             let effects = process.sessionLayer?.sessions.suspect(key, at: at, using: &keyDice)
             if let effects { attend(host, effects, nil) }
@@ -193,7 +195,7 @@ extension World {
         _ bytes: [UInt8],
         _ datagram: Datagram
     ) {
-        if bytes != datagram.message {
+        if datagram.message.map({ $0 != bytes }) ?? !longMessages.contains(bytes) {
             violate("onlyWhatWasSentIsHeard", "n\(host + 1) hears \(bytes)")
         }
     }
@@ -215,6 +217,7 @@ extension World {
             let origin = process.record?.origin
         else { return }
         let answer = process.answer(at: local(host))
+        process.sessionLayer?.sessions.lease = answer.decree?.state.settings.lease ?? .zero
         let wanted = Contact.all(
             decree: answer.decree,
             isLed: answer.standing != .unsure,

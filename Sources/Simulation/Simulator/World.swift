@@ -58,6 +58,8 @@ struct World {
     var tickets: UInt64 = 0
     var serials: UInt64 = 0
     var recorded: [Packet] = []
+    /// The messages that were sent in fragments.
+    var longMessages: Set<[UInt8]> = []
     /// The node that has two copies, which the next step must report.
     var mustNotice: NodeID?
     /// One for each cluster.

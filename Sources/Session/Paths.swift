@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+
+/// The addresses of one peer, and which of them get the next message.
+///
+/// An address is *silent* if it has been sent datagrams for a lease, at least two seconds, and none
+/// has come from it. A silent address gets one message a second, with two exceptions:
+///
+/// - The peer has just stopped answering at its other addresses. The silent network may be back.
+/// - The peer answers elsewhere, and has never sent from this address. Behind a NAT, it may still be
+///   the only one at which the peer receives.
+///
+/// Handshakes are not limited here, so a peer that returns is found within half a second.
+struct Paths: Sendable {
+    private struct Path: Sendable {
+        let address: SocketAddress
+        var unansweredSince: Instant?
+        var usedAt = Instant.zero
+        var hasAnswered = false
+    }
+
+    private var paths: [Path] = []
+    /// Since when the peer has answered at none of its addresses.
+    private var unansweredSince: Instant?
+    private var chosenAt = Instant.zero
+
+    static let shortestPatience = Span.seconds(2)
+    static let pause = Span.seconds(1)
+
+    mutating func replace(by addresses: [SocketAddress]) {
+        paths = addresses.map { address in
+            paths.first { $0.address == address } ?? Path(address: address)
+        }
+    }
+
+    mutating func answered(at source: SocketAddress) {
+        unansweredSince = nil
+        guard let at = paths.firstIndex(where: { $0.address == source }) else { return }
+        (paths[at].unansweredSince, paths[at].hasAnswered) = (nil, true)
+    }
+
+    func hasAnswered(at address: SocketAddress) -> Bool {
+        paths.contains { $0.address == address && $0.hasAnswered }
+    }
+
+    /// Returns the addresses for a message that is sent now.
+    mutating func choose(lease: Span, at now: Instant) -> [SocketAddress] {
+        let patience = max(lease, Self.shortestPatience)
+        // The last message is long ago. It may have been a reply, which needs no answer.
+        if now - chosenAt > patience {
+            unansweredSince = nil
+            for at in paths.indices { paths[at].unansweredSince = nil }
+        }
+        let waited = unansweredSince.map { now - $0 }
+        (unansweredSince, chosenAt) = (unansweredSince ?? now, now)
+        var chosen: [SocketAddress] = []
+        for at in paths.indices {
+            let since = paths[at].unansweredSince ?? now
+            paths[at].unansweredSince = since
+            let isException = waited.map { $0 <= patience } ?? !paths[at].hasAnswered
+            guard now - since <= patience || isException || now - paths[at].usedAt >= Self.pause
+            else { continue }
+            paths[at].usedAt = now
+            chosen.append(paths[at].address)
+        }
+        return chosen
+    }
+}

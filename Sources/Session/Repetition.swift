@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Paxos
+
+// The first copy of a long message leaves at once. If the owner sends the same bytes again, a link may
+// be too narrow for that: its queue would drop the same fragments each time, and heartbeats with them.
+// The receiver does not report which fragments it has. So each repetition is half as fast as the one
+// before, until the link carries it:
+//
+//     first copy      ||||||||
+//     repetition 1    | | | | | | | |                 a fragment every 2 ms
+//     repetition 2    |   |   |   |   |   |   |   |   every 4 ms, and so on up to 64 ms
+//
+// While a repetition is under way, requests for another one are ignored.
+
+/// A message of many fragments that was sent to a peer lately.
+struct LongMessage: Sendable {
+    let peer: PublicKey
+    let bytes: [UInt8]
+    /// All copies have this number, so the receiver can combine their fragments.
+    let number: UInt64
+    private(set) var askedAt: Instant
+    private var repetitions = 0
+    /// The next fragment, and how many are left of this repetition.
+    private var place = 0
+    private var left = 0
+    private(set) var due = Instant.never
+
+    /// Every queue has room for a message of this length, such as the heartbeat of 200 members.
+    static let burstBytes = 2 * Fragment.chunkBytes
+    /// As many as the receiver collects.
+    static let perPeerMax = Reassembly.messagesMax
+    /// Longer than the time between two heartbeats, at which a leader offers its decree.
+    static let memory = Span.seconds(30)
+    static let firstGap = Span.milliseconds(2)
+    /// About 140 kbit/s. The longest message then takes less than half of `Reassembly.patience`.
+    static let longestGap = Span.milliseconds(64)
+
+    init(_ bytes: [UInt8], number: UInt64, to peer: PublicKey, at now: Instant) {
+        (self.peer, self.bytes, self.number, askedAt) = (peer, bytes, number, now)
+    }
+
+    var isUnderWay: Bool { left > 0 }
+
+    var deadline: Instant { min(due, askedAt + Self.memory) }
+
+    func isForgotten(at now: Instant) -> Bool { askedAt + Self.memory <= now }
+
+    private var count: Int { Fragment.count(messageBytes: bytes.count) }
+
+    /// Begins a repetition unless one is under way.
+    mutating func ask(at now: Instant) {
+        askedAt = now
+        guard !isUnderWay else { return }
+        // Each repetition begins one fragment later, in case a link drops every second datagram.
+        (place, left, due) = (place + 1, count, now)
+    }
+
+    /// Returns the next fragment.
+    ///
+    /// - Parameter sharing: the number of repetitions that share this host's link; nil if the peer is
+    ///   silent. Its silence says nothing about the rate of the link.
+    mutating func next(sharing: Int?, at now: Instant) -> [UInt8] {
+        let fragment = Fragment.plaintext(of: bytes, number: number, place: place % count)
+        let gap = sharing.map { Self.firstGap * ($0 << min(repetitions, 5)) } ?? Self.longestGap
+        (place, left) = (place + 1, left - 1)
+        due = isUnderWay ? now + min(gap, Self.longestGap) : .never
+        if !isUnderWay, sharing != nil { repetitions += 1 }
+        return fragment
+    }
+}
+
+extension Sessions {
+    /// Returns the place of this message if the peer was sent it lately. Otherwise notes it.
+    ///
+    /// The bytes are compared because a reply, such as a Promise, has a new number each time.
+    mutating func recognize(
+        _ bytes: [UInt8],
+        number: UInt64,
+        to peer: PublicKey,
+        at now: Instant
+    ) -> Int? {
+        guard bytes.count > LongMessage.burstBytes else { return nil }
+        let earlier = longMessages.indices.filter { longMessages[$0].peer == peer }
+        if let known = earlier.first(where: { longMessages[$0].bytes == bytes }) { return known }
+        if earlier.count >= LongMessage.perPeerMax,
+            let oldest = earlier.min(by: { longMessages[$0].askedAt < longMessages[$1].askedAt })
+        {
+            longMessages.remove(at: oldest)
+        }
+        // All members get the same decree, so one copy of it is stored.
+        let shared = longMessages.last.flatMap { $0.bytes == bytes ? $0.bytes : nil } ?? bytes
+        longMessages.append(LongMessage(shared, number: number, to: peer, at: now))
+        return nil
+    }
+
+    /// Returns the fragments that are due.
+    mutating func continueRepetitions(at now: Instant) -> [Outgoing] {
+        longMessages.removeAll { $0.isForgotten(at: now) }
+        let due = longMessages.indices.filter { longMessages[$0].due <= now }
+        guard !due.isEmpty else { return [] }
+        let sharing = longMessages.count { $0.isUnderWay && isHeard($0.peer, at: now) }
+        return due.flatMap { at -> [Outgoing] in
+            let peer = longMessages[at].peer
+            let share = isHeard(peer, at: now) ? sharing : nil
+            let fragment = longMessages[at].next(sharing: share, at: now)
+            return seal([fragment], as: .fragment, to: peer, at: now)
+        }
+    }
+
+    private func isHeard(_ peer: PublicKey, at now: Instant) -> Bool {
+        let heard = position(of: peer).flatMap { peers[$0].lastHeard }
+        return heard.map { now - $0 <= Paths.shortestPatience } ?? false
+    }
+}
