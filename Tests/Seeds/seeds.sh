@@ -28,6 +28,9 @@ done
 echo "seeds: 1..300 with changing readiness"
 "$electsim" run --seeds 1..300 --profile ready
 
+echo "seeds: 1..40 with narrow links"
+"$electsim" run --seeds 1..40 -j --profile narrow
+
 while read -r seed profile nodes what; do
     case $seed in '' | '#'*) continue ;; esac
     [ "$nodes" = - ] && nodes= || nodes="--nodes $nodes"

@@ -33,6 +33,21 @@ import Wire
         #expect(world.violation?.property == "leadershipIsStable")
     }
 
+    @Test("over narrow links, a decree that is not decided or that ends the job is reported")
+    mutating func narrowLinks() throws {
+        world.run()
+        let newest = try #require(world.history.newest)
+        var state = newest.state
+        (state.slot, state.cluster) = (newest.slot + 1, newest.cluster)
+        let other = Decree(state, digest: MixDigest.self)
+        for (decree, ended, isWrong) in [(other, 0, false), (newest, 0, true), (other, -1, true)] {
+            var world = world
+            world.decreeTrial = DecreeTrial(decree: decree, jobsEnded: world.jobsEnded + ended)
+            world.decreesPassNarrowLinks()
+            #expect((world.violation?.property == "decreesPassNarrowLinks") == isWrong)
+        }
+    }
+
     @Test("a leader that stays although only other hosts are ready is reported")
     mutating func unreadyLeader() {
         world.run()

@@ -94,8 +94,9 @@ package enum Profile: String, CaseIterable, Sendable {
     case slewed
     case far
     case ready
+    case narrow
 
-    var isSealed: Bool { self == .session || self == .clones }
+    var isSealed: Bool { self == .session || self == .clones || self == .narrow }
 
     func faults(_ dice: inout Dice) -> [Fault] {
         switch self {
@@ -112,6 +113,8 @@ package enum Profile: String, CaseIterable, Sendable {
         case .far: Fault.survivable.filter { _ in dice.chance(ppm: 150_000) }
         case .ready where dice.one(in: 4): [.readiness]
         case .ready: Fault.survivable.filter { _ in dice.chance(ppm: 250_000) } + [.readiness]
+        case .narrow:
+            [.loss, .cut, .crash, .power, .pause, .transfer, .stop].filter { _ in dice.one(in: 4) }
         }
     }
 }

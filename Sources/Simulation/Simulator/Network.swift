@@ -152,7 +152,8 @@ extension World {
     }
 
     mutating func carry(_ packet: Packet, for delay: Int64) {
-        queue.plan(.packet(packet), at: now + delay)
+        guard let wait = queueTime(of: packet) else { return lost(packet) }
+        queue.plan(.packet(packet), at: now + wait + delay)
     }
 
     mutating func arrive(_ packet: Packet) {

@@ -18,6 +18,7 @@ package struct Plan: Sendable {
     let settings: Settings
     let delay: ClosedRange<Int64>
     let sync: ClosedRange<Int64>
+    let links: [NarrowLink]
     let lossPPM: Int
     let duplicationPPM: Int
     /// How long faults may happen, in true time.
@@ -51,12 +52,18 @@ package struct Plan: Sendable {
         copies = profile == .clones ? 2 : 0
         // Drawn in any case, so that `nodes` does not change the rest of the seed.
         let any = dice.choose([1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 7]) ?? 3
-        founders = nodes ?? any
+        var wide = Dice(seed: seed, 9)
+        // The longest decree needs the labels of 15 hosts.
+        let isLongest = profile == .narrow && wide.one(in: 10)
+        founders = nodes ?? (isLongest ? 15 : profile == .narrow ? max(any, 3) : any)
+        links = profile == .narrow ? NarrowLink.some(hosts: founders, &wide) : []
+        let labels = isLongest ? Member.labelLimit : wide.below(Member.labelLimit + 1)
         faults = profile.faults(&dice)
         // An error in the arithmetic of clocks shows only if the lease is long, the clocks are bad
         // and the network is fast.
         let isTight = faults.contains(.drift) && dice.one(in: 2)
-        let lease = isTight ? 500 : dice.choose([20, 50, 100, 500, 500]) ?? 500
+        let lease =
+            isTight || profile == .narrow ? 500 : dice.choose([20, 50, 100, 500, 500]) ?? 500
         let rho = isTight ? 50_000 : dice.choose([100, 1000, 1000, 10_000]) ?? 1000
         var settings = Settings(
             leaseMilliseconds: UInt32(lease),
@@ -89,7 +96,10 @@ package struct Plan: Sendable {
             if at > 0, odd.one(in: 10) { member.priority = 0 }
             if odd.one(in: 4) { member.priority = member.priority == 0 ? 0 : 200 }
             // Long decrees, which need several datagrams.
-            if profile.isSealed, odd.one(in: 3) {
+            if profile == .narrow {
+                let value = String(repeating: "v", count: Member.labelLength - 4)
+                member.labels = (0..<labels).map { Label(key: "k\($0)", value: value) }
+            } else if profile.isSealed, odd.one(in: 3) {
                 member.labels = (0...odd.below(12)).map {
                     Label(key: "k\($0)", value: String(repeating: "v", count: odd.below(240)))
                 }
@@ -100,7 +110,7 @@ package struct Plan: Sendable {
 
     init(seed: UInt64, shape: Shape) {
         (self.seed, nodes, milliseconds, only, profile) = (seed, nil, nil, nil, .calm)
-        (founders, spares, copies) = (shape.members, 0, 0)
+        (founders, spares, copies, links) = (shape.members, 0, 0, [])
         faults = shape.lossPPM > 0 ? [.loss] : []
         settings = Settings(
             leaseMilliseconds: UInt32(shape.lease.millisecondsUp),
@@ -123,7 +133,7 @@ package struct Plan: Sendable {
     func has(_ fault: Fault) -> Bool { bits[fault.rawValue] }
 
     /// Whether leaders run a job. In the other half of the worlds a hand-over waits for nothing.
-    var hasJobs: Bool { !seed.isMultiple(of: 2) }
+    var hasJobs: Bool { !seed.isMultiple(of: 2) || profile == .narrow }
 
     var lease: Int64 { settings.lease.nanoseconds }
 
@@ -179,6 +189,7 @@ package struct Plan: Sendable {
             ("syncs", "take \(span(sync))"),
             ("safety phase", "\(Span(nanoseconds: safety))"),
         ]
+        rows += links.map { ("link", $0.sentence) }
         if let only { rows.append(("only", "\(only)")) }
         for fault in faults where only?.has(fault) ?? true {
             switch fault {

@@ -61,7 +61,8 @@ extension World {
         let once = lease * 4 + grace + trip * 7 + sync * 8 + stagger
         // Several attempts fail before the leader asks for a longer lease.
         let attempts: Int64 = plan.profile == .far ? 6 : 1
-        return once * attempts + 1_500_000_000 + halfOpen + search
+        // A promise, an Accept and the decree may each cross a narrow link.
+        return once * attempts + 1_500_000_000 + halfOpen + search + plan.transferTime * 3
     }
 
     /// Whether the hosts that are up can elect a leader: each decree, from the newest one that a
@@ -139,7 +140,7 @@ extension World {
         // session that a restart has ended only once a second.
         let rest = max(plan.lease * 6, plan.isSealed ? 3_000_000_000 : 0)
         let handOver = expectReadyLeader()
-        queue.plan(.settled, at: now + handOver + rest)
+        queue.plan(.settled, at: now + handOver + rest + plan.transferTime)
     }
 
     mutating func settled() {
@@ -148,6 +149,10 @@ extension World {
         if !agree, !addressesAreWritten, isElectable, now < (calmSince ?? 0) + 30_000_000_000 {
             return queue.plan(.settled, at: now + plan.lease)
         }
+        if beginDecreeTrial() {
+            return queue.plan(.settled, at: now + plan.lease * 4 + plan.transferTime * 2)
+        }
+        decreesPassNarrowLinks()
         slotsAgreed = histories.map(\.highest)
         slotLooked = slotsAgreed.reduce(0, +)
         // The cluster is not idle while a new decree is under way.

@@ -20,6 +20,9 @@ struct World {
     /// The directions of each cut, for its end.
     var mendings: [[Int]] = []
 
+    var links: [NarrowLink]
+    var decreeTrial: DecreeTrial?
+
     var faultDice: Dice
     var netDice: Dice
     var diskDice: Dice
@@ -99,6 +102,7 @@ struct World {
 
     init(_ plan: Plan) {
         self.plan = plan
+        links = plan.links
         cuts = Array(repeating: Array(repeating: 0, count: plan.hosts), count: plan.hosts)
         faultDice = Dice(seed: plan.seed, 3)
         netDice = Dice(seed: plan.seed, 4)

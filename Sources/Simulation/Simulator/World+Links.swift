@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Election
+import Paxos
+import Session
+
+// The profile `narrow`: links with a rate and a queue, and decrees of every permitted length.
+
+/// A link that sends one datagram after another, and drops those for which its queue has no room.
+struct NarrowLink: Sendable {
+    let host: Int
+    /// Whether it carries what the host sends, or what the host receives.
+    let isUplink: Bool
+    let bitsPerSecond: Int64
+    let queueBytes: Int64
+    private var freeAt: Moment = 0
+
+    /// Of Ethernet, IP and UDP.
+    private static let headerBytes: Int64 = 42
+
+    init(host: Int, isUplink: Bool, bitsPerSecond: Int64, queueBytes: Int64) {
+        (self.host, self.isUplink) = (host, isUplink)
+        (self.bitsPerSecond, self.queueBytes) = (bitsPerSecond, queueBytes)
+    }
+
+    /// The links of a world. Each has room for the heartbeats to all hosts, and queues at most 50 ms
+    /// beyond that.
+    static func some(hosts: Int, _ dice: inout Dice) -> [NarrowLink] {
+        let (isUplink, count) = (dice.one(in: 2), Int64(hosts))
+        return (0..<hosts).compactMap { host in
+            guard host == 0 || dice.one(in: 2) else { return nil }
+            let rate = dice.pickLog(200_000 * count...20_000_000)
+            let queue = 2000 + 400 * count + dice.pick(0...rate / 8 / 20)
+            return NarrowLink(
+                host: host,
+                isUplink: isUplink,
+                bitsPerSecond: rate,
+                queueBytes: queue
+            )
+        }
+    }
+
+    /// Returns how long the datagram is delayed; nil if it is dropped.
+    mutating func pass(bytes: Int, at now: Moment) -> Int64? {
+        let end = max(freeAt, now) + time(for: Int64(bytes) + Self.headerBytes)
+        guard end - now <= time(for: queueBytes) else { return nil }
+        freeAt = end
+        return end - now
+    }
+
+    private func time(for bytes: Int64) -> Int64 { bytes * 8_000_000_000 / bitsPerSecond }
+
+    var sentence: String {
+        "\(isUplink ? "from" : "to") n\(host + 1): \(bitsPerSecond / 1000) kbit/s, "
+            + "a queue of \(queueBytes) bytes"
+    }
+}
+
+extension Plan {
+    /// The time in which a decree must get through the narrow links: its fragments three times at
+    /// the slowest pace. Zero without such links.
+    var transferTime: Int64 {
+        guard !links.isEmpty else { return 0 }
+        let labels = ordinary.flatMap(\.labels).reduce(0) { $0 + $1.value.utf8.count }
+        return Int64(labels / 1000 + 3) * 3 * 64_000_000
+    }
+}
+
+/// What the leader and its job were before a decree was asked for.
+struct DecreeTrial {
+    let decree: Decree
+    let jobsEnded: Int
+}
+
+extension World {
+    /// Returns how long narrow links delay the packet; nil if one of them drops it.
+    mutating func queueTime(of packet: Packet) -> Int64? {
+        guard case .sealed(let datagram) = packet.content,
+            let at = links.firstIndex(where: { $0.host == ($0.isUplink ? packet.from : packet.to) })
+        else { return 0 }
+        return links[at].pass(bytes: datagram.bytes.count, at: now)
+    }
+
+    /// Asks the leader for a decree when all is calm. Returns whether it did.
+    mutating func beginDecreeTrial() -> Bool {
+        guard !links.isEmpty, decreeTrial == nil, agree, let leader, let decree = history.newest
+        else { return false }
+        decreeTrial = DecreeTrial(decree: decree, jobsEnded: jobsEnded)
+        let ask = Ask(id: RequestID(faultDice.next()), command: .settings([.autoReplace: 0]))
+        trace.note(now, leader, 17, 0, "is asked: \(ask)")
+        step(leader, .asked(.command(ask)))
+        return true
+    }
+
+    /// The Accept and the decree have reached every host, and have crowded out no heartbeat.
+    mutating func decreesPassNarrowLinks() {
+        guard let trial = decreeTrial, let newest = history.newest else { return }
+        if newest.slot == trial.decree.slot || !agree {
+            violate("decreesPassNarrowLinks", "a decree has not reached all hosts; " + activities)
+        } else if newest.epoch != trial.decree.epoch || jobsEnded != trial.jobsEnded {
+            violate("decreesPassNarrowLinks", "a decree has ended the job")
+        }
+    }
+}
