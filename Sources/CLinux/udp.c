@@ -5,8 +5,10 @@
 
 #include <errno.h>
 #include <linux/errqueue.h>
+#include <linux/filter.h>
 #include <linux/icmp.h>
 #include <linux/icmpv6.h>
+#include <linux/pkt_sched.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,8 +16,8 @@ static int set(int fd, int level, int option, int value) {
     return setsockopt(fd, level, option, &value, sizeof value) < 0 ? -errno : 0;
 }
 
-int clinux_udp_open(
-    const struct clinux_address *local, int receive_buffer_bytes, int even_if_absent) {
+static int open_bound(
+    const struct clinux_address *local, int receive_buffer_bytes, int even_if_absent, int shares) {
     union clinux_socket_address kernel;
     socklen_t length = clinux_to_kernel(local, &kernel);
     int fd = socket(kernel.any.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -32,10 +34,47 @@ int clinux_udp_open(
         int v6 = kernel.any.sa_family == AF_INET6;
         failed = v6 ? set(fd, IPPROTO_IPV6, IPV6_FREEBIND, 1) : set(fd, IPPROTO_IP, IP_FREEBIND, 1);
     }
+    if (failed == 0 && shares) failed = set(fd, SOL_SOCKET, SO_REUSEPORT, 1);
+    // Heartbeats pass bulk traffic in this host's queues. A higher priority needs privileges.
+    (void)set(fd, SOL_SOCKET, SO_PRIORITY, TC_PRIO_INTERACTIVE);
     // The kernel limits this to net.core.rmem_max. A smaller buffer is not an error.
     (void)set(fd, SOL_SOCKET, SO_RCVBUF, receive_buffer_bytes);
     if (failed == 0 && bind(fd, &kernel.any, length) < 0) failed = -errno;
     if (failed == 0) return fd;
+    close(fd);
+    return failed;
+}
+
+int clinux_udp_open(
+    const struct clinux_address *local, int receive_buffer_bytes, int even_if_absent) {
+    return open_bound(local, receive_buffer_bytes, even_if_absent, 0);
+}
+
+int clinux_udp_open_beside(int first, int receive_buffer_bytes) {
+    struct clinux_address local;
+    int failed = clinux_udp_local(first, &local);
+    // The first socket was bound without this option, so a second daemon still cannot bind.
+    if (failed == 0) failed = set(first, SOL_SOCKET, SO_REUSEPORT, 1);
+    if (failed != 0) return failed;
+    int fd = open_bound(&local, receive_buffer_bytes, 1, 1);
+    if (fd < 0) return fd;
+    // All datagrams go to socket 0 of the group. If this fails, the kernel spreads them.
+    struct sock_filter to_first = BPF_STMT(BPF_RET | BPF_K, 0);
+    struct sock_fprog program = {.len = 1, .filter = &to_first};
+    (void)setsockopt(fd, SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF, &program, sizeof program);
+    return fd;
+}
+
+int clinux_udp_route(
+    const struct clinux_address *from, const struct clinux_address *destination,
+    struct clinux_address *source) {
+    union clinux_socket_address own, kernel;
+    socklen_t length = clinux_to_kernel(destination, &kernel);
+    int fd = socket(kernel.any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) return -errno;
+    int failed = from && bind(fd, &own.any, clinux_to_kernel(from, &own)) < 0 ? -errno : 0;
+    if (failed == 0 && connect(fd, &kernel.any, length) < 0) failed = -errno;
+    if (failed == 0) failed = clinux_udp_local(fd, source);
     close(fd);
     return failed;
 }

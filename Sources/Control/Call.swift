@@ -33,8 +33,8 @@ public struct Call: Hashable, Sendable {
 package enum SocketLimit {
     /// Each connection costs a descriptor and 3 KiB.
     package static let connections = 4096
-    /// For the connections, and for the daemon itself.
-    package static let openFiles = connections + 256
+    /// For the connections, for 512 addresses of members, and for the daemon itself.
+    package static let openFiles = connections + 512 + 256
 }
 
 /// Why a call cannot be served.

@@ -262,6 +262,14 @@ extension Node {
             .init(network.datagramsSent)
         )
         page.add(
+            "electd_packets_unsent_total",
+            .counter,
+            "Datagrams that the kernel did not accept, by cause.",
+            FailedSends.Cause.allCases.map {
+                .init(network.failedSends[$0], ("cause", $0.rawValue))
+            }
+        )
+        page.add(
             "electd_packets_received_total",
             .counter,
             "Datagrams that arrived.",

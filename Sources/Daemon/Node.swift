@@ -218,6 +218,7 @@ final class Node {
     func connect(at now: Instant) {
         let isLed = reporter.publisher.published.standing != .unsure
         if isLed { network.isDisplaced = false }
+        network.follow(lease: lease)
         let wanted = Contact.all(
             decree: replica.answer(at: now).decree,
             isLed: isLed,

@@ -70,7 +70,7 @@ final class Server {
             control.expire(at: .now())
             node.finishTurn()
             let now = Instant.now()
-            for remark in node.network.followInterfaces(loop, at: now) { node.warn(remark) }
+            for remark in node.network.followInterfaces(at: now) { node.warn(remark) }
             checkFiles(at: now)
             manager.finishTurn(canStore: node.writer.isAlive, at: now)
             if let exit = node.lifetime.exit {

@@ -11,6 +11,24 @@ extension SocketAddress {
         self.init(address)
     }
 
+    /// The address that the routes choose as the source of datagrams to this one, with an arbitrary
+    /// port; nil if there is no route.
+    public var routedSource: SocketAddress? {
+        var (destination, source) = (kernelForm, clinux_address())
+        return unsafe clinux_udp_route(nil, &destination, &source) == 0 ? Self(source) : nil
+    }
+
+    /// Whether this host has the address. A successful bind does not show that, because
+    /// `ip_nonlocal_bind` allows any address, and electd.service may not list the interfaces.
+    public var isOfThisHost: Bool {
+        // IPv6 prefers the destination itself as the source (RFC 6724, rule 1).
+        guard isIPv4 else { return routedSource?.commonBits(with: self) == 128 }
+        // IPv4 has no route from a foreign source.
+        var (from, destination, source) = (kernelForm, kernelForm, clinux_address())
+        from.port = 0
+        return unsafe clinux_udp_route(&from, &destination, &source) == 0
+    }
+
     init(_ address: clinux_address) {
         self.init(
             high: address.high,

@@ -40,6 +40,8 @@ public struct UDPSocket: ~Copyable {
     /// Later peers are dropped.
     private static let unreachableMax = 64
 
+    public static let receiveBufferBytes = 1 << 20
+
     /// The address of this socket, with the port that the kernel chose if 0 was given.
     public let local: SocketAddress
 
@@ -50,7 +52,7 @@ public struct UDPSocket: ~Copyable {
     ///   (IP_FREEBIND). Until the host gets the address, datagrams are lost.
     public init(
         bind address: SocketAddress,
-        receiveBufferBytes: Int = 1 << 20,
+        receiveBufferBytes: Int = receiveBufferBytes,
         evenIfAbsent: Bool = false
     ) throws(SystemError) {
         var asked = address.kernelForm
@@ -65,6 +67,15 @@ public struct UDPSocket: ~Copyable {
         try checked(named, "getsockname", "\(address)")
         owned = socket
         local = SocketAddress(bound)
+    }
+
+    /// Opens a socket with the address and port of `first`, and a send buffer of its own. Datagrams
+    /// usually still arrive at `first`, but the kernel reports an error at any socket of the port.
+    public init(beside first: borrowing UDPSocket) throws(SystemError) {
+        let opened = clinux_udp_open_beside(first.owned.number, Int32(Self.receiveBufferBytes))
+        let socket = OwnedDescriptor(try checked(opened, "bind", "\(first.local)"))
+        owned = socket
+        local = first.local
     }
 
     /// On an error call `drainErrors()`, or the poller reports it again.

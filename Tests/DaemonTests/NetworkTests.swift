@@ -6,6 +6,7 @@ import Linux
 import Paxos
 import Session
 import Synchronization
+import SystemPackage
 import Testing
 
 /// A resolver that hangs until the test releases it.
@@ -383,5 +384,28 @@ struct DropNoticesTests {
         #expect(notices.due(at: Samples.at(10_004)).isEmpty)
         let said = notices.due(at: Samples.at(10_005))
         #expect(said.first?.hasPrefix("3 datagrams were dropped") == true)
+    }
+}
+
+@Suite("failed sends")
+struct FailedSendsTests {
+    private func address(_ last: UInt8) -> SocketAddress {
+        SocketAddress(ipv4: (10, 0, 0, last), port: 7377)
+    }
+
+    @Test("each is counted, and a few addresses are named once in each outage")
+    func named() {
+        var failed = FailedSends()
+        for second in 0..<100 as Range<Int64> {
+            for host in 1...50 as ClosedRange<UInt8> {
+                failed.note(.wouldBlock, to: address(host), at: Samples.at(second * 1000))
+            }
+        }
+        let first = failed.takeWarnings()
+        #expect(first.count == FailedSends.namedMax && failed[.queueFull] == 5000)
+        #expect(first[0].hasPrefix("cannot send to 10.0.0.1:7377: its queue is full; "))
+        failed.note(.notPermitted, to: address(1), at: Samples.at(160_000))
+        #expect(failed.takeWarnings().map { $0.hasSuffix("firewall of this host") } == [true])
+        #expect(failed[.forbidden] == 1)
     }
 }

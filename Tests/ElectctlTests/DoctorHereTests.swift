@@ -149,7 +149,7 @@ struct DoctorHereTests {
         #expect(process(uid: 0) == ["process-root"])
         #expect(process(noNewPrivileges: 0) == ["process-privileges"])
         #expect(process(files: "4351") == ["process-files"])
-        #expect(process(files: "4352") == [])
+        #expect(process(files: "4864") == [])
         #expect(process(files: "unlimited") == [])
         #expect(process(policy: 2) == ["process-swappable"])
         #expect(process(locked: 9000, policy: 2) == [])

@@ -27,6 +27,41 @@ private let hasIPv6: Bool = {
 
 @Suite("UDP")
 struct UDPSocketTests {
+    @Test("sockets beside another send from its port, which stays taken", arguments: loopbacks)
+    func beside(loopback: SocketAddress) throws {
+        var first = try UDPSocket(bind: loopback)
+        var second = try UDPSocket(beside: first)
+        let third = try UDPSocket(beside: first)
+        #expect(throws: SystemError.self) { _ = try UDPSocket(bind: third.local) }
+        var buffer = [UInt8](repeating: 0, count: 8)
+        var poller = try Poller()
+        try poller.add(first.descriptor, .readable, token: 1)
+        // Without steering, the kernel would spread these peers over the three sockets.
+        for _ in 0..<16 {
+            var far = try UDPSocket(bind: loopback)
+            var farPoller = try Poller()
+            try farPoller.add(far.descriptor, .readable, token: 1)
+            #expect(second.send([1], to: far.local) == .sent)
+            _ = try farPoller.wait(timeout: .seconds(20))
+            #expect(try far.receive(into: &buffer)?.source == first.local)
+            #expect(far.send([2], to: first.local) == .sent)
+            _ = try poller.wait(timeout: .seconds(20))
+            let arrival = try first.receive(into: &buffer)
+            try #require(arrival?.source == far.local)
+        }
+    }
+
+    @Test(
+        "the routes name a source, and tell this host's addresses from others",
+        arguments: loopbacks
+    )
+    func routes(loopback: SocketAddress) throws {
+        #expect(loopback.routedSource?.host == loopback.host)
+        #expect(loopback.isOfThisHost)
+        let other = loopback.isIPv4 ? "192.0.2.1" : "2001:db8::1"
+        #expect(try !#require(SocketAddress(numericHost: other, port: 7377)).isOfThisHost)
+    }
+
     @Test("a datagram arrives with its sender's address", arguments: loopbacks)
     func arrives(loopback: SocketAddress) throws {
         var near = try UDPSocket(bind: loopback)

@@ -65,6 +65,12 @@ int clinux_signal_ignore(int signal);
 // udp(7). `even_if_absent` binds to an address that this host does not have yet (IP_FREEBIND).
 int clinux_udp_open(
     const struct clinux_address *local, int receive_buffer_bytes, int even_if_absent);
+// Opens another socket with the address and port of `first` (SO_REUSEPORT).
+int clinux_udp_open_beside(int first, int receive_buffer_bytes);
+// Finds the source of datagrams to `destination`, and sends nothing. `from` is NULL or a wanted source.
+int clinux_udp_route(
+    const struct clinux_address *from, const struct clinux_address *destination,
+    struct clinux_address *source);
 int clinux_udp_local(int fd, struct clinux_address *local);
 // Returns the length of the datagram, which may exceed `capacity`.
 int clinux_udp_receive(int fd, void *bytes, size_t capacity, struct clinux_address *source);

@@ -22,12 +22,9 @@ struct Network: ~Copyable {
     }
 
     private(set) var sessions: Sessions
-    private let ports: [Port]
-    /// Ports whose address has a zone, with the address as configured: `fe80::1%eth0`.
-    private let zoned: [(port: Int, host: String)]
-    private var lookAtZones: Instant?
+    private var sockets: Sockets
     private let resolver: Resolver
-    private var book = AddressBook()
+    private(set) var book: AddressBook
     private var contacts: [Contact] = []
     private var observedAddresses = ObservedAddresses<NodeID, SocketAddress>()
     private var random = SystemRandomNumberGenerator()
@@ -36,94 +33,40 @@ struct Network: ~Copyable {
     private var otherNumber: UInt64 = 0
     private var pending: [SessionEvent] = []
     private(set) var notices = DropNotices()
+    private(set) var failedSends = FailedSends()
     var own = OwnAddresses()
     /// Whether this host has reached itself at the address of a contact since it last knew a leader.
     var isDisplaced = false
     private(set) var datagramsSent: UInt64 = 0
     private(set) var datagramsReceived: UInt64 = 0
 
-    let remarks: [String]
-
-    private static let zoneInterval = Span.seconds(5)
-
     /// - Parameter hosts: the addresses of `listen` as configured, without ports.
     init(
         listen: [SocketAddress],
         hosts: [String] = [],
         sessions: consuming Sessions,
+        book: AddressBook = AddressBook(),
         lookUp: @escaping Resolver.LookUp
     ) throws(SystemError) {
-        let (ports, remarks) = try Self.bind(listen)
+        let sockets = try Sockets(listen: listen, hosts: hosts)
         let resolver = try Resolver(lookUp)
-        self.ports = ports
-        zoned = zip(listen, hosts).compactMap { address, host in
-            guard address.scope != 0 else { return nil }
-            let port = ports.firstIndex {
-                $0.local.scope == address.scope && $0.local.low == address.low
-            }
-            return port.map { ($0, host) }
-        }
-        lookAtZones = zoned.isEmpty ? nil : .zero
-        self.remarks = remarks
+        self.sockets = sockets
         self.resolver = resolver
+        self.book = book
         firstNumber = random.next()
         self.sessions = sessions
     }
 
-    private static func bind(
-        _ listen: [SocketAddress]
-    ) throws(SystemError) -> ([Port], [String]) {
-        var ports: [Port] = []
-        var remarks: [String] = []
-        for address in listen {
-            do throws(SystemError) {
-                ports.append(Port(try UDPSocket(bind: address)))
-            } catch {
-                switch error.errno {
-                // electd also runs on a host without IPv6.
-                case .addressFamilyNotSupported,
-                    .addressNotAvailable
-                where address == .anyIPv6(port: address.port) && listen.count > 1:
-                    remarks.append(
-                        "\(error): this host has no IPv6; listening on the other addresses"
-                    )
-                // At boot an address may appear later, and no one would restart electd then.
-                case .addressNotAvailable:
-                    ports.append(Port(try UDPSocket(bind: address, evenIfAbsent: true)))
-                    remarks.append(
-                        "\(error): this host does not have this address of Listen= yet; electd "
-                            + "listens there when the host gets it"
-                    )
-                default: throw error
-                }
-            }
-        }
-        return (ports, remarks)
-    }
+    var remarks: [String] { sockets.remarks }
 
-    func start(_ loop: EventLoop) throws(SystemError) {
-        for (index, port) in ports.enumerated() {
-            try loop.add(port.socket.descriptor, .readable, token: Token.socket(index))
-        }
+    mutating func start(_ loop: EventLoop) throws(SystemError) {
+        try sockets.start(loop)
         try loop.add(resolver.descriptor, .readable, token: Token.resolver)
     }
 
-    /// Binds again to interfaces that were created again: a socket keeps the old interface index.
-    mutating func followInterfaces(_ loop: EventLoop, at now: Instant) -> [String] {
-        guard let due = lookAtZones, due <= now else { return [] }
-        lookAtZones = now + Self.zoneInterval
-        var remarks: [String] = []
-        for (index, host) in zoned {
-            let port = ports[index]
-            guard let address = SocketAddress(numericHost: host, port: port.local.port),
-                address.scope != port.local.scope,
-                let socket = try? UDPSocket(bind: address)
-            else { continue }
-            try? loop.remove(port.socket.descriptor)
-            port.replace(with: socket)
-            try? loop.add(port.socket.descriptor, .readable, token: Token.socket(index))
-            remarks.append("the interface of \(host) was created again: electd listens there again")
-        }
+    /// Returns a remark for each interface that was created again.
+    mutating func followInterfaces(at now: Instant) -> [String] {
+        let remarks = sockets.followInterfaces(at: now)
         if !remarks.isEmpty {
             book.followInterfaces(at: now)
             lookUp(at: now)
@@ -131,8 +74,10 @@ struct Network: ~Copyable {
         return remarks
     }
 
+    mutating func follow(lease: Span) { sessions.lease = lease }
+
     mutating func receive(from port: Int) throws(SystemError) -> Received? {
-        guard let arrival = try ports[port].socket.receive(into: &buffer) else { return nil }
+        guard let arrival = try sockets.receive(from: port, into: &buffer) else { return nil }
         let now = Instant.now()
         datagramsReceived += 1
         let source = arrival.source
@@ -147,13 +92,13 @@ struct Network: ~Copyable {
             using: &random
         )
         notices.note(before, sessions.drops, from: source, at: now)
-        send(effects.outgoing)
+        send(effects.outgoing, at: now)
         return Received(events: effects.events, at: now)
     }
 
     /// The nodes on whose port no process listens, according to the kernel.
     mutating func unreachable(on port: Int) -> [NodeID] {
-        let dead = ports[port].socket.drainErrors()
+        let dead = sockets.drainErrors(of: port)
         guard !dead.isEmpty else { return [] }
         return contacts.compactMap { contact in
             let isDead = contact.addresses.contains { text in
@@ -182,7 +127,10 @@ struct Network: ~Copyable {
     }
 
     /// Must be called when the expected addresses have changed.
-    private mutating func judgePlacesAnew() { observedAddresses.judgeAnew() }
+    private mutating func followAddresses() {
+        observedAddresses.judgeAnew()
+        sockets.reserve(for: contacts.flatMap { endpoints(of: $0) })
+    }
 
     /// Without a session the message is lost, and the replica repeats it if needed.
     mutating func send(_ envelope: Envelope, _ bytes: [UInt8], at now: Instant) {
@@ -194,18 +142,23 @@ struct Network: ~Copyable {
             to: key,
             at: now
         )
-        send(sealed.outgoing)
+        send(sealed.outgoing, at: now)
         if envelope.doubtsSession {
-            carryOut(sessions.suspect(key, at: now, using: &random))
+            carryOut(sessions.suspect(key, at: now, using: &random), at: now)
         }
     }
 
     /// Sends a probe, under a number that no message of the replica has.
-    mutating func send(_ bytes: [UInt8], to node: NodeID, at now: Instant) {
+    mutating func send(
+        _ bytes: [UInt8],
+        to node: NodeID,
+        only address: SocketAddress? = nil,
+        at now: Instant
+    ) {
         otherNumber += 1
         let number = firstNumber &- otherNumber
-        let key = node.key
-        send(sessions.seal(bytes, number: number, to: key, at: now).outgoing)
+        let sealed = sessions.seal(bytes, number: number, to: node.key, only: address, at: now)
+        send(sealed.outgoing, at: now)
     }
 
     /// Returns a message for each invalid address.
@@ -218,8 +171,8 @@ struct Network: ~Copyable {
             sessions.abandon(endpoints(of: former))
         }
         contacts = wanted
-        judgePlacesAnew()
         let objections = book.want(wanted.flatMap(\.addresses), at: now)
+        followAddresses()
         for contact in wanted { begin(with: contact, at: now) }
         lookUp(at: now)
         return objections
@@ -230,11 +183,10 @@ struct Network: ~Copyable {
         if let key = contact.node?.key {
             sessions.setEndpoints(endpoints, of: key)
             guard sessions.session(with: key) == nil else { return }
-            carryOut(sessions.begin(at: [], expecting: key, at: now, using: &random))
+            carryOut(sessions.begin(at: [], expecting: key, at: now, using: &random), at: now)
         } else if !endpoints.isEmpty {
-            carryOut(
-                sessions.begin(at: endpoints, expecting: nil, at: now, using: &random)
-            )
+            let effects = sessions.begin(at: endpoints, expecting: nil, at: now, using: &random)
+            carryOut(effects, at: now)
         }
     }
 
@@ -268,7 +220,7 @@ struct Network: ~Copyable {
                 failures.append("\(error); trying again")
             }
             guard hasMoved else { continue }
-            judgePlacesAnew()
+            followAddresses()
             for (contact, old) in zip(contacts, before) where endpoints(of: contact) != old {
                 if contact.node == nil { sessions.abandon(old) }
                 begin(with: contact, at: now)
@@ -277,15 +229,15 @@ struct Network: ~Copyable {
         return failures
     }
 
-    var listening: [String] { ports.map { "\($0.local)" } }
+    var listening: [String] { sockets.listening.map(\.description) }
 
     var deadline: Instant? {
-        earlier(earlier(sessions.deadline, book.deadline), lookAtZones)
+        earlier(earlier(sessions.deadline, book.deadline), sockets.deadline)
     }
 
     mutating func wake(at now: Instant) {
         if let due = sessions.deadline, due <= now {
-            carryOut(sessions.wake(at: now, using: &random))
+            carryOut(sessions.wake(at: now, using: &random), at: now)
         }
         if let due = book.deadline, due <= now { lookUp(at: now) }
     }
@@ -296,48 +248,26 @@ struct Network: ~Copyable {
     }
 
     mutating func replaceRing(_ ring: KeyRing, at now: Instant) {
-        carryOut(sessions.replaceRing(ring, at: now, using: &random))
+        carryOut(sessions.replaceRing(ring, at: now, using: &random), at: now)
     }
 
-    mutating func dueNotices(at now: Instant) -> [String] { notices.due(at: now) }
+    mutating func dueNotices(at now: Instant) -> [String] {
+        notices.due(at: now) + failedSends.takeWarnings()
+    }
 
-    private mutating func carryOut(_ effects: SessionEffects) {
-        send(effects.outgoing)
+    private mutating func carryOut(_ effects: SessionEffects, at now: Instant) {
+        send(effects.outgoing, at: now)
         pending += effects.events
     }
 
-    private mutating func send(_ outgoing: [Outgoing]) {
+    private mutating func send(_ outgoing: [Outgoing], at now: Instant) {
         for one in outgoing {
-            let address = one.endpoint
-            guard let port = port(for: address) else { continue }
-            _ = port.socket.send(one.datagram, to: address)
-            datagramsSent += 1
+            switch sockets.send(one.datagram, to: one.endpoint, at: now) {
+            case .sent: datagramsSent += 1
+            case .wouldBlock: failedSends.note(.wouldBlock, to: one.endpoint, at: now)
+            case .failed(let errno): failedSends.note(errno, to: one.endpoint, at: now)
+            case nil: break
+            }
         }
-    }
-
-    /// The socket with the longest common prefix, so that each network uses its own.
-    private func port(for address: SocketAddress) -> Port? {
-        if ports.count == 1 {
-            return ports[0].local.isIPv4 == address.isIPv4 ? ports[0] : nil
-        }
-        let usable = ports.filter { $0.local.isIPv4 == address.isIPv4 }
-        return usable.max { a, b in
-            a.local.commonBits(with: address) < b.local.commonBits(with: address)
-        }
-    }
-}
-
-final class Port {
-    var socket: UDPSocket
-    private(set) var local: SocketAddress
-
-    init(_ socket: consuming UDPSocket) {
-        local = socket.local
-        self.socket = socket
-    }
-
-    func replace(with socket: consuming UDPSocket) {
-        local = socket.local
-        self.socket = socket
     }
 }

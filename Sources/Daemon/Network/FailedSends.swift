@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Linux
+internal import SystemPackage
+
+/// Counts the datagrams that the kernel did not accept, and warns about their addresses.
+struct FailedSends {
+    enum Cause: String, CaseIterable {
+        case queueFull = "queue_full"
+        case noRoute = "no_route"
+        case forbidden
+        case other
+
+        init(_ errno: Errno) {
+            switch errno {
+            case .wouldBlock, .noBufferSpace: self = .queueFull
+            case .networkUnreachable, .noRouteToHost, .networkDown, .hostIsDown: self = .noRoute
+            case .notPermitted, .permissionDenied: self = .forbidden
+            default: self = .other
+            }
+        }
+
+        fileprivate var step: String {
+            switch self {
+            case .queueFull: "that host is switched off, or the link to it is too slow"
+            case .noRoute, .other: "check 'ip address' and 'ip route'"
+            case .forbidden: "check the firewall of this host"
+            }
+        }
+    }
+
+    private var counts: [Cause: UInt64] = [:]
+    /// The addresses that were named since the last calm minute.
+    private var named: [SocketAddress] = []
+    private var failedAt = Instant.zero
+    private var warnings: [String] = []
+
+    /// An outage of many hosts must not flood the journal.
+    static let namedMax = 8
+    static let calm = Span.seconds(60)
+
+    subscript(cause: Cause) -> UInt64 { counts[cause] ?? 0 }
+
+    mutating func note(_ errno: Errno, to address: SocketAddress, at now: Instant) {
+        let cause = Cause(errno)
+        counts[cause, default: 0] += 1
+        if now - failedAt >= Self.calm { named = [] }
+        failedAt = now
+        guard named.count < Self.namedMax, !named.contains(address) else { return }
+        named.append(address)
+        let reason = cause == .queueFull ? "its queue is full" : "\(errno)"
+        warnings.append("cannot send to \(address): \(reason); \(cause.step)")
+    }
+
+    mutating func takeWarnings() -> [String] {
+        defer { warnings = [] }
+        return warnings
+    }
+}

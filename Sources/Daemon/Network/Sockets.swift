@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Linux
+internal import SystemPackage
+
+/// The UDP sockets of the daemon: one for each address of `Listen=`, and one beside it for each address
+/// of a member.
+///
+/// The kernel charges a datagram to its socket until it has left the host. That takes three seconds if
+/// a neighbour is switched off, and longer if an interface stalls. With one send buffer for all, such
+/// addresses would use up the room for heartbeats to the others.
+///
+///     10.0.0.1:7377   listener   ◀── all members    ──▶ hosts that are not members
+///     10.0.0.1:7377   sender                        ──▶ 10.0.0.2
+///     10.0.0.1:7377   sender                        ──▶ 10.0.0.3
+struct Sockets {
+    private final class Port {
+        var socket: UDPSocket
+        /// The index of the listener with the same address.
+        let listener: Int
+        /// The address to which it sends; nil for a listener, and for a sender that is spare.
+        var peer: SocketAddress?
+
+        init(_ socket: consuming UDPSocket, listener: Int) {
+            self.socket = socket
+            self.listener = listener
+        }
+    }
+
+    /// The listener whose address is the source for a peer, and the sender beside it.
+    private struct Route {
+        var listener: Int?
+        var sender: Int?
+        var checkAt = Instant.zero
+    }
+
+    /// The listeners come first. A port keeps its index, which is in its token.
+    private var ports: [Port] = []
+    private(set) var listening: [SocketAddress] = []
+    private var routes: [SocketAddress: Route] = [:]
+    /// Listeners whose address has a zone, with the address as configured: `fe80::1%eth0`.
+    private var zoned: [(listener: Int, host: String)] = []
+    private var loop: EventLoop?
+    /// When to call `followInterfaces`.
+    private(set) var deadline: Instant?
+    private(set) var remarks: [String] = []
+
+    /// Further addresses share the send buffer of their listener.
+    static let sendersMax = 512
+    /// How often routes and interfaces are checked for changes.
+    private static let checkInterval = Span.seconds(5)
+
+    /// - Parameter hosts: the addresses of `listen` as configured, without ports.
+    init(listen: [SocketAddress], hosts: [String]) throws(SystemError) {
+        for (index, address) in listen.enumerated() {
+            guard let socket = try bind(address, isOnly: listen.count == 1) else { continue }
+            if address.scope != 0, index < hosts.count { zoned.append((ports.count, hosts[index])) }
+            listening.append(socket.local)
+            ports.append(Port(socket, listener: ports.count))
+        }
+        deadline = zoned.isEmpty ? nil : .zero
+    }
+
+    private mutating func bind(
+        _ address: SocketAddress,
+        isOnly: Bool
+    ) throws(SystemError) -> UDPSocket? {
+        do throws(SystemError) {
+            return try UDPSocket(bind: address)
+        } catch {
+            switch error.errno {
+            // electd also runs on a host without IPv6.
+            case .addressFamilyNotSupported,
+                .addressNotAvailable where address == .anyIPv6(port: address.port) && !isOnly:
+                remarks.append("\(error): this host has no IPv6; listening on the other addresses")
+                return nil
+            // At boot an address may appear later, and no one would restart electd then.
+            case .addressNotAvailable:
+                remarks.append(
+                    "\(error): this host does not have this address of Listen= yet; electd "
+                        + "listens there when the host gets it"
+                )
+                return try UDPSocket(bind: address, evenIfAbsent: true)
+            default: throw error
+            }
+        }
+    }
+
+    mutating func start(_ loop: EventLoop) throws(SystemError) {
+        self.loop = loop
+        for index in ports.indices { try watch(index) }
+    }
+
+    private func watch(_ index: Int) throws(SystemError) {
+        try loop?.add(ports[index].socket.descriptor, .readable, token: Token.socket(index))
+    }
+
+    /// Binds again to interfaces that were created again: a socket keeps the old interface index.
+    /// Returns a remark for each.
+    mutating func followInterfaces(at now: Instant) -> [String] {
+        guard let deadline, deadline <= now else { return [] }
+        self.deadline = now + Self.checkInterval
+        var remarks: [String] = []
+        for (listener, host) in zoned {
+            guard let address = SocketAddress(numericHost: host, port: listening[listener].port),
+                address.scope != listening[listener].scope,
+                let socket = try? UDPSocket(bind: address)
+            else { continue }
+            listening[listener] = socket.local
+            replace(listener, by: socket)
+            for index in senders where ports[index].listener == listener {
+                guard let sender = try? UDPSocket(beside: ports[listener].socket) else { continue }
+                replace(index, by: sender)
+            }
+            remarks.append("the interface of \(host) was created again: electd listens there again")
+        }
+        return remarks
+    }
+
+    private func replace(_ index: Int, by socket: consuming UDPSocket) {
+        try? loop?.remove(ports[index].socket.descriptor)
+        ports[index].socket = socket
+        try? watch(index)
+    }
+
+    private var senders: Range<Int> { listening.count..<ports.count }
+
+    func receive(from port: Int, into buffer: inout [UInt8]) throws(SystemError) -> Arrival? {
+        try ports[port].socket.receive(into: &buffer)
+    }
+
+    /// The peers on whose port no process listens, according to the kernel.
+    func drainErrors(of port: Int) -> [SocketAddress] { ports[port].socket.drainErrors() }
+
+    /// Names the addresses that get a sender. The senders of all others become spare.
+    mutating func reserve(for addresses: [SocketAddress]) {
+        let old = routes
+        routes = [:]
+        for address in addresses { routes[address] = old[address] ?? Route() }
+        for port in ports where port.peer.map({ routes[$0] == nil }) ?? false { port.peer = nil }
+    }
+
+    /// Returns nil if `Listen=` has no address of this family.
+    mutating func send(_ bytes: [UInt8], to address: SocketAddress, at now: Instant) -> SendResult?
+    {
+        port(for: address, at: now).map { ports[$0].socket.send(bytes, to: address) }
+    }
+
+    private mutating func port(for address: SocketAddress, at now: Instant) -> Int? {
+        guard var route = routes[address] else { return listener(for: address) }
+        if route.checkAt <= now {
+            let listener = listener(for: address)
+            if listener != route.listener || route.sender == nil {
+                if let old = route.sender { ports[old].peer = nil }
+                route.sender = listener.flatMap { sender(beside: $0, to: address) }
+            }
+            (route.listener, route.checkAt) = (listener, now + Self.checkInterval)
+            routes[address] = route
+        }
+        return route.sender ?? route.listener
+    }
+
+    /// The listener that the route names as the source. If it names none, the one with the longest
+    /// common prefix, so that each network uses its own.
+    private func listener(for address: SocketAddress) -> Int? {
+        let usable = listening.indices.filter { listening[$0].isIPv4 == address.isIPv4 }
+        guard usable.count > 1 else { return usable.first }
+        let source = address.routedSource
+        let routed = usable.filter { source?.commonBits(with: listening[$0]) == 128 }
+        return routed.first
+            ?? usable.max {
+                listening[$0].commonBits(with: address) < listening[$1].commonBits(with: address)
+            }
+    }
+
+    /// Returns a spare sender or a new one; nil if there can be no more.
+    private mutating func sender(beside listener: Int, to address: SocketAddress) -> Int? {
+        var index = senders.first { ports[$0].peer == nil && ports[$0].listener == listener }
+        if index == nil, senders.count < Self.sendersMax,
+            let socket = try? UDPSocket(beside: ports[listener].socket)
+        {
+            index = ports.count
+            ports.append(Port(socket, listener: listener))
+            try? watch(ports.count - 1)
+        }
+        if let index { ports[index].peer = address }
+        return index
+    }
+}
