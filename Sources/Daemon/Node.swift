@@ -115,6 +115,13 @@ final class Node {
 
     func takeAddresses() {
         for failure in network.takeAnswers(at: .now()) { warn(failure) }
+        guard let bytes = network.takeAnswersToStore() else { return }
+        let path = state.directory.path
+        // A sync would delay the next record, and a lost file costs only a lookup.
+        writer.doAside { () throws(SystemError) in
+            try Directory.open(path)
+                .replace(AddressBook.fileName, with: bytes, mode: 0o600, durable: false)
+        }
     }
 
     func takeCompletions() {
@@ -134,6 +141,8 @@ final class Node {
                     "\(error): cannot store the old cluster key; do not restart electd here until "
                         + "'electctl status' names no host without the new one"
                 )
+            case .lost(let error) where error.subject.contains(AddressBook.fileName):
+                warn("\(error): cannot store the addresses of names; a restart needs a name server")
             case .lost(let error):
                 if reporter.history.lose() {
                     warn("\(error): cannot write the history; everything else keeps running")

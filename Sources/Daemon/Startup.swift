@@ -147,6 +147,10 @@ struct Startup {
             in: state.directory,
             isMember: record.decided != nil
         )
+        let answers = try? state.directory.contents(
+            AddressBook.fileName,
+            limit: AddressBook.fileBytesMax
+        )
         var random = SystemRandomNumberGenerator()
         let node = Node(
             NodeSettings(
@@ -157,7 +161,7 @@ struct Startup {
                 stopGuard: configuration.stopGuard,
                 setup: setup
             ),
-            network: try network(state.key, keys.ring, &random),
+            network: try network(state.key, keys.ring, AddressBook(file: answers ?? []), &random),
             writer: try RecordWriter(to: state.place),
             state: state,
             reporter: Reporter(
@@ -224,6 +228,7 @@ struct Startup {
     private func network(
         _ key: StaticKey,
         _ ring: KeyRing,
+        _ book: AddressBook,
         _ random: inout SystemRandomNumberGenerator
     ) throws(SystemError) -> Network {
         let spoken = WireVersion.supported
@@ -242,6 +247,7 @@ struct Startup {
             listen: try listening(),
             hosts: configuration.listen.map(\.host),
             sessions: sessions,
+            book: book,
             lookUp: systemLookUp
         )
     }

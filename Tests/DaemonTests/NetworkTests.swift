@@ -210,6 +210,39 @@ struct AddressBookTests {
         #expect(book.searchAt == Samples.at(2000))
     }
 
+    @Test("the next run uses the last answers until a lookup succeeds")
+    func stored() throws {
+        var book = AddressBook()
+        let texts = ["db1:7377", "10.0.0.9:7377"]
+        _ = book.want(texts, at: now)
+        #expect(book.takeFile() == nil)
+        let id = try #require(book.questions(at: now).first).id
+        _ = book.answer(id, .success([address(1), address(2)]), at: now)
+        let file = book.takeFile() ?? []
+        #expect(String(decoding: file, as: UTF8.self) == "db1:7377 10.0.0.1 10.0.0.2\n")
+        _ = book.answer(id, .success([address(2), address(1)]), at: now)
+        #expect(book.takeFile() == nil, "another order is not written")
+
+        var next = AddressBook(file: file)
+        _ = next.want(texts, at: now)
+        let question = try #require(next.questions(at: now).first)
+        _ = next.answer(question.id, .failure(failure()), at: now)
+        #expect(next.addresses(of: "db1:7377") == [address(1), address(2)])
+        #expect(next.takeFile() == nil)
+        _ = next.answer(question.id, .success([address(3)]), at: now)
+        #expect(next.addresses(of: "db1:7377") == [address(3)])
+        #expect(next.takeFile() == Array("db1:7377 10.0.0.3\n".utf8))
+    }
+
+    @Test("damaged lines of the stored answers are ignored, and so is a line that was cut short")
+    func damaged() {
+        let lines = "\n\0\0\ndb1:7377 what 10.0.0.1\n10.0.0.9:7377 10.0.0.2\ndb2:7377 10.0.0.2"
+        var book = AddressBook(file: [0xFF] + lines.utf8)
+        let texts = ["db1:7377", "db2:7377", "10.0.0.9:7377"]
+        _ = book.want(texts, at: now)
+        #expect(texts.map(book.addresses) == [[address(1)], [], [address(9)]])
+    }
+
     @Test("only the first of several failures is logged")
     func firstFailure() throws {
         var book = AddressBook()

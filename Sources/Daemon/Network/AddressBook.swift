@@ -3,6 +3,11 @@
 // Looks up names such as `db1.example:7377` repeatedly, to find a host that has moved. After a
 // failure the last addresses remain valid. A numeric address with a zone counts as a name, because
 // an interface that is created again has another index.
+//
+// The last answers are kept in the state directory, so that a restart needs no name server. Each line
+// of that file has a name and its addresses, and a line that cannot be read is ignored:
+//
+//      db1.example:7377 10.0.0.1 fd00::1
 
 internal import Config
 internal import Election
@@ -23,9 +28,12 @@ struct AddressBook {
         /// When to look it up next; nil during a lookup, and for a numeric address.
         var dueAt: Instant?
         var failures = 0
+        var isName = false
     }
 
     private var entries: [Entry] = []
+    /// The answers of the file, by name.
+    private var stored: [String: [SocketAddress]] = [:]
     private var nextID: UInt64 = 1
     /// When to call `search`; nil if there has never been a name.
     private(set) var searchAt: Instant?
@@ -37,7 +45,36 @@ struct AddressBook {
     static let retry = Span.seconds(1)
     static let searchInterval = Span.seconds(1)
 
-    init() {}
+    static let fileName = "addresses"
+    static let fileBytesMax = 1 << 20
+
+    init(file: [UInt8] = []) {
+        // A last line without its end was cut short.
+        let lines = file.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        for line in lines.dropLast() {
+            let words = String(decoding: line, as: UTF8.self).split(separator: " ").map(String.init)
+            guard let text = words.first, let name = try? Endpoint(text) else { continue }
+            stored[text] = words.dropFirst().prefix(Self.addressesMax).compactMap {
+                SocketAddress(numericHost: $0, port: name.port)
+            }
+        }
+    }
+
+    /// Returns the new contents of the file; nil if it has the present answers.
+    mutating func takeFile() -> [UInt8]? {
+        // An interface index may mean another interface after a reboot.
+        let answers = entries.filter(\.isName).map { entry in
+            (text: entry.text, found: entry.found.filter { $0.scope == 0 })
+        }
+        guard answers.contains(where: { Set($0.found) != Set(stored[$0.text] ?? []) }) else {
+            return nil
+        }
+        stored = Dictionary(uniqueKeysWithValues: answers.map { ($0.text, $0.found) })
+        let lines = answers.filter { !$0.found.isEmpty }.map { answer in
+            ([answer.text] + answer.found.map(\.host)).joined(separator: " ") + "\n"
+        }
+        return Array(lines.joined().utf8)
+    }
 
     /// Returns a message for each invalid address.
     mutating func want(_ texts: [String], at now: Instant) -> [String] {
@@ -51,7 +88,7 @@ struct AddressBook {
                     entry.found = [address]
                     if address.scope != 0 { entry.dueAt = now + Self.refresh }
                 } else {
-                    entry.dueAt = now
+                    (entry.isName, entry.found, entry.dueAt) = (true, stored[text] ?? [], now)
                     searchAt = searchAt ?? now + Self.searchInterval
                 }
                 entries.append(entry)

@@ -229,6 +229,9 @@ struct Network: ~Copyable {
         return failures
     }
 
+    /// The new contents of the file with the last answers; nil if they have not changed.
+    mutating func takeAnswersToStore() -> [UInt8]? { book.takeFile() }
+
     var listening: [String] { sockets.listening.map(\.description) }
 
     var deadline: Instant? {
