@@ -27,6 +27,7 @@ final class Node {
     var reporter: Reporter
     var mistakes = SetupMistakes()
     var measurements = PeerMeasurements()
+    var missedHeartbeats = MissedHeartbeats()
     var lifetime = Lifetime()
     /// The SHA-256 of the cluster keys that were replaced.
     var replacedKeys: [[UInt8]] = []
@@ -110,7 +111,10 @@ final class Node {
     }
 
     func takeErrors(from port: Int) {
-        for node in network.unreachable(on: port) { step(.unreachable(node), at: .now()) }
+        // The port of a leader is also closed while it restarts, and a reminder finds that.
+        for node in network.unreachable(on: port) where node != missedHeartbeats.reminded {
+            step(.unreachable(node), at: .now())
+        }
     }
 
     func takeAddresses() {
@@ -201,6 +205,9 @@ final class Node {
             case .message(let message):
                 reporter.counters.noteReceived(message, from: node, at: now)
                 step(.received(message, from: node, session: session.begun), at: now)
+                if case .heartbeat = message.body {
+                    missedHeartbeats.heard(node, interval: clusterSettings.heartbeat, at: now)
+                }
             case .probe(let probe): answer(probe, of: node, at: now)
             case .probeReply(let reply): heard(reply, of: node, at: now)
             case .unknownKind: reporter.counters.malformed += 1
@@ -262,6 +269,7 @@ final class Node {
         finishKeyChange()
         writer.mirrorIfDue(at: now)
         sendProbes(at: now)
+        remindLeader(at: now)
         endIfDiskHangs(at: now)
         if let stopBy = lifetime.stopBy, stopBy <= now {
             warn("hand-over did not finish in time; stopping anyway")
@@ -281,6 +289,7 @@ final class Node {
         next = earlier(next, diskDeadline)
         next = earlier(next, control?.readiness.deadline)
         next = earlier(next, measurements.deadline)
+        next = earlier(next, missedHeartbeats.deadline)
         return earlier(next, lifetime.stopBy) ?? .never
     }
 

@@ -442,3 +442,25 @@ struct FailedSendsTests {
         #expect(failed[.forbidden] == 1)
     }
 }
+
+@Suite("missed heartbeats")
+struct MissedHeartbeatsTests {
+    @Test("a follower reminds its leader after two intervals, then after each, while it follows")
+    func reminders() {
+        var missed = MissedHeartbeats()
+        let interval = Span.milliseconds(100)
+        var times: [Int64] = []
+        for time in 0..<2000 as Range<Int64> {
+            let now = Samples.at(time)
+            if [0, 150, 300].contains(time) {
+                missed.heard(Samples.db1, interval: interval, at: now)
+            }
+            let following = time < 750 ? Samples.db1 : nil
+            if missed.due(following: following, interval: interval, at: now) != nil {
+                times.append(time)
+            }
+        }
+        #expect(times == [500, 600, 700])
+        #expect(missed.deadline == nil && missed.reminded == nil)
+    }
+}
