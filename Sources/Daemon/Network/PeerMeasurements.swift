@@ -205,7 +205,7 @@ struct OwnAddresses {
     /// An address that this host does not have is left out.
     mutating func begin(_ addresses: [(text: String, address: SocketAddress)]) {
         var random = SystemRandomNumberGenerator()
-        targets = addresses.map { text, address in
+        targets = addresses.filter(\.address.isOfThisHost).map { text, address in
             let datagram = (0..<24).map { _ in UInt8.random(in: .min ... .max, using: &random) }
             return Target(text: text, address: address, datagram: datagram)
         }

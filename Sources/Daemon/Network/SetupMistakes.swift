@@ -123,15 +123,7 @@ extension Node {
     private func listens(at address: SocketAddress) -> Bool {
         if network.listening.contains("\(address)") { return true }
         let everywhere = ["0.0.0.0:\(address.port)", "[::]:\(address.port)"]
-        guard network.listening.contains(where: everywhere.contains) else { return false }
-        let host = SocketAddress(
-            high: address.high,
-            low: address.low,
-            port: 0,
-            scope: address.scope
-        )
-        // Only an address of this host can be bound.
-        return (try? UDPSocket(bind: host, receiveBufferBytes: 0).local) != nil
+        return network.listening.contains(where: everywhere.contains) && address.isOfThisHost
     }
 
     private func note(_ kind: Obstacle.Kind, at source: SocketAddress, at now: Instant) {
