@@ -161,6 +161,38 @@ public struct Way: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
+/// An address of a member, and which probes of the host that was asked have arrived there.
+public struct MeasuredAddress: Hashable, Sendable, Decodable, JSONWritable {
+    public var address: String
+    public var answers: Bool
+    /// Whether a probe as long as a fragment was answered.
+    public var answersFullSize: Bool
+    /// Whether a datagram has come from this address since the daemon started.
+    public var hasAnswered: Bool
+
+    public init(address: String, answers: Bool, answersFullSize: Bool, hasAnswered: Bool) {
+        self.address = address
+        self.answers = answers
+        self.answersFullSize = answersFullSize
+        self.hasAnswered = hasAnswered
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case address, answers
+        case answersFullSize = "answers_full_size"
+        case hasAnswered = "has_answered"
+    }
+
+    public func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("address", address)
+            writer.field("answers", answers)
+            writer.field("answers_full_size", answersFullSize)
+            writer.field("has_answered", hasAnswered)
+        }
+    }
+}
+
 /// A member, and the round trips from it.
 public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     public var name: String
@@ -175,6 +207,10 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     public var clockErrorPPM: Int?
     /// The members that replied to it.
     public var ways: [Way]
+    /// Nil for the host that was asked, and from an older release.
+    public var addresses: [MeasuredAddress]?
+    /// A decree that another member has had for a second, and this one lacks.
+    public var missingDecree: UInt64?
 
     public init(
         name: String,
@@ -193,7 +229,8 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case name, answered, release, ways
+        case name, answered, release, ways, addresses
+        case missingDecree = "missing_decree"
         case clockPPM = "clock_ppm"
         case clockErrorPPM = "clock_error_ppm"
     }
@@ -206,6 +243,8 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("clock_ppm", clockPPM)
             writer.field("clock_error_ppm", clockErrorPPM)
             writer.field("ways", ways)
+            if let addresses { writer.field("addresses", addresses) }
+            if let missingDecree { writer.field("missing_decree", missingDecree) }
         }
     }
 }

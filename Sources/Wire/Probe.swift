@@ -29,6 +29,8 @@ public struct ProbeReply: Hashable, Sendable {
     public var release: String
     /// The shortest recent round trips from the replying host to other members.
     public var trips: [Trip]
+    /// The newest slot on the disk of the replying host; nil from a release before 0.3.0.
+    public var durableSlot: Slot?
 
     public struct Trip: Hashable, Sendable {
         public var node: NodeID
@@ -58,10 +60,18 @@ enum ProbeKind: UInt8 {
 }
 
 extension Probe {
-    public var encoded: [UInt8] {
+    public var encoded: [UInt8] { encoded(padding: nil) }
+
+    /// Returns the probe with this length, to test whether a way carries long datagrams.
+    public func encoded(length: Int) -> [UInt8] {
+        encoded(padding: length - encoded(padding: 0).count)
+    }
+
+    private func encoded(padding: Int?) -> [UInt8] {
         whole(.probe) { row in
             row.put(Tag.sentAt, sentAt)
             row.put(Tag.prompts, prompts)
+            if let padding { row.put(Tag.padding, [UInt8](repeating: 0, count: padding)) }
         }
     }
 
@@ -76,6 +86,7 @@ extension ProbeReply {
         invariant(trips.count <= ClusterState.memberLimit, "\(trips.count) trips")
         return whole(.probeReply) { row in
             row.put(Tag.sentAt, sentAt)
+            if let durableSlot { row.put(Tag.durableSlot, number: durableSlot) }
             row.put(Tag.clock, clock)
             row.put(Tag.release, release)
             for trip in trips {
@@ -86,6 +97,9 @@ extension ProbeReply {
 
     init(from row: inout FieldCursor) throws(WireError) {
         sentAt = try row.instant(Tag.sentAt)
+        durableSlot = try row.field(ifAny: Tag.durableSlot)?.reading { field throws(FieldError) in
+            try field.boundedNumber()
+        }
         clock = try row.instant(Tag.clock)
         release = try row.text(ifAny: Tag.release, atMost: Self.releaseLimit) ?? ""
         trips = try row.list(Tag.trip, atMost: ClusterState.memberLimit) {

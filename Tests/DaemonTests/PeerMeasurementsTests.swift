@@ -142,6 +142,23 @@ struct PeerMeasurementsTests {
         #expect(host.clockErrorPPM == 2001)
     }
 
+    @Test("a member lags if it lacks a decree that another one had a second before the end")
+    func lagging() {
+        var measurements = PeerMeasurements()
+        _ = measurements.begin(own: true, at: at(0))
+        for (sent, node, slot) in [
+            (0, Samples.db2, 7), (0, Samples.db3, 6), (1250, Samples.db2, 8),
+        ] as [(Int64, NodeID, Slot)] {
+            var reply = reply(sent: sent, clock: at(sent))
+            reply.durableSlot = slot
+            measurements.heard(reply, from: node, at: at(sent + 2))
+        }
+        #expect(measurements.slot(missedBy: Samples.db2, own: nil) == nil)
+        #expect(measurements.slot(missedBy: Samples.db3, own: nil) == 7)
+        #expect(measurements.slot(missedBy: Samples.db1, own: 6) == 7)
+        #expect(measurements.slot(missedBy: Samples.db1, own: 7) == nil, "decree 8 is too new")
+    }
+
     @Test("a single reading gives no clock rate")
     func oneReading() {
         var soundings = PeerMeasurements()

@@ -160,6 +160,29 @@ struct DoctorTests {
         )
     }
 
+    @Test("a dead address, a way for short datagrams only, and a missing decree are found")
+    func reception() {
+        func examined(_ answers: Bool, full: Bool, before: Bool, lacks: UInt64? = nil) -> [String] {
+            var other = host("db2", to: "db1")
+            other.missingDecree = lacks
+            other.addresses = [
+                MeasuredAddress(
+                    address: "10.0.0.2:7377",
+                    answers: answers,
+                    answersFullSize: full,
+                    hasAnswered: before
+                )
+            ]
+            let findings = ways(host("db1", to: "db2"), other).examined().findings
+            return findings.map { "\($0.isFault ? "fault" : "remark") \($0.word)" }
+        }
+        #expect(examined(true, full: true, before: false) == [])
+        #expect(examined(false, full: false, before: true) == ["fault way-dead-address"])
+        #expect(examined(false, full: false, before: false) == ["remark way-dead-address"])
+        #expect(examined(true, full: false, before: true) == ["fault way-narrow"])
+        #expect(examined(true, full: true, before: true, lacks: 9) == ["fault way-behind"])
+    }
+
     @Test("silent members, broken or slow connections, and a lost quorum are found")
     func wayFindings() {
         let all = ways(

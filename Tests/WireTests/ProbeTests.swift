@@ -55,6 +55,16 @@ import Wire
         #expect(try decode(reply.encoded) == .probeReply(reply))
     }
 
+    @Test("a padded probe has the given length and the same meaning; a reply may have a slot")
+    func additions() throws {
+        let padded = probe.encoded(length: 1018)
+        #expect(padded.count == 1018)
+        #expect(try decode(padded) == .probe(probe))
+        var reply = try reply()
+        reply.durableSlot = 7
+        #expect(try decode(reply.encoded) == .probeReply(reply))
+    }
+
     @Test("a truncated probe is rejected, and so is one with more bytes")
     func truncated() throws {
         let bytes = probe.encoded

@@ -5,6 +5,7 @@ internal import Control
 internal import Election
 internal import Linux
 internal import Paxos
+internal import Session
 internal import Wire
 
 /// Measures the round trips between all members for `electctl doctor`, since the election measures
@@ -17,6 +18,7 @@ struct PeerMeasurements {
         var last: Reading
         var release: String
         var trips: [ProbeReply.Trip]
+        var slot: Slot?
     }
 
     /// The peer's clock, and our time halfway through the round trip.
@@ -38,6 +40,9 @@ struct PeerMeasurements {
     /// Until when this host asks others to measure too. Only a local request extends it; otherwise
     /// two hosts would keep each other measuring forever.
     private var ownUntil = Instant.zero
+    /// The newest slot that a member had early in the measurement. All must have it at the end.
+    private var expectedSlot: Slot = 0
+    var addresses = AddressProbes()
 
     static let interval = Span.milliseconds(250)
     /// How long a local request measures. The other members need time to reply with their results.
@@ -45,12 +50,22 @@ struct PeerMeasurements {
     /// How long this host measures for another one.
     static let promptedSpan = Span.milliseconds(600)
 
+    /// The time that a member has to get a decree.
+    static let decreePatience = Span.seconds(1)
+
+    /// Whether a local request is being measured.
+    func isAsked(at now: Instant) -> Bool { now < ownUntil }
+
+    mutating func expect(_ slot: Slot, at now: Instant) {
+        if now + Self.decreePatience <= ownUntil { expectedSlot = max(expectedSlot, slot) }
+    }
+
     mutating func begin(own: Bool, at now: Instant) -> Instant {
         if until <= now {
             peers = []
             nextRound = now
         }
-        if own { ownUntil = now + Self.ownSpan }
+        if own { (ownUntil, expectedSlot) = (now + Self.ownSpan, 0) }
         until = max(until, ownUntil, now + Self.promptedSpan)
         return until
     }
@@ -66,12 +81,13 @@ struct PeerMeasurements {
         nextRound = now + Self.interval
         // A measurement that other hosts began may have heard members that are down by now.
         peers.removeAll { now - $0.last.middle > Self.ownSpan - Self.interval }
-        return Probe(sentAt: now, prompts: now < ownUntil)
+        return Probe(sentAt: now, prompts: isAsked(at: now))
     }
 
     mutating func heard(_ reply: ProbeReply, from node: NodeID, at now: Instant) {
         guard now < until, reply.sentAt <= now, now - reply.sentAt <= Self.ownSpan else { return }
         let reading = Reading(reply, at: now)
+        expect(reply.durableSlot ?? 0, at: now)
         guard let index = peers.firstIndex(where: { $0.node == node }) else {
             let peer = Peer(
                 node: node,
@@ -79,7 +95,8 @@ struct PeerMeasurements {
                 first: reading,
                 last: reading,
                 release: reply.release,
-                trips: reply.trips
+                trips: reply.trips,
+                slot: reply.durableSlot
             )
             // A long measurement may hear more members than the cluster has at any time.
             if peers.count < ClusterState.memberLimit { peers.append(peer) }
@@ -89,6 +106,7 @@ struct PeerMeasurements {
         peers[index].last = reading
         peers[index].release = reply.release
         peers[index].trips = reply.trips
+        peers[index].slot = reply.durableSlot
     }
 
     func reply(to probe: Probe, at now: Instant) -> ProbeReply {
@@ -96,8 +114,17 @@ struct PeerMeasurements {
             sentAt: probe.sentAt,
             clock: now,
             release: Release.version,
-            trips: peers.map { ProbeReply.Trip(node: $0.node, span: $0.shortest) }
+            trips: now < until
+                ? peers.map { ProbeReply.Trip(node: $0.node, span: $0.shortest) } : []
         )
+    }
+
+    /// The slot that this member should have and lacks.
+    ///
+    /// - Parameter slot: its newest slot, if it is this host.
+    func slot(missedBy node: NodeID, own slot: Slot?) -> Slot? {
+        guard let slot = slot ?? peers.first(where: { $0.node == node })?.slot else { return nil }
+        return slot < expectedSlot ? expectedSlot : nil
     }
 
     func results(for members: [NodeID], me: NodeID) -> [MeasuredHost] {
@@ -153,22 +180,39 @@ extension Node {
             let probe = Probe(sentAt: .now(), prompts: probe.prompts)
             network.send(probe.encoded, to: member.id, at: now)
         }
+        guard probe.prompts else { return }
+        for (bytes, node, address) in measurements.addresses.probes(at: .now()) {
+            network.send(bytes, to: node, only: address, at: now)
+        }
     }
 
     func answer(_ probe: Probe, of node: NodeID, at now: Instant) {
-        let isMember = replica.view(at: now).decree?.state.member(node) != nil
-        guard isMember else { return }
-        network.send(measurements.reply(to: probe, at: now).encoded, to: node, at: now)
+        guard let decree = replica.answer(at: now).decree, decree.state.member(node) != nil else {
+            return
+        }
+        var reply = measurements.reply(to: probe, at: now)
+        reply.durableSlot = decree.slot
+        network.send(reply.encoded, to: node, at: now)
         if probe.prompts { _ = measurements.begin(own: false, at: now) }
     }
 
     func heard(_ reply: ProbeReply, of node: NodeID, at now: Instant) {
-        guard replica.view(at: now).decree?.state.member(node) != nil else { return }
+        guard replica.answer(at: now).decree?.state.member(node) != nil,
+            !measurements.addresses.take(reply, from: node)
+        else { return }
         measurements.heard(reply, from: node, at: now)
     }
 
     func beginMeasuring(at now: Instant) -> Instant {
-        let addresses = replica.view(at: now).decree?.state.member(me)?.allAddresses ?? []
+        let decree = replica.answer(at: now).decree
+        // An earlier request that is still waiting needs the replies so far.
+        if !measurements.isAsked(at: now) {
+            let others = decree?.state.members.filter { $0.id != me } ?? []
+            let book = network.book
+            measurements.addresses.begin(others, resolving: book.addresses)
+        }
+        defer { measurements.expect(decree?.slot ?? 0, at: now) }
+        let addresses = decree?.state.member(me)?.allAddresses ?? []
         network.own.begin(
             addresses.compactMap { text in
                 guard let endpoint = try? Endpoint(text) else { return nil }
@@ -180,11 +224,22 @@ extension Node {
     }
 
     func measured(at now: Instant) -> MeasureReply {
-        let members = replica.view(at: now).decree?.state.members.map(\.id) ?? []
+        let decree = replica.answer(at: now).decree
+        let members = decree?.state.members ?? []
+        var hosts = measurements.results(for: members.map(\.id), me: me)
+        for (at, member) in members.enumerated() {
+            let isOwn = member.id == me
+            let slot = isOwn ? decree?.slot : nil
+            hosts[at].missingDecree = measurements.slot(missedBy: member.id, own: slot)
+            guard !isOwn else { continue }
+            hosts[at].addresses = measurements.addresses.results(for: member) {
+                network.sessions.hasAnswered(member.id.key, at: $0)
+            }
+        }
         var setup = settings.setup
         setup?.listen = network.listening
         setup?.own = network.own.results
-        return MeasureReply(hosts: measurements.results(for: members, me: me), setup: setup)
+        return MeasureReply(hosts: hosts, setup: setup)
     }
 }
 

@@ -181,6 +181,10 @@ enum WayFinding: Finding, Equatable {
     /// Datagrams that this host sends to its own address do not arrive.
     case deaf(address: String)
     case firewall(port: UInt16, members: [String], rule: String)
+    /// A member answers, but not at this address.
+    case deadAddress(member: String, address: String, hasAnswered: Bool)
+    case narrow(member: String, address: String)
+    case behind(member: String, decree: UInt64)
 
     var word: String {
         switch self {
@@ -190,10 +194,16 @@ enum WayFinding: Finding, Equatable {
         case .long: "way-long"
         case .deaf: "way-deaf"
         case .firewall: "firewall"
+        case .deadAddress: "way-dead-address"
+        case .narrow: "way-narrow"
+        case .behind: "way-behind"
         }
     }
 
-    var isFault: Bool { true }
+    /// An address that has never answered may be in a network to which this host does not belong.
+    var isFault: Bool {
+        if case .deadAddress(_, _, let hasAnswered) = self { hasAnswered } else { true }
+    }
 
     var sentence: String {
         switch self {
@@ -209,6 +219,15 @@ enum WayFinding: Finding, Equatable {
         case .firewall(let port, let members, let rule):
             "the firewall of this host drops what \(members.joined(separator: ", ")) sends to UDP port "
                 + "\(port): \(rule)"
+        case .deadAddress(let member, let address, let hasAnswered):
+            "\(member) \(hasAnswered ? "no longer answers" : "does not answer") this host at "
+                + "\(address), only at another address"
+        case .narrow(let member, let address):
+            "short datagrams of this host reach \(member) at \(address), but long ones do not; a "
+                + "decree of more than 1 kB cannot pass"
+        case .behind(let member, let decree):
+            "\(member) answers, but has not received and stored decree \(decree); it cannot vote "
+                + "without it"
         }
     }
 
@@ -228,6 +247,12 @@ enum WayFinding: Finding, Equatable {
         case .deaf:
             "allow UDP to that port; 'nft list ruleset' shows the rules of this host's firewall"
         case .firewall(let port, _, _): "allow UDP port \(port) from the other members"
+        case .deadAddress(let member, _, _):
+            "repair that network, or remove the address with 'electctl set \(member) address=…'"
+        case .narrow:
+            "give that way an MTU of at least 1280, or let ICMP report its MTU; 'tracepath' shows it"
+        case .behind(let member, _):
+            "check the link to \(member) and its disk; fewer labels make the decree shorter"
         }
     }
 }
@@ -256,12 +281,28 @@ struct WayFigures {
                 }
             }
         }
+        findings += answering.flatMap(Self.reception)
         let ways = answering.flatMap { host in host.ways.map { (host.name, $0) } }
         for (from, way) in ways where way.roundTrip > lease * 1_000_000 / 5 {
             let trip = way.roundTrip
             findings.append(.long(from: from, to: way.to, trip: trip, lease: lease))
         }
         return Examination("ways", saw: Self.summary(ways.map(\.1.roundTrip)), findings)
+    }
+
+    /// What does not get through to a member that answers.
+    private static func reception(of host: MeasuredHost) -> [WayFinding] {
+        let findings = (host.addresses ?? []).filter { !$0.answersFullSize }.map { one in
+            one.answers
+                ? WayFinding.narrow(member: host.name, address: one.address)
+                : .deadAddress(
+                    member: host.name,
+                    address: one.address,
+                    hasAnswered: one.hasAnswered
+                )
+        }
+        return findings
+            + (host.missingDecree.map { [.behind(member: host.name, decree: $0)] } ?? [])
     }
 
     private static func summary(_ trips: [UInt64]) -> String {

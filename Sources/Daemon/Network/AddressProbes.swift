@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Election
+internal import Linux
+internal import Paxos
+internal import Session
+internal import Wire
+
+/// Tests each address of each member alone, with a short probe and with one as long as a fragment.
+///
+/// A reply may come from any address, and returns the time of sending. So that time names the probe.
+struct AddressProbes {
+    private struct Target {
+        let node: NodeID
+        /// The address in the decree. A name may stand for several.
+        let text: String
+        let address: SocketAddress
+        let isFullSize: Bool
+        var sentAt: [Instant] = []
+        var isAnswered = false
+    }
+
+    private var targets: [Target] = []
+    private var lastSentAt = Instant.zero
+
+    /// Measurements that overlap share their probes, so a target forgets its oldest ones.
+    private static let probesMax = 8
+
+    mutating func begin(_ members: [Election.Member], resolving: (String) -> [SocketAddress]) {
+        targets = []
+        for member in members {
+            for text in member.addresses {
+                for address in resolving(text) {
+                    targets += [false, true].map {
+                        Target(node: member.id, text: text, address: address, isFullSize: $0)
+                    }
+                }
+            }
+        }
+    }
+
+    /// Returns a probe for each target that has not answered yet.
+    mutating func probes(at now: Instant) -> [(
+        bytes: [UInt8], node: NodeID, address: SocketAddress
+    )] {
+        targets.indices.filter { !targets[$0].isAnswered }.map { at in
+            lastSentAt = max(now, lastSentAt) + Span(nanoseconds: 1)
+            targets[at].sentAt = targets[at].sentAt.suffix(Self.probesMax - 1) + [lastSentAt]
+            let (probe, target) = (Probe(sentAt: lastSentAt, prompts: false), targets[at])
+            let bytes =
+                target.isFullSize ? probe.encoded(length: Sessions.wholeBytesMax) : probe.encoded
+            return (bytes, target.node, target.address)
+        }
+    }
+
+    /// Returns whether this is the reply to one of these probes.
+    mutating func take(_ reply: ProbeReply, from node: NodeID) -> Bool {
+        let at = targets.firstIndex { $0.sentAt.contains(reply.sentAt) && $0.node == node }
+        if let at { targets[at].isAnswered = true }
+        return at != nil
+    }
+
+    /// The addresses of a member, without names that are not resolved.
+    func results(for member: Election.Member, hasAnswered: (SocketAddress) -> Bool)
+        -> [MeasuredAddress]
+    {
+        member.addresses.compactMap { text in
+            let own = targets.filter { $0.node == member.id && $0.text == text }
+            guard !own.isEmpty else { return nil }
+            return MeasuredAddress(
+                address: text,
+                answers: own.contains(where: \.isAnswered),
+                answersFullSize: own.contains { $0.isAnswered && $0.isFullSize },
+                hasAnswered: own.contains { hasAnswered($0.address) }
+            )
+        }
+    }
+}
