@@ -103,6 +103,10 @@ loss: $(DAEMON) ## how often lost datagrams and silent links end a job; MINUTES=
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/loss.py $(or $(MINUTES),10) $(AGAINST)
 
+outages: $(DAEMON) ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
+	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/compare.py $(AGAINST)
+
 crowd: $(DAEMON) ## the failover of three voters, alone and with many observers; OBSERVERS=97
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/crowd.py $(or $(OBSERVERS),97)
 

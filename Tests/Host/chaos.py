@@ -7,6 +7,9 @@
 For each host, programs read the lease page and the socket, write to a fenced register, and run a job with
 `electctl run`. The checker uses one clock and tests only the promises of the manual. The seed determines
 the faults and their order; the effect of each fault depends on the machine.
+
+In the first third of the time, the leader and a majority stay within the silence that `electctl timing`
+promises. No job may end then.
 """
 
 import collections
@@ -27,9 +30,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
 from cases import Skipped
 from evidence import Act, Register, longest_gap, violations
-from hosts import Cluster, Failed
+from hosts import Cluster, Failed, eventually
 from lease_page import boottime
+from leases import silence
 from machine import Disk, Network, command, need
+from membership import ask, configure
+from outages import NARROW, label
 
 PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 COUNT = 5
@@ -65,13 +71,23 @@ class World:
         self.is_over = threading.Event()
         # Only one host at a time may lose its promises, because a majority has to remember them.
         self.wiping = threading.Lock()
-        self.longest_stall = 0
+        # Only one network at a time is dead.
+        self.networks = threading.Lock()
+        self.longest_stall = self.recent_stall = 0
         for host in cluster.hosts:
             host.busy = threading.Lock()
             host.job = None
 
     def index(self, host):
         return self.cluster.hosts.index(host)
+
+    def addresses(self, host):
+        return [self.network.addresses[self.index(host)], self.network.second[self.index(host)]]
+
+    def job_starts(self):
+        """The epoch and the host of each start of the job."""
+        path = self.log.with_suffix(".starts")
+        return path.read_text().splitlines() if path.exists() else []
 
     def end(self):
         self.is_calm.set()
@@ -99,7 +115,8 @@ class World:
                     self.acts.append(Act(began, page.seen_at, page.epoch, host.name, "page"))
             time.sleep(0.001)
             now = boottime()
-            self.longest_stall, last = max(self.longest_stall, now - last), now
+            self.recent_stall, last = max(self.recent_stall, now - last), now
+            self.longest_stall = max(self.longest_stall, self.recent_stall)
 
     def ask(self, host):
         """Calls GetLeader repeatedly, and connects again when the connection breaks."""
@@ -197,6 +214,46 @@ def cable_pulled(world, host, chance):
 
 
 @contextlib.contextmanager
+def off(world, host):
+    """Switches a host off, so that its neighbours get no answer from it, until the block ends."""
+    world.network.pull_out(world.index(host))
+    host.kill()
+    world.network.forget(world.addresses(host))
+    try:
+        yield
+    finally:
+        world.network.plug_in(world.index(host))
+        host.start()
+
+
+def switched_off(world, host, chance):
+    with off(world, host):
+        a_while(chance, 6)
+
+
+@contextlib.contextmanager
+def dead_network(world, chance):
+    number = chance.choice([1, 2])
+    with world.networks, world.network.dead_switch(number):
+        world.network.forget(world.network.addresses if number == 1 else world.network.second)
+        yield
+
+
+def network_dies(world, _, chance):
+    with dead_network(world, chance):
+        a_while(chance, 6)
+
+
+def narrow(world, host, chance):
+    return world.network.limited(world.index(host), NARROW, is_uplink=chance.random() < 0.5)
+
+
+def link_narrowed(world, host, chance):
+    with narrow(world, host, chance):
+        a_while(chance, 6)
+
+
+@contextlib.contextmanager
 def filtered(world, host, hooks, rule):
     """Applies a packet filter rule to incoming packets, outgoing ones, or both, until the block ends."""
     chains = [f"chain {hook} {{ type filter hook {hook} priority 0; {rule}; }}" for hook in hooks]
@@ -215,8 +272,8 @@ def deaf_or_dumb(world, host, chance):
 
 def partial_mesh(world, host, chance):
     """The host reaches some of the others, but not all."""
-    others = [a for a in world.network.addresses if a != world.network.addresses[world.index(host)]]
-    lost = ", ".join(chance.sample(others, chance.randint(1, len(others) - 1)))
+    others = world.cluster.others(host)
+    lost = ", ".join(a for other in chance.sample(others, chance.randint(1, COUNT - 2)) for a in world.addresses(other))
     rules = f"ip saddr {{ {lost} }} drop; ip daddr {{ {lost} }} drop"
     with filtered(world, host, ["input", "output"], rules):
         a_while(chance)
@@ -319,6 +376,9 @@ FAULTS = [
     stopped,
     restarted,
     cable_pulled,
+    switched_off,
+    network_dies,
+    link_narrowed,
     deaf_or_dumb,
     partial_mesh,
     lossy,
@@ -346,22 +406,69 @@ def misbehave(world, chance):
         time.sleep(chance.choice([0, 0.1, 1]))
 
 
+def keep_promise(world, seconds, chance):
+    """Causes only faults that the job must survive. Returns a violation if it is ended."""
+    leader = world.cluster.agreed()
+    # With this lease, half of the promised silence is left for stalls of this machine.
+    ask(leader, "set", "lease=3s")
+    promised = json.loads(ask(leader, "timing", "--json"))["job"]["silence_ns"] / 1e9
+    starts = eventually("the job runs", world.job_starts)
+    end = time.monotonic() + seconds
+    while time.monotonic() < end:
+        world.recent_stall = 0
+        faults = tolerable_faults(world, leader, promised / 2, chance)
+        if world.job_starts() != starts or not leader.page().leads(boottime()):
+            if world.recent_stall / 1e9 < promised / 4:
+                return [f"the job was ended within the promised silence: {faults}"]
+            print(f"this machine has stalled for {world.recent_stall / 1e6:.0f} ms, and the job was ended")
+            break
+        world.faults["within the promise"] += 1
+    leader.electctl("set", f"lease={LEASE:g}s")
+    return []
+
+
+def tolerable_faults(world, leader, seconds, chance):
+    """Some lasting faults, a decree, and then a silence of one host. Returns them in words."""
+    absent = chance.sample(world.cluster.others(leader), chance.choice([0, 1, 2, 2]))
+    narrowed, silent = (chance.choice(world.cluster.others(*absent)) for _ in range(2))
+    is_dead = chance.random() < 0.7
+    with contextlib.ExitStack() as stack:
+        for host in absent:
+            stack.enter_context(host.busy)
+            stack.enter_context(off(world, host))
+        if is_dead:
+            stack.enter_context(dead_network(world, chance))
+        stack.enter_context(narrow(world, narrowed, chance))
+        leader.electctl("set", leader.name, f"label=turn={chance.random()}", "--timeout", "10s")
+        silence(world.network, world.index(silent), seconds)
+        time.sleep(2 * seconds)
+    # The hosts that were off must count for the next majority, and both networks must work.
+    world.cluster.agreed()
+    time.sleep(1)
+    names = [host.name for host in absent]
+    return f"{names} off, {'a' if is_dead else 'no'} network dead, {narrowed.name} narrow, {silent.name} silent"
+
+
 @contextlib.contextmanager
 def five_hosts():
-    """A cluster in which each host has its own network namespace and disk."""
+    """A cluster in which each host has its own network namespace and disk, and two networks."""
     with Network(COUNT, 4) as network, contextlib.ExitStack() as stack:
         join = " ".join(network.endpoints)
         election = f"Lease={LEASE:g}s\n[Cluster]\nJoin={join}\n[Node]\nHoldLimit=2s"
         cluster = stack.enter_context(
             Cluster(PROGRAMS, network.endpoints, network.inside, election)
         )
-        for host in cluster.hosts:
+        for index, (host, second) in enumerate(zip(cluster.hosts, network.add_second())):
             host.disk = stack.enter_context(Disk(host.directory / "disk"))
             host.state = host.disk.path / "state"
-            host.write_configuration()
+            cluster.members[index] += f",{second}"
+            addresses, host.endpoint = f"{host.endpoint} {second}", "0.0.0.0:7377"
+            configure(host, f"[Node]\nAddress={addresses}")
         stack.callback(lambda: [host.kill() for host in cluster.hosts])
         leader = cluster.start()
         leader.electctl("set", "down-after=2s")
+        # The decree is longer than the queue of a narrow link.
+        label(leader, [host.name for host in cluster.hosts], 2)
         yield World(network, cluster)
 
 
@@ -384,9 +491,10 @@ def play(world, seconds, seed):
     storms = [(misbehave, world, random.Random(f"{seed} {number}")) for number in range(3)]
     wrong = []
     workers = [started(wrong, *call) for call in calls]
+    wrong += keep_promise(world, seconds / 3, random.Random(f"{seed} promise"))
     storms = [started(wrong, *call) for call in storms]
     began = boottime()
-    world.is_calm.wait(seconds)
+    world.is_calm.wait(seconds * 2 / 3)
     world.is_calm.set()
     for storm in storms:
         storm.join()
@@ -433,8 +541,7 @@ def report(world, acts, gap):
     sources = collections.Counter(act.source for act in acts)
     print(f"faults: {faults}")
     print(f"leaderships: {len({act.epoch for act in acts})}")
-    path = world.log.with_suffix(".starts")
-    starts = path.read_text().splitlines() if path.exists() else []
+    starts = world.job_starts()
     print(f"jobs ended although their host stayed the leader: {len(starts) - len(set(starts))} of {len(starts)}")
     print(f"worst time without a leader: {gap / 1e9:.1f} s")
     print(f"seen: {', '.join(f'{count} times by {name}' for name, count in sources.items())}")
@@ -462,7 +569,7 @@ def main():
     minutes = float(sys.argv[1]) if len(sys.argv) > 1 else 10
     seed = int(sys.argv[2]) if len(sys.argv) > 2 else random.SystemRandom().randrange(1 << 32)
     try:
-        need("ip", "nft", "mkfs.ext4", "fsfreeze", "unshare")
+        need("ip", "nft", "tc", "mkfs.ext4", "fsfreeze", "unshare")
         enter()
         again = f"make chaos MINUTES={minutes:g} SEED={seed}"
         print(f"{minutes:g} minutes of chaos; to repeat this run: '{again}'", flush=True)

@@ -21,6 +21,7 @@ import measures
 import membership
 import moves
 import networks
+import outages
 import releases
 import strangers
 import users
@@ -29,6 +30,6 @@ if __name__ == "__main__":
     modules = [
         networks, membership, keys, disks, limits, users, strangers, doctor, measures, evidence,
         releases, containers, container_recipe, addresses,
-        leases, moves,
+        leases, moves, outages,
     ]
     sys.exit(cases.run([case for module in modules for case in module.CASES]))

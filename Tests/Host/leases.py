@@ -74,9 +74,9 @@ def lose(network: Network, percent: int) -> None:
 def silence(network: Network, index: int, seconds: float) -> None:
     """Drops all datagrams from and to a host. The kernel ends the silence, so a busy machine cannot prolong it."""
     rules = f"""
-        table ip silence
-        delete table ip silence
-        table ip silence {{
+        table inet silence
+        delete table inet silence
+        table inet silence {{
             set ports {{ type inet_service; flags timeout; elements = {{ 7377 timeout {seconds * 1000:.0f}ms }}; }}
             chain arriving {{ type filter hook input priority 0; udp dport @ports drop; }}
             chain leaving {{ type filter hook output priority 0; udp dport @ports drop; }}

@@ -46,6 +46,8 @@ class Network:
         self.addresses = [_address(family, i + 1) for i in range(count)]
         self._names = [f"{self._prefix}-{i + 1}" for i in range(count)]
         self._made = []
+        # The addresses of the hosts in the second network, if there is one.
+        self.second = []
 
     def __enter__(self):
         try:
@@ -87,10 +89,10 @@ class Network:
         command("ip", "-n", name, "link", "add", "spare", "type", "veth", "peer", "name", "other")
         self._add_cable(name, address)
 
-    def _address(self, verb, name, address):
+    def _address(self, verb, name, address, interface="eth0"):
         length, more = ("64", ["nodad"]) if ":" in address else ("24", [])
         more = more if verb == "add" else []
-        command("ip", "-n", name, "address", verb, f"{address}/{length}", "dev", "eth0", *more)
+        command("ip", "-n", name, "address", verb, f"{address}/{length}", "dev", interface, *more)
 
     def take_address(self, index):
         """Removes the address of a host."""
@@ -103,15 +105,15 @@ class Network:
         """Adds a second switch with a cable from each host, and returns the endpoints there."""
         command("ip", "-n", self._switch, "link", "add", "br1", "type", "bridge")
         command("ip", "-n", self._switch, "link", "set", "br1", "up")
-        addresses = [f"10.78.0.{number + 1}" for number in range(len(self._names))]
-        for name, address in zip(self._names, addresses):
+        self.second = [address.replace("77", "78", 1) for address in self.addresses]
+        for name, address in zip(self._names, self.second):
             cable = self._cable(name) + "b"
             pair = ["link", "add", cable, "type", "veth", "peer", "name", "eth1", "netns", name]
             command("ip", "-n", self._switch, *pair)
             command("ip", "-n", self._switch, "link", "set", cable, "master", "br1", "up")
-            command("ip", "-n", name, "address", "add", f"{address}/24", "dev", "eth1")
+            self._address("add", name, address, "eth1")
             command("ip", "-n", name, "link", "set", "eth1", "up")
-        return [f"{address}:7377" for address in addresses]
+        return [endpoint(address) for address in self.second]
 
     @contextlib.contextmanager
     def dead_switch(self, number):
@@ -122,6 +124,31 @@ class Network:
             yield
         finally:
             command("ip", "-n", self._switch, "link", "set", bridge, "up")
+
+    def run(self, index, line, given=None):
+        """Runs a command on a host, or on the switch if `index` is None. Spaces separate its words."""
+        name = self._switch if index is None else self._names[index]
+        return command("ip", "netns", "exec", name, *line.split(), given=given)
+
+    def forget(self, addresses):
+        """Removes these neighbour entries on all hosts, as the kernel does after a minute of silence."""
+        lines = "".join(f"neighbour flush to {address}\n" for address in addresses)
+        for name in self._names:
+            command("ip", "-n", name, "-batch", "-", given=lines)
+
+    @contextlib.contextmanager
+    def limited(self, index, bucket, is_uplink):
+        """Limits what a host sends or receives in the first network, by these words of tc-tbf(8)."""
+        need("tc")
+        place, interface = (index, "eth0") if is_uplink else (None, self._cable(self._names[index]))
+        try:
+            self.run(place, f"tc qdisc add dev {interface} root handle 1: tbf {bucket}")
+        except OSError as error:
+            raise Skipped(f"no rate limit here: {error}") from None
+        try:
+            yield
+        finally:
+            self.run(place, f"tc qdisc delete dev {interface} root")
 
     def narrow(self, bytes_):
         """Makes the switch drop every longer packet without an error message to the sender."""
@@ -155,10 +182,10 @@ class Network:
     @property
     def endpoints(self):
         zoned = [f"{a}%eth0" if a.startswith("fe80") else a for a in self.addresses]
-        return [f"[{a}]:7377" if ":" in a else f"{a}:7377" for a in zoned]
+        return [endpoint(address) for address in zoned]
 
     def pull_out(self, index):
-        """Disconnects a host from the switch."""
+        """Disconnects a host from the switches."""
         self._set_cable(index, "down")
 
     def plug_in(self, index):
@@ -166,7 +193,8 @@ class Network:
 
     def _set_cable(self, index, state):
         cable = self._cable(self._names[index])
-        command("ip", "-n", self._switch, "link", "set", cable, state)
+        for one in [cable, cable + "b"] if self.second else [cable]:
+            command("ip", "-n", self._switch, "link", "set", one, state)
 
     def filter(self, index, hook, *rules):
         """Adds packet filter rules to a host, for incoming (`input`) or outgoing (`output`) packets."""
@@ -188,6 +216,10 @@ class Network:
 
     def unfilter(self, index):
         command(*self.inside[index], "nft", "delete", "table", "inet", "cut")
+
+
+def endpoint(address):
+    return f"[{address}]:7377" if ":" in address else f"{address}:7377"
 
 
 def _address(family, number):

@@ -1,0 +1,366 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A job continues, or the doctor names the cause, when a network fails in the ways that real ones do.
+
+Each trial raises `Failed` if it sees its fault. Its control removes the one condition that the fault needs.
+`make outages` runs them with their controls, also for another release.
+"""
+
+import contextlib
+import dataclasses
+import os
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+
+from doctor import doctor, same
+from hosts import Cluster, Failed, Host, eventually
+from leases import Job, lease_of, ran_once, silence
+from machine import Network, endpoint, memory_disk
+from membership import ask, configure, wait_for
+from moves import knows_leader
+
+PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+# The job survives a silence of 1.4 s. The trials use half of that, and leave the rest to a busy machine.
+ELECTION = "Lease=3s\nHeartbeat=200ms"
+SILENCE = 0.7
+NARROW = "rate 2mbit burst 3000 latency 20ms"
+
+
+@dataclasses.dataclass(frozen=True)
+class Setting:
+    programs: str = PROGRAMS
+    family: int = 4
+    is_control: bool = False
+
+    @property
+    def everywhere(self) -> str:
+        return "0.0.0.0:7377" if self.family == 4 else "[::]:7377"
+
+
+@contextlib.contextmanager
+def hosts(setting: Setting, count: int) -> Iterator[tuple[Network, Cluster]]:
+    """Hosts that have not been started. As in /run, their status files do not wait for a disk."""
+    with Network(count, setting.family) as network:
+        with Cluster(setting.programs, network.endpoints, network.inside, ELECTION) as cluster:
+            with memory_disk(cluster.directory / "run", 64 << 20):
+                for host in cluster.hosts:
+                    host.runtime = cluster.directory / "run" / host.name
+                    host.write_configuration()
+                yield network, cluster
+
+
+@contextlib.contextmanager
+def surviving_job(cluster: Cluster) -> Iterator[None]:
+    """Runs a job, which must not be ended within the block."""
+    with contextlib.closing(Job(cluster)) as job:
+        eventually("the job runs", job.starts)
+        yield
+        ran_once(job)
+
+
+def lead_from_first(cluster: Cluster) -> Host:
+    first = cluster.hosts[0]
+    if cluster.start() is not first:
+        ask(first, "transfer", "--to", first.name)
+    eventually(f"{first.name} leads", lambda: cluster.agreed() is first)
+    return first
+
+
+def label(leader: Host, names: list[str], kilobytes: int) -> None:
+    """Makes the decree longer by so much for each of these members."""
+    for name in names if kilobytes else []:
+        ask(leader, "set", name, *(f"label=l{number}={'x' * 240}" for number in range(4 * kilobytes)))
+
+
+def switch_off(setting: Setting, network: Network, index: int, addresses: list[str]) -> None:
+    """Disconnects a host. In the control, its neighbour entries stay."""
+    network.pull_out(index)
+    network.forget(addresses)
+    lines = "".join(f"neighbour replace {one} lladdr 02:00:00:00:00:01 dev eth0\n" for one in addresses)
+    for other in range(len(network.addresses)) if setting.is_control else []:
+        network.run(other, "ip -batch -", given=lines)
+
+
+def silences(network: Network, index: int) -> None:
+    for _ in range(2):
+        silence(network, index, SILENCE)
+        time.sleep(1)
+
+
+def observers_off(setting: Setting, count: int = 40) -> None:
+    """three voters keep their job, and can send to each other, while many observers are switched off"""
+    with hosts(setting, 4) as (network, cluster):
+        crowd = cluster.hosts.pop()
+        cluster.members.pop()
+        leader = lead_from_first(cluster)
+        addresses = [network.addresses[0][:-1] + str(10 + number) for number in range(count)]
+        length = "24" if setting.family == 4 else "64 nodad"
+        network.run(3, "ip -batch -", given="".join(f"address add {one}/{length} dev eth0\n" for one in addresses))
+        # Only twenty of them run at the same time.
+        for first in range(0, count, 20):
+            with contextlib.ExitStack() as stack:
+                for number, address in list(enumerate(addresses))[first : first + 20]:
+                    host = Host(f"o{number}", cluster.directory, endpoint(address), setting.programs, crowd.inside)
+                    host.runtime = cluster.directory / "run" / host.name
+                    configure(host, f"[Node]\nRole=observer\n[Cluster]\nJoin={leader.endpoint}")
+                    host.start()
+                    stack.callback(host.kill)
+                joined = 3 + min(first + 20, count)
+                wait_for(leader, f"{joined} members", lambda members, joined=joined: len(members) == joined)
+        with surviving_job(cluster):
+            switch_off(setting, network, 3, addresses)
+            time.sleep(2)
+            silences(network, 0)
+            time.sleep(4)
+            cluster.agreed()
+        for host in cluster.hosts:
+            for voter in network.endpoints[:3]:
+                if f"cannot send to {voter}: its queue is full" in host.journal:
+                    raise Failed(f"{host.name} cannot send to the voter at {voter}")
+
+
+def voters_off(setting: Setting) -> None:
+    """with two of five voters switched off, the job survives a silence of a third, and they return"""
+    with hosts(setting, 5) as (network, cluster):
+        lead_from_first(cluster)
+        with surviving_job(cluster):
+            for index in (3, 4):
+                switch_off(setting, network, index, [network.addresses[index]])
+            silences(network, 1)
+            for index in range(5) if setting.is_control else []:
+                network.run(index, "ip neighbour flush nud permanent")
+            for index in (3, 4):
+                network.plug_in(index)
+            cluster.agreed()
+
+
+def start_in_two_networks(setting: Setting, network: Network, cluster: Cluster) -> Host:
+    """In the control, each network has a socket of its own."""
+    second = network.add_second()
+    for index, host in enumerate(cluster.hosts):
+        cluster.members[index] += f",{second[index]}"
+        host.endpoint = f"{host.endpoint} {second[index]}" if setting.is_control else setting.everywhere
+        host.write_configuration()
+    return lead_from_first(cluster)
+
+
+def second_network_dead(setting: Setting) -> None:
+    """while one network is dead, the job survives a silence in the other; the dead one is used when it is back"""
+    with hosts(setting, 5) as (network, cluster):
+        start_in_two_networks(setting, network, cluster)
+        with surviving_job(cluster):
+            with network.dead_switch(2):
+                network.forget(network.second)
+                silences(network, 0)
+            time.sleep(2)
+            with network.dead_switch(1):
+                time.sleep(3)
+
+
+def second_network_stalls(setting: Setting) -> None:
+    """the job continues while the send queue of a second network stalls"""
+    with hosts(setting, 3) as (network, cluster):
+        leader = start_in_two_networks(setting, network, cluster)
+        with surviving_job(cluster):
+            network.run(0, "tc qdisc add dev eth1 root tbf rate 80bit burst 1500 limit 1500000")
+            # These decrees fill the queue sooner than heartbeats would.
+            label(leader, [host.name for host in cluster.hosts], 4)
+            silences(network, 0)
+
+
+def dead_address_is_named(setting: Setting) -> None:
+    """the doctor names the addresses of a dead second network, and the journal those that cannot be sent to"""
+    with hosts(setting, 3) as (network, cluster):
+        leader = start_in_two_networks(setting, network, cluster)
+        if setting.is_control:
+            return same(doctor(leader))
+        network.run(0, "ip link set eth1 down")
+        same(doctor(leader), "way-dead-address")
+        is_counted = 'electd_packets_unsent_total{cause="no_route"} 0' not in ask(leader, "metrics")
+        if not is_counted or f"cannot send to {endpoint(network.second[1])}: " not in leader.journal:
+            raise Failed(f"failed sends are not counted and named: {leader.journal[-300:]}")
+
+
+def decree_on_narrow_link(setting: Setting) -> None:
+    """a voter behind 2 Mbit/s with a short queue gets a decree of 12 kB, and the next leader is elected with it"""
+    with hosts(setting, 3) as (network, cluster):
+        leader = lead_from_first(cluster)
+        label(leader, [host.name for host in cluster.hosts], 1 if setting.is_control else 4)
+        with network.limited(2, NARROW, is_uplink=False):
+            ask(leader, "set", cluster.hosts[1].name, "priority=200")
+            epoch = leader.page().epoch
+            leader.kill()
+            cluster.agreed(cluster.others(leader), above=epoch)
+
+
+def decrees_on_narrow_uplink(setting: Setting) -> None:
+    """the job survives decrees of 20 kB for five hosts, which leave the leader at 2 Mbit/s"""
+    with hosts(setting, 5) as (network, cluster):
+        leader = lead_from_first(cluster)
+        label(leader, [host.name for host in cluster.hosts], 0 if setting.is_control else 4)
+        with surviving_job(cluster), network.limited(0, NARROW, is_uplink=True):
+            for priority in (90, 91):
+                ask(leader, "set", cluster.hosts[1].name, f"priority={priority}", "--timeout", "20s")
+            slot = leader.status()["decree"]
+            eventually("all have the decree", lambda: all(host.status()["decree"] >= slot for host in cluster.hosts))
+
+
+def restart_without_names(setting: Setting) -> None:
+    """three restarted hosts elect a leader while none of their names resolves"""
+    with hosts(setting, 3) as (network, cluster):
+        names = cluster.directory / "hosts"
+        names.write_text("".join(f"{address} n{index + 1}.test\n" for index, address in enumerate(network.addresses)))
+        cluster.members = [f"{host.name}={host.name}.test:7377" for host in cluster.hosts]
+        for host in cluster.hosts:
+            # `ip netns exec` gives each command a mount namespace. The network has no name server.
+            host.inside += ["sh", "-c", f'mount --bind {names} /etc/hosts && exec "$@"', "sh"]
+        cluster.start()
+        for host in cluster.hosts:
+            host.kill()
+        eventually("the old lease ends", lambda: not any(map(knows_leader, cluster.hosts)))
+        if setting.is_control:
+            # Losing the file loses nothing.
+            for host in cluster.hosts:
+                (host.state / "addresses").unlink(missing_ok=True)
+        else:
+            names.write_text("")
+        for host in cluster.hosts:
+            host.start()
+        cluster.agreed()
+
+
+def source_by_route(setting: Setting) -> None:
+    """a host with two addresses sends from the one that the route names, even if the other looks nearer"""
+    with hosts(setting, 2) as (network, cluster):
+        first, far = cluster.hosts
+        version, length = ("ip", 32) if setting.family == 4 else ("ip6", 128)
+        private, distant = ("172.16.0.1", "172.31.0.2") if setting.family == 4 else ("fd10::1", "fd11::2")
+        nodad = "nodad" * (setting.family == 6)
+        network.run(0, f"ip address add {private}/{length} dev lo {nodad}")
+        network.run(1, f"ip address add {distant}/{length} dev eth0 {nodad}")
+        network.run(0, f"ip route add {distant} via {network.addresses[1]}")
+        network.filter(1, "input", f"{version} saddr {private} drop")
+        first.endpoint = setting.everywhere if setting.is_control else f"{first.endpoint} {endpoint(private)}"
+        far.endpoint = endpoint(distant)
+        cluster.members[1] = f"{far.name}={far.endpoint}"
+        for host in cluster.hosts:
+            host.write_configuration()
+        cluster.start()
+
+
+def carrier_lost(setting: Setting) -> None:
+    """with the sysctls of electd(7), the job survives a lost carrier as it survives a silence"""
+    with hosts(setting, 3) as (network, cluster):
+        leader = lead_from_first(cluster)
+        # Only this lease is too short for a neighbour request that is repeated after a second.
+        ask(leader, "set", "lease=2s")
+        time.sleep(3)
+        for name in ("ipv4/conf/all/arp", "ipv6/conf/all/ndisc"):
+            network.run(0, f"tee /proc/sys/net/{name}_evict_nocarrier", given="0")
+        with surviving_job(cluster):
+            for _ in range(2):
+                if not setting.is_control:
+                    network.pull_out(0)
+                    time.sleep(0.2)
+                    network.plug_in(0)
+                time.sleep(2)
+
+
+BULK = """
+import socket, sys, time
+out = socket.socket(socket.AF_INET6 if ":" in sys.argv[1] else socket.AF_INET, socket.SOCK_DGRAM)
+out.setsockopt(socket.SOL_SOCKET, 32, 4 << 20)  # SO_SNDBUFFORCE
+for _ in range(900):
+    out.sendto(bytes(1400), (sys.argv[1], 9))
+time.sleep(4)
+"""
+
+
+def busy_uplink(setting: Setting) -> None:
+    """heartbeats pass five seconds of bulk traffic in a queue of the leader that honours priorities"""
+    with hosts(setting, 3) as (network, cluster):
+        lead_from_first(cluster)
+        if setting.is_control:
+            network.filter(0, "output", "udp sport 7377 meta priority set 6")
+        with surviving_job(cluster), network.limited(0, "rate 2mbit burst 5000 limit 1500000", is_uplink=True):
+            network.run(0, "tc qdisc add dev eth0 parent 1:1 pfifo_fast")
+            subprocess.run([*network.inside[0], sys.executable, "-c", BULK, network.addresses[1]], check=True)
+
+
+def small_mtu_is_named(setting: Setting) -> None:
+    """the doctor names a way that drops long datagrams, and then the member that lacks the decree"""
+    with hosts(setting, 3) as (network, cluster):
+        leader = lead_from_first(cluster)
+        if setting.is_control:
+            return same(doctor(leader))
+        network.filter(2, "input", "udp dport 7377 meta length > 1000 drop")
+        same(doctor(leader), "way-narrow")
+        label(leader, [leader.name], 2)
+        same(doctor(leader), "way-narrow", "way-behind")
+
+
+def firewalls_forget(setting: Setting) -> None:
+    """the job survives when the firewalls of both followers, which allow only outgoing flows, lose their state"""
+    with hosts(setting, 3) as (network, cluster):
+        lead_from_first(cluster)
+        # The connections of another zone are unknown, as after a flush.
+        zone = """
+            table inet zone {
+                chain arriving { type filter hook prerouting priority raw; ct zone set 1; }
+                chain leaving { type filter hook output priority raw; ct zone set 1; }
+            }
+        """
+        followers = (1,) if setting.is_control else (1, 2)
+        for index in followers:
+            network.filter(index, "input", "ct state established accept")
+        time.sleep(0.5)
+        for index in followers:
+            network.filter(index, "input", "udp dport 7377 drop")
+        with surviving_job(cluster):
+            for index in followers:
+                network.run(index, "nft -f -", given=zone)
+            time.sleep(lease_of(cluster.hosts[0]) / 1000)
+
+
+def foreign_address(setting: Setting) -> None:
+    """with ip_nonlocal_bind, the doctor does not take an address behind a NAT for one of this host"""
+    with hosts(setting, 1) as (network, cluster):
+        if not setting.is_control:
+            network.run(0, f"tee /proc/sys/net/ipv{setting.family}/ip_nonlocal_bind", given="1")
+        cluster.members[0] += "," + endpoint(network.addresses[0][:-1] + "99")
+        same(doctor(cluster.start()))
+
+
+TRIALS: list[Callable[[Setting], None]] = [
+    observers_off,
+    voters_off,
+    second_network_dead,
+    second_network_stalls,
+    dead_address_is_named,
+    decree_on_narrow_link,
+    decrees_on_narrow_uplink,
+    restart_without_names,
+    source_by_route,
+    carrier_lost,
+    busy_uplink,
+    small_mtu_is_named,
+    firewalls_forget,
+    foreign_address,
+]
+
+
+def as_case(trial: Callable[[Setting], None], family: int) -> Callable[[], None]:
+    def case() -> None:
+        trial(Setting(family=family))
+
+    case.__name__, case.__doc__ = trial.__name__ + "_ipv6" * (family == 6), trial.__doc__
+    return case
+
+
+def all_observers_off() -> None:
+    """the same with 197 observers, as many as a cluster of three voters can have"""
+    observers_off(Setting(), 197)
+
+
+CASES = [as_case(trial, family) for trial in TRIALS for family in (4, 6)] + [all_observers_off]
