@@ -214,7 +214,10 @@ extension TimingReply {
         guard let job else { return lines }
         let rows = [
             ["THE JOB", "TIME", "MEANING"],
-            ["silence", milliseconds(job.silence), "the longest that it survives"],
+            [
+                "silence", milliseconds(job.silence),
+                "the longest that it survives, if no carrier is lost",
+            ],
             ["stop", milliseconds(job.timeToStop), "from SIGTERM to SIGKILL after a longer one"],
             [
                 "delay", job.delay.map(milliseconds) ?? "-",
