@@ -440,7 +440,7 @@ def tolerable_faults(world, leader, seconds, chance):
             stack.enter_context(dead_network(world, chance))
         stack.enter_context(narrow(world, narrowed, chance))
         leader.electctl("set", leader.name, f"label=turn={chance.random()}", "--timeout", "10s")
-        silence(world.network, world.index(silent), seconds)
+        silence(world.network, world.index(silent), seconds, keeps_sending=True)
         time.sleep(2 * seconds)
     # The hosts that were off must count for the next majority, and both networks must work.
     world.cluster.agreed()

@@ -71,15 +71,18 @@ def lose(network: Network, percent: int) -> None:
         network.filter(index, "input", f"udp dport 7377 numgen random mod 100 < {percent} drop")
 
 
-def silence(network: Network, index: int, seconds: float) -> None:
-    """Drops all datagrams from and to a host. The kernel ends the silence, so a busy machine cannot prolong it."""
+def silence(network: Network, index: int, seconds: float, keeps_sending: bool = False) -> None:
+    """Drops all datagrams to a host, and from it unless it keeps sending.
+
+    The kernel ends the silence, so a busy machine cannot prolong it."""
+    leaving = "accept" if keeps_sending else "drop"
     rules = f"""
         table inet silence
         delete table inet silence
         table inet silence {{
             set ports {{ type inet_service; flags timeout; elements = {{ 7377 timeout {seconds * 1000:.0f}ms }}; }}
             chain arriving {{ type filter hook input priority 0; udp dport @ports drop; }}
-            chain leaving {{ type filter hook output priority 0; udp dport @ports drop; }}
+            chain leaving {{ type filter hook output priority 0; udp dport @ports {leaving}; }}
         }}
     """
     subprocess.run([*network.inside[index], "nft", "-f", "-"], input=rules, text=True, check=True)

@@ -131,8 +131,13 @@ class Network:
         return command("ip", "netns", "exec", name, *line.split(), given=given)
 
     def forget(self, addresses):
-        """Removes these neighbour entries on all hosts, as the kernel does after a minute of silence."""
-        lines = "".join(f"neighbour flush to {address}\n" for address in addresses)
+        """Removes these neighbour entries on all hosts, as the kernel does after a minute of silence.
+
+        The kernel then holds datagrams for six seconds instead of three, because tests use long leases."""
+        table = "ndisc_cache" if ":" in addresses[0] else "arp_cache"
+        interfaces = ["eth0", "eth1"] if self.second else ["eth0"]
+        lines = "".join(f"ntable change name {table} dev {one} mcast_probes 6\n" for one in interfaces)
+        lines += "".join(f"neighbour flush to {address}\n" for address in addresses)
         for name in self._names:
             command("ip", "-n", name, "-batch", "-", given=lines)
 

@@ -83,8 +83,9 @@ def switch_off(setting: Setting, network: Network, index: int, addresses: list[s
 
 
 def silences(network: Network, index: int) -> None:
+    """Datagrams that the host's own filter drops would fill no buffer, so it keeps sending."""
     for _ in range(2):
-        silence(network, index, SILENCE)
+        silence(network, index, SILENCE, keeps_sending=True)
         time.sleep(1)
 
 
@@ -260,7 +261,9 @@ def carrier_lost(setting: Setting) -> None:
             network.run(0, f"tee /proc/sys/net/{name}_evict_nocarrier", given="0")
         with surviving_job(cluster):
             for _ in range(2):
-                if not setting.is_control:
+                if setting.is_control:
+                    silence(network, 0, 0.2)
+                else:
                     network.pull_out(0)
                     time.sleep(0.2)
                     network.plug_in(0)

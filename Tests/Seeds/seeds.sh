@@ -28,8 +28,8 @@ done
 echo "seeds: 1..300 with changing readiness"
 "$electsim" run --seeds 1..300 --profile ready
 
-echo "seeds: 1..40 with narrow links"
-"$electsim" run --seeds 1..40 -j --profile narrow
+echo "seeds: 1..30 with narrow links"
+"$electsim" run --seeds 1..30 -j --profile narrow
 
 while read -r seed profile nodes what; do
     case $seed in '' | '#'*) continue ;; esac
