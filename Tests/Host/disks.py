@@ -124,7 +124,8 @@ def full_runtime_directory():
         cluster.agreed(above=epoch)
         for host in cluster.hosts:
             warning = "cannot write the status files"
-            eventually(f"the warning of {host.name}", lambda: warning in host.journal)
+            # A daemon that was just replacing a file has freed the room of the old one.
+            eventually(f"the warning of {host.name}", lambda: fill(host.runtime) or warning in host.journal)
             if host.journal.count(warning) > 1:
                 raise Failed(f"{host.name} repeats the warning")
 

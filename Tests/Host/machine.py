@@ -246,7 +246,7 @@ def memory_disk(path, size):
 
 def fill(path):
     """Fills up a file system."""
-    with open(path / "ballast", "wb", buffering=0) as ballast:
+    with open(path / "ballast", "ab", buffering=0) as ballast:
         for size in (1 << 16, 512):
             with contextlib.suppress(OSError):
                 while True:
