@@ -20,8 +20,7 @@ struct UnitVariables {
 
     /// For a follower, with the address of the leader.
     func text(address: String) -> String {
-        let isPlain = address.utf8.allSatisfy { HostName.isPart($0) || "_:%[]".utf8.contains($0) }
-        let host = isPlain ? (try? Endpoint(address))?.host : nil
+        let host = (try? Endpoint(address))?.host
         return """
             \(names)ELECTD_LEADER_ADDRESS=\(host == nil ? "" : address)
             ELECTD_LEADER_HOST=\(host ?? "")
