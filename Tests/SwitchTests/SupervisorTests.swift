@@ -126,6 +126,14 @@ struct SupervisorTests {
         #expect(seen.failure == nil)
     }
 
+    @Test("the failure is that of a mount, not that of the service which waits for it")
+    func cause() {
+        var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts()])
+        seen.units["a.service"] = UnitState()
+        seen.units["b.mount"]?.active = "failed"
+        #expect(seen.failure == "b.mount failed start-failed")
+    }
+
     @Test("a unit that was stopped before it joined starts once, but a finished task does not")
     func joined() {
         var supervisor = Supervisor(holdLimit: .seconds(90))

@@ -17,8 +17,10 @@ extension Observation {
     /// The first unit of the leader that fails, and how. One that was stopped by hand does not.
     var failure: String? {
         guard files.grants[.leader] != nil else { return nil }
-        return states.first { $0.kind == .missing && $0.detail != Self.stopped }
+        let failures = states.filter { $0.kind == .missing && $0.detail != Self.stopped }
             .map { "\($0.unit) \($0.detail)" }
+        // A unit that was not started may wait for the one that fails.
+        return failures.first { !$0.hasSuffix(" not-started") } ?? failures.first
     }
 
     private func line(of unit: String, _ side: Side) -> UnitReport.Line {
