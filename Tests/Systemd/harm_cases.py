@@ -182,6 +182,22 @@ def instances_share_a_gate():
     soon("the gate is gone", lambda: not list((leader.root / UNITS[1:]).glob("*/zz-electd.conf")))
 
 
+def special_instance_is_free():
+    """an instance whose drop-in takes it off the mount of the leader runs on every host"""
+    files = {
+        "srv-data.mount": MOUNT,
+        "task@.service": "[Service]\nWorkingDirectory=/srv/data\nExecStart=sleep 999\n",
+        "task@local.service.d/own.conf": "[Service]\nWorkingDirectory=/\n",
+    }
+    with installed(files) as leader:
+        everywhere("systemctl start task@local")
+        runs_on(leader, "srv-data.mount")
+        leader.run("systemctl", "start", "task@0", check=True)
+        prints(leader, "systemctl show -P DropInPaths task@0", "zz-electd.conf")
+        transferred(leader)
+        everywhere("systemctl restart task@local; systemctl is-active task@local; systemctl stop task@local")
+
+
 def data_on_a_mount():
     """with the lines of the manual, a service waits for a slow or absent disk; without them the doctor finds a fault"""
     order = "db.service.d/disk.conf"
@@ -316,6 +332,7 @@ CASES = [
     hidden_subgroup,
     upheld_and_bound,
     instances_share_a_gate,
+    special_instance_is_free,
     data_on_a_mount,
     isolated,
     interface_in_a_drop_in,

@@ -174,6 +174,8 @@ struct UnitWatch: ~Copyable {
         // An alias has no relations of its own.
         facts[unit] = UnitFacts()
         facts[real] = UnitFacts(of: real, values)
+        // The gate of the template would block an instance that lacks these dependencies.
+        if unit.isTemplate, UnitFiles.hasSpecialInstance(of: unit) { facts[unit]?.dependsOn = [] }
         realNames[unit] = real == unit ? nil : real
     }
 
