@@ -79,10 +79,12 @@ final class GateTests {
             "multi-user.target.wants/ssh.service": "",
             "a.service": "Requires=ssh.service b.target c.mount\n\(wanted)",
             "b.target": "Wants=b.service",
+            "/etc/fstab": "/dev/c /c ext4 noauto,x-systemd.requires=c.service",
         ])
-        #expect(texts.keys.sorted() == ["a.service", "b.service", "b.target"])
+        #expect(texts.keys.sorted() == ["a.service", "b.service", "b.target", "c.service"])
         #expect(texts.values.allSatisfy { $0.contains("IgnoreOnIsolate=yes") })
-        #expect(texts.filter { $1.contains("PartOf=multi-user") }.map(\.key) == ["b.service"])
+        #expect(texts["b.service"]?.contains("PartOf=multi-user") == true)
+        #expect(texts["b.target"]?.contains("PartOf=") == false)
     }
 
     @Test("quadlets are found in subdirectories, by drop-ins and under other names")

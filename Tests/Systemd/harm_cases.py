@@ -258,6 +258,7 @@ def isolated():
             heir = fleet.agreed(fleet.others(leader), above=epoch)
             is_ticking(heir, "work")
             soon("the helper has stopped", lambda old=leader: not old.is_active("helper"))
+            expect(not leader.is_active("network-online.target"), "later units would not wait for the network")
             leader.run("systemctl", "isolate", "multi-user.target", check=True)
             leader = fleet.agreed()
         leader.run("systemctl", "stop", address, check=True)

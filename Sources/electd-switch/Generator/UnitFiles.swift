@@ -127,21 +127,24 @@ struct UnitFiles {
         }
     }
 
-    /// Records which mounts the boot requires, and what they require; see systemd.mount(5).
+    /// Records what each mount requires, and which mounts the boot requires; see systemd.mount(5).
     private mutating func readMounts(_ fstab: String) {
         let optional = ["noauto", "nofail", "x-systemd.wanted-by", "x-systemd.required-by"]
         for line in fstab.split(separator: "\n") {
             let fields = String(line).words
             guard fields.count > 1, !fields[0].hasPrefix("#") else { continue }
             let options = (fields.dropFirst(3).first ?? "").split(separator: ",")
+            let unit = Self.mountUnit(of: fields[1].replacing("\\040", with: " "))
+            let key = "x-systemd.requires="
+            let required = options.filter { $0.hasPrefix(key) }.map {
+                String($0.dropFirst(key.count))
+            }
+            facts[unit, default: UnitFacts()].needs += required
             if options.contains(where: { option in optional.contains { option.hasPrefix($0) } }) {
                 continue
             }
-            let unit = Self.mountUnit(of: fields[1].replacing("\\040", with: " "))
-            let requires = "x-systemd.requires="
-            facts[unit, default: UnitFacts()].dependents.append("local-fs.target")
-            facts[unit]?.dependsOn += options.filter { $0.hasPrefix(requires) }
-                .map { String($0.dropFirst(requires.count)) }
+            facts[unit]?.dependents.append("local-fs.target")
+            facts[unit]?.dependsOn += required
         }
     }
 

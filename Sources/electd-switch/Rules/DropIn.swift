@@ -16,8 +16,9 @@ struct DropIn: Equatable {
     /// job. With these lines it stops only if the units that are enabled for the boot do.
     static func needed(_ unit: String) -> DropIn {
         // A target would be ordered after the unit of its PartOf=.
-        let part = unit.isTarget ? "" : "PartOf=multi-user.target\n"
-        return DropIn(name: "10-electd-needed.conf", text: "[Unit]\nIgnoreOnIsolate=yes\n\(part)")
+        let end =
+            unit.isTarget ? "Conflicts=rescue.target emergency.target" : "PartOf=multi-user.target"
+        return DropIn(name: "10-electd-needed.conf", text: "[Unit]\nIgnoreOnIsolate=yes\n\(end)\n")
     }
 
     /// The name sorts last, so that no other drop-in resets the conditions. A gate has no command,
