@@ -174,7 +174,7 @@ def redis_with_promotion():
         expect(redis(primary, "hlen", "keys") == str(keys), f"{redis(primary, 'hlen', 'keys')} of {keys} keys are left")
         redis(primary, "hset", "keys", *(str(word) for key in range(keys, keys + 100) for word in (key, 1)))
         keys += 100
-        for machine in fleet.machines:
+        for machine in fleet.others(primary):
             eventually("a copy", lambda m=machine: redis(m, "hlen", "keys") == str(keys), within=30)
             eventually("a current copy", lambda m=machine: not m.run("test", "-e", "/run/redis/current").returncode)
         return primary
@@ -197,14 +197,16 @@ def redis_with_promotion():
             eventually(f"another primary after: {name}", lambda m=old: writer(fleet.others(m)), within=30)
             fleet.ready()
             everywhere("systemctl start redis-server; systemctl restart electd", [old])
-        # After a crash on all hosts, only the operator knows which snapshot is the newest.
-        best = fleet.others(replicated())[0]
+        # One replica has been cut off for two minutes, and the other two hosts have only their snapshots.
+        best, stale = fleet.others(replicated())
         redis(best, "save")
-        everywhere("systemctl stop redis-server")
-        everywhere("systemctl start redis-server")
+        everywhere(f"systemctl stop redis-replica; {CURRENT} -d -2min", [stale])
+        everywhere("systemctl stop redis-server", [best, *fleet.others(best, stale)])
+        everywhere("systemctl start redis-server", fleet.others(stale))
         time.sleep(4)
         expect(not writer(fleet.machines), "a Redis with old data is promoted")
         everywhere(CURRENT, [best])
+        everywhere("systemctl start redis-replica")
         expect(replicated() is best, "another host is promoted")
 
 
