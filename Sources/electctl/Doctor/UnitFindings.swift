@@ -73,7 +73,7 @@ struct ReportedUnit: Finding {
         case .badFence: "Fence= has no effect on \(unit), which \(detail)"
         case .idleFence: "Fence= never kills \(unit), because no unit of the leader is a promotion"
         case .unordered:
-            "\(words.joined(separator: ", ")) can start without \(unit), and would write below it"
+            "\(words.joined(separator: ", ")) can start without \(unit), and may then write below it"
         case .outside:
             "\(detail) needs \(unit), which does not belong to the leader and can be active on every host"
         case .repeats: "\(unit) has \(detail), so each new leader can repeat its last run"
