@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Linux calls that Swift's Glibc module lacks.
+// The Linux calls of electd, also those that Swift's Glibc module has.
 //
 // Every function returns 0 or a useful non-negative number, or minus an errno, because the Swift
 // runtime may overwrite `errno`. Calls that a signal interrupts (EINTR) are repeated here.
