@@ -40,6 +40,8 @@ public enum LeasePageLayout {
     public static let shiftNamespaceOffset = 224
     /// When the daemon last ended for a planned restart, on `CLOCK_BOOTTIME`, 8 bytes.
     package static let restartedAtOffset = 232
+    /// The latest end that a reply of KeepHold has allowed, 8 bytes. Only the daemon reads it.
+    package static let promisedUntilOffset = 240
 
     public static let nameLength = 64
     /// The first protected word. The answer is before it.

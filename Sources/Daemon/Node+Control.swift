@@ -11,6 +11,10 @@ extension Node: ControlHost {
     var sequence: UInt64 { reporter.sequence }
     var holdLimit: Span { settings.holdLimit }
     var publishedAt: Instant { reporter.publisher.writtenAt }
+    var promisedUntil: Instant {
+        get { reporter.publisher.promisedUntil }
+        set { reporter.publisher.promisedUntil = newValue }
+    }
     var isStopping: Bool { lifetime.isStopping }
     var handsOver: Bool { isStopping || replica.handsOver }
     /// Looks at the file once a millisecond at most, because programs may call more often.

@@ -100,6 +100,10 @@ extension WaitingRun: ControlHost {
     var handsOver: Bool { false }
     var holdLimit: Span { .zero }
     var publishedAt: Instant { since }
+    var promisedUntil: Instant {
+        get { .zero }
+        set {}
+    }
     var isStopping: Bool { false }
     var unitsMayRun: Bool { false }
     var hasFailedDemotion: Bool { false }

@@ -27,6 +27,7 @@ final class SocketUnderTest: ControlHost {
     var handsOver = false
     var holdLimit = Span.milliseconds(5000)
     var publishedAt = Instant.now()
+    var promisedUntil = Instant.zero
     var isStopping = false
     var unitsMayRun = false
     var hasFailedDemotion = false

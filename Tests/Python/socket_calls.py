@@ -6,6 +6,7 @@ import os
 import socket
 import subprocess
 import sys
+import time
 
 import cases
 from hosts import PATIENCE, ROOT, Cluster, eventually, free_ports
@@ -45,5 +46,19 @@ def each_call_gets_its_reply():
             assert shape(reply) == shape(shown), (call, reply)
 
 
+def the_end_outlasts_a_crash():
+    """after a crash of electd, a hand-over still waits for the time that KeepHold has allowed"""
+    with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(3)], election="Lease=6s") as cluster:
+        cluster.start()
+        host, heir, _ = cluster.hosts
+        eventually("a leader", lambda: host.electctl("transfer", "--to", host.name, "--wait")[0] == 0)
+        sent = time.monotonic()
+        end = sent + first_reply(host, {"method": "io.electd.KeepHold"})["parameters"]["end_within_ms"] / 1000
+        host.kill()
+        host.start()
+        eventually("a hand-over", lambda: host.electctl("transfer", "--to", heir.name, "--wait")[0] == 0)
+        assert time.monotonic() >= end, f"{end - time.monotonic():.1f} s early"
+
+
 if __name__ == "__main__":
-    sys.exit(cases.run([each_call_gets_its_reply]))
+    sys.exit(cases.run([each_call_gets_its_reply, the_end_outlasts_a_crash]))

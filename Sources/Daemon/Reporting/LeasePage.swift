@@ -123,6 +123,12 @@ struct LeasePage: ~Copyable {
         SharedMapping.fence(.sequentiallyConsistent)
     }
 
+    /// It is on the page so that it outlasts a crash.
+    var promisedUntil: Instant {
+        get { Instant(mapping.load64(at: LeasePageLayout.promisedUntilOffset, .relaxed)) }
+        set { mapping.store64(UInt64(newValue), at: LeasePageLayout.promisedUntilOffset, .relaxed) }
+    }
+
     /// The lease stays. A program that loses its connection can tell this from a crash.
     func noteRestart(at now: Instant) {
         let odd = beginWriting()

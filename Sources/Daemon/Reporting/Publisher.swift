@@ -119,6 +119,11 @@ struct Publisher: ~Copyable {
         }
     }
 
+    var promisedUntil: Instant {
+        get { page.promisedUntil }
+        set { page.promisedUntil = newValue }
+    }
+
     func noteRestart(at now: Instant) { page.noteRestart(at: now) }
 
     mutating func close(_ status: Status, at now: Instant) {

@@ -27,6 +27,8 @@ final class ControlServer {
     /// While the lease of the last run continues, its holders connect again until then, and each
     /// hand-over waits; nil if all had the time.
     var holdersReturnBy: Instant?
+    /// Programs that called KeepHold in the last run may still be stopping until then.
+    var formerWorkEndsBy: Instant?
     /// How long a hand-over waits for units, and when to check them again; nil if it does not wait.
     var unitsWait: (until: Instant, lookAt: Instant)?
     /// When to accept connections again, if none is closed before; nil if they are accepted now.
@@ -76,7 +78,10 @@ final class ControlServer {
     }
 
     var deadline: Instant? {
-        let own = earlier(earlier(acceptAgainAt, holdersReturnBy), unitsWait?.lookAt)
+        let own = [acceptAgainAt, holdersReturnBy, formerWorkEndsBy, unitsWait?.lookAt].reduce(
+            nil,
+            earlier
+        )
         return connections.reduce(own) { earlier($0, earlier($1.deadline, $1.holding?.until)) }
     }
 
@@ -305,6 +310,9 @@ protocol ControlHost: AnyObject {
 
     /// When the lease page was last written.
     var publishedAt: Instant { get }
+
+    /// The latest end that a reply of KeepHold has allowed, also in an earlier run.
+    var promisedUntil: Instant { get set }
 
     var isStopping: Bool { get }
 

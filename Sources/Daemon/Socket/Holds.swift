@@ -10,7 +10,8 @@
 // a file that only root can write. The file stays if electd-switch dies.
 //
 // A restart of electd closes the connections, while the lease and the programs continue. So the next
-// run gives them time to connect again before a hand-over can begin.
+// run gives them time to connect again before a hand-over can begin. A program that calls KeepHold
+// returns only after its work has ended, so a hand-over also waits for the time that it was allowed.
 
 internal import Control
 internal import Election
@@ -60,13 +61,16 @@ extension ControlServer {
     /// Must be called at the start of a run that continues the lease of the last one.
     func expectHolders(at now: Instant) {
         holdersReturnBy = now + Self.returnLimit
+        let leaseEnd = Instant(host.leader(at: now).validUntil)
+        formerWorkEndsBy = min(host.promisedUntil, leaseEnd, now + host.holdLimit)
         updateHolds(at: now)
     }
 
     /// Must be called when the leader, a hand-over or a hold has changed.
     func updateHolds(at now: Instant) {
         if let end = holdersReturnBy, end <= now { holdersReturnBy = nil }
-        let mayReturn = holdersReturnBy != nil
+        if let end = formerWorkEndsBy, end <= now { formerWorkEndsBy = nil }
+        let mayReturn = holdersReturnBy != nil || formerWorkEndsBy != nil
         let hasClaims = connections.contains { $0.holding != nil }
         guard isHeld || hasClaims || mayReturn || unitsWait != nil || host.unitsMayRun else {
             return

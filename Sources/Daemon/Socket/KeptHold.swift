@@ -58,7 +58,9 @@ extension ControlServer {
             (reply.state, reply.workFor) = (.held, milliseconds(until: end.stopAt))
         }
         if phase.delays {
-            reply.endWithin = milliseconds(until: min(end.killAt, phase.until ?? .never))
+            let last = min(end.killAt, phase.until ?? .never)
+            reply.endWithin = milliseconds(until: last)
+            host.promisedUntil = max(host.promisedUntil, last)
         }
         if let told = connection.kept.told, told == (reply.state, end) { return }
         // The first reply counts from now, so it may be nearly used up. The next one follows at once.
