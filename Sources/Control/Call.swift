@@ -164,7 +164,8 @@ public struct FrameSplitter {
     /// Whether the bytes that have not been returned end with `}` and a line break.
     package var endsWithLine: Bool {
         let rest = bytes[start...].reversed()
-        return ["\n}", "\n\r}"].contains { rest.starts(with: $0.utf8) }
+        return rest.first == UInt8(ascii: "\n")
+            && rest.first { !" \t\r\n".utf8.contains($0) } == UInt8(ascii: "}")
     }
 
     public mutating func append(_ more: ArraySlice<UInt8>) {

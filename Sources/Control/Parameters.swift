@@ -49,14 +49,16 @@ private struct Parameters {
     {
         func isName(_ key: Key) -> Bool { names.contains(key.stringValue.lowercased()) }
         if isName(key) { return fields?.contains(key) != true }
-        guard !names.isEmpty, fields?.allKeys.isEmpty ?? true else { return false }
-        let isForParameters = ["param", "arg"].contains(
-            where: key.stringValue.lowercased().hasPrefix
-        )
-        if let inner = try? top.decode(Object.self, forKey: key).fields.allKeys {
-            return inner.contains { isForParameters || isName($0) }
+        guard !names.isEmpty, key.stringValue != "parameters" else { return false }
+        let inner = (try? top.decode(Object.self, forKey: key).fields.allKeys) ?? []
+        guard ["param", "arg"].contains(where: key.stringValue.lowercased().hasPrefix) else {
+            // Beside real parameters, an object such as `trace` may use their names.
+            return fields?.allKeys.isEmpty ?? true
+                && inner.contains { isName($0) || $0.stringValue == "parameters" }
         }
-        return isForParameters && (try? top.nestedUnkeyedContainer(forKey: key).isAtEnd) == false
+        return inner.contains { fields?.contains($0) != true }
+            || (try? top.nestedUnkeyedContainer(forKey: key).isAtEnd) == false
+            || (try? top.decode(String.self, forKey: key).isEmpty) == false
     }
 
     /// Returns nil if the parameter is missing or null.

@@ -150,7 +150,9 @@ struct ControlServerTests {
             #""params":{"kind":"self"}"#, #""Parameters":{"Kind":"self"}"#, #""kind":"self""#,
             #""Kind":"self""#, #""data":{"kind":"self"}"#, #""params":["self"]"#,
             #""args":{"self":true}"#, #""parameters":{"timeout_ms":5},"kind":"self""#,
-            #""parameters":{},"params":{"kind":"self"}"#,
+            #""parameters":{},"params":{"kind":"self"}"#, #""params":"self""#,
+            #""parameters":{"timeout_ms":5},"params":{"kind":"self"}"#,
+            #""body":{"parameters":{"kind":"self"}}"#,
         ]
     )
     func misplaced(keys: String) throws {
