@@ -166,6 +166,10 @@ def odd_requests_are_answered():
             (b"GET //follower HTTP/1.0\r\n\r\n", [404]),
         ):
             expect((seen := statuses(request)) == wanted, f"{request[:60]}: {seen[:9]} of {len(seen)}")
+        # Java's client and `curl --http2` send this, and reuse the connection unless it is closed.
+        with socket.create_connection(("127.0.0.1", site.port(site.leader)), 30) as one:
+            one.sendall(start + b"Connection: Upgrade\r\nUpgrade: h2c\r\n\r\n")
+            expect(b"Connection: close" in one.recv(4096), "a connection stays open although it is no longer read")
 
 
 def endless_requests_delay_no_check():

@@ -95,7 +95,9 @@ final class Client: ChannelInboundHandler {
             let hasBody = ["Content-Length", "Transfer-Encoding"].contains {
                 request.headers[$0].contains { $0 != "0" }
             }
-            let stays = request.isKeepAlive && !hasBody
+            // The parser reads nothing after a request for another protocol.
+            let upgrades = request.method == .CONNECT || request.headers.contains(name: "Upgrade")
+            let stays = request.isKeepAlive && !hasBody && !upgrades
             let pause = isPipelined ? Self.pipelinePause : .zero
             head.headers.add(name: "Content-Length", value: String(content.readableBytes))
             head.headers.add(name: "Connection", value: stays ? "keep-alive" : "close")
