@@ -3,7 +3,8 @@
 #
 # Installs, upgrades or removes electd, as its packages do. Run it as root, in the directory of the tar file.
 #
-#   ./install.sh [PART...]                electd (the default), electd-http, electd-dev or electsim
+#   ./install.sh [PART...]                electd, electd-http, electd-dev or electsim; by default electd and all
+#                                         that is installed
 #   ./install.sh --uninstall [PART...]    all parts by default; the configuration, the state and the gates stay
 #
 #   DESTDIR=    only copy or remove files, below this directory
@@ -110,14 +111,17 @@ install_part() { # PART
     [ "$1" != electd ] || mkdir -p "$root/etc/electd"
 
     has_services "$1" || return 0
+    # If the first run fails from here on, the next one must still enable the units.
+    [ -n "$before" ] || touch "$lists/$1.new"
     if [ "$1" = electd ]; then
         /usr/lib/electd/services.sh installed
     else
         live_systemctl daemon-reload
         live_systemctl try-restart $(boot_units "$1")
     fi
-    if [ -z "$before" ]; then
+    if [ -e "$lists/$1.new" ]; then
         systemctl --quiet enable $(boot_units "$1")
+        rm "$lists/$1.new"
         live_systemctl start $(boot_units "$1")
     fi
 }
@@ -129,17 +133,21 @@ uninstall_part() { # PART
         systemctl --quiet disable $(boot_units "$1")
     fi
     remove <"$lists/$1.files"
-    echo "/usr/lib/electd/$1.files" | remove
+    printf '%s\n' "/usr/lib/electd/$1.new" "/usr/lib/electd/$1.files" | remove
     live_systemctl daemon-reload
 }
 
 all="electd-http electd-dev electsim electd"
 verb=install
-parts=${*:-electd}
-if [ "${1:-}" = --uninstall ]; then
+installed() { for part; do [ ! -e "$lists/$part.files" ] || echo "$part"; done; }
+parts=${*:-electd $(installed electd-http electd-dev electsim)}
+if [ "${1:-}" = --help ]; then
+    exec sed -n '4,/^[^#]/s/^# \{0,1\}//p' "${0##*/}"
+elif [ "${1:-}" = --uninstall ]; then
     shift
     verb=uninstall
-    parts=${*:-$(for part in $all; do [ ! -e "$lists/$part.files" ] || echo "$part"; done)}
+    # shellcheck disable=SC2086
+    parts=${*:-$(installed $all)}
 fi
 
 [ -n "$root" ] || [ "$(id -u)" -eq 0 ] || fail "cannot $verb as this user; run it as root"

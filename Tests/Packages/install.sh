@@ -22,6 +22,10 @@ for source in man/*.adoc; do
     [ "$page" = electd-http.8 ] || [ -s "$root/usr/share/man/man${page##*.}/$page" ] || fail "$page is missing"
 done
 
+rm "$root/usr/bin/electsim"
+make --silent install DESTDIR="$root" >/dev/null
+[ -e "$root/usr/bin/electsim" ] || fail "an upgrade leaves out a part that is installed"
+
 make --silent uninstall DESTDIR="$root" >/dev/null
 left=$(cd "$root" && find . -name '*elect*' -o -type f | sort | xargs)
 [ "$left" = "./etc/electd ./etc/electd/electd.conf" ] || fail "only the configuration should be left: $left"
