@@ -78,7 +78,8 @@ BY_NAME = {
     "Type": [],
 }
 
-DAEMON = "Type=exec\nExecStart=/usr/bin/sleep 9999"
+# With PrivatePIDs= the program is process 1, and ignores SIGTERM.
+DAEMON = "Type=exec\nTimeoutStopSec=2\nExecStart=/usr/bin/sleep 9999"
 PROMOTION = "Type=oneshot\nRemainAfterExit=yes\nExecStart=/usr/bin/true\nExecStop=/usr/bin/true"
 NOTIFIES = "NotifyAccess=all\nExecStart=/bin/sh -c 'systemd-notify --ready; exec sleep 9999'"
 TYPES = [
