@@ -63,8 +63,11 @@ struct LongMessage: Sendable {
     ///   silent. Its silence says nothing about the rate of the link.
     mutating func next(sharing: Int?, at now: Instant) -> [UInt8] {
         let fragment = Fragment.plaintext(of: bytes, number: number, place: place % count)
-        let gap = sharing.map { Self.firstGap * ($0 << min(repetitions, 5)) } ?? Self.longestGap
         (place, left) = (place + 1, left - 1)
+        // All silent peers are due at the same moments, so that hundreds of them wake the owner once.
+        let tick = Span(nanoseconds: now.nanoseconds % Self.longestGap.nanoseconds)
+        let gap =
+            sharing.map { Self.firstGap * ($0 << min(repetitions, 5)) } ?? Self.longestGap - tick
         due = isUnderWay ? now + min(gap, Self.longestGap) : .never
         if !isUnderWay, sharing != nil { repetitions += 1 }
         return fragment

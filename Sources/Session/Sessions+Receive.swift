@@ -131,7 +131,7 @@ extension Sessions {
             for session in peer.sessions {
                 earliest = min(earliest, end(of: session, with: peer))
             }
-            earliest = min(earliest, rekeying(of: peer), departure(of: peer))
+            earliest = min(earliest, rekeying(of: peer, by: earliest), departure(of: peer))
             earliest = min(earliest, peer.keyTrial)
         }
         for at in longMessages.indices { earliest = min(earliest, longMessages[at].deadline) }
@@ -145,7 +145,7 @@ extension Sessions {
     ) -> SessionEffects {
         var effects = SessionEffects()
         endSessions(at: now, &effects, &random)
-        for known in peers.indices where rekeying(of: peers[known]) <= now {
+        for known in peers.indices where rekeying(of: peers[known], by: now) <= now {
             effects.outgoing += beginOnSuspicion(known, at: now, &random) ?? []
         }
         for known in peers.indices where peers[known].keyTrial <= now {
@@ -275,17 +275,19 @@ extension Sessions {
         return min(silent, session.endsAt ?? .never)
     }
 
-    private func rekeying(of peer: PeerState) -> Instant {
-        guard let session = peer.sessions.last,
-            !openings.contains(where: { $0.expected == peer.key && !$0.isTrial })
-        else { return .never }
+    /// Returns `never` for a time after `limit`, which saves the search among the handshakes.
+    private func rekeying(of peer: PeerState, by limit: Instant) -> Instant {
+        guard let session = peer.sessions.last else { return .never }
         let described = session.description
         let grace = described.role == .initiator ? .zero : limits.rekeyGrace
         var due = described.established + limits.rekeyAfter + grace
         if session.sealed >= limits.rekeyDatagrams || session.endsAt != nil {
             due = described.established
         }
-        return max(due, peer.trustedUntil)
+        due = max(due, peer.trustedUntil)
+        guard due <= limit, !openings.contains(where: { $0.expected == peer.key && !$0.isTrial })
+        else { return .never }
+        return due
     }
 
     private func departure(of peer: PeerState) -> Instant {

@@ -26,6 +26,8 @@ struct Network: ~Copyable {
     private let resolver: Resolver
     private(set) var book: AddressBook
     private var contacts: [Contact] = []
+    /// The known nodes at each address. Hundreds of dead ones cause an error at each heartbeat.
+    private var members: [SocketAddress: [NodeID]] = [:]
     private var observedAddresses = ObservedAddresses<NodeID, SocketAddress>()
     private var random = SystemRandomNumberGenerator()
     private var buffer = [UInt8](repeating: 0, count: 2048)
@@ -98,14 +100,11 @@ struct Network: ~Copyable {
 
     /// The nodes on whose port no process listens, according to the kernel.
     mutating func unreachable(on port: Int) -> [NodeID] {
-        let dead = sockets.drainErrors(of: port)
-        guard !dead.isEmpty else { return [] }
-        return contacts.compactMap { contact in
-            let isDead = contact.addresses.contains { text in
-                book.addresses(of: text).contains { dead.contains($0) }
-            }
-            return isDead ? contact.node : nil
+        var nodes: [NodeID] = []
+        for address in sockets.drainErrors(of: port) {
+            nodes += (members[address] ?? []).filter { !nodes.contains($0) }
         }
+        return nodes
     }
 
     /// Compares the source of a message with the addresses of the member. Returns nil if that tells
@@ -129,7 +128,13 @@ struct Network: ~Copyable {
     /// Must be called when the expected addresses have changed.
     private mutating func followAddresses() {
         observedAddresses.judgeAnew()
-        sockets.reserve(for: contacts.flatMap { endpoints(of: $0) })
+        members = [:]
+        for contact in contacts {
+            for address in endpoints(of: contact) {
+                members[address, default: []] += contact.node.map { [$0] } ?? []
+            }
+        }
+        sockets.reserve(for: Array(members.keys))
     }
 
     /// Without a session the message is lost, and the replica repeats it if needed.
