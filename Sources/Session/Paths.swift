@@ -5,11 +5,13 @@ import ElectTypes
 /// The addresses of one peer, and which of them get the next message.
 ///
 /// An address is *silent* if it has been sent datagrams for a lease, at least two seconds, and none
-/// has come from it. A silent address gets one message a second, with two exceptions:
+/// has come from it. A silent address may still receive, so it gets three messages a lease, at least
+/// one a second. There are three exceptions:
 ///
 /// - The peer has just stopped answering at its other addresses. The silent network may be back.
 /// - The peer answers elsewhere, and has never sent from this address. Behind a NAT, it may still be
 ///   the only one at which the peer receives.
+/// - The peer answers elsewhere, and asks again at once. The last reply has not arrived.
 ///
 /// Handshakes are not limited here, so a peer that returns is found within half a second.
 struct Paths: Sendable {
@@ -26,7 +28,7 @@ struct Paths: Sendable {
     private var chosenAt = Instant.zero
 
     static let shortestPatience = Span.seconds(2)
-    static let pause = Span.seconds(1)
+    private static let longestPause = Span.seconds(1)
 
     mutating func replace(by addresses: [SocketAddress]) {
         paths = addresses.map { address in
@@ -52,14 +54,18 @@ struct Paths: Sendable {
             unansweredSince = nil
             for at in paths.indices { paths[at].unansweredSince = nil }
         }
+        let pause = lease > .zero ? min(lease / 3, Self.longestPause) : Self.longestPause
+        // Regular heartbeats are usually a tenth of the lease apart, or more.
+        let isRepeated = now - chosenAt < lease / 12
         let waited = unansweredSince.map { now - $0 }
         (unansweredSince, chosenAt) = (unansweredSince ?? now, now)
         var chosen: [SocketAddress] = []
         for at in paths.indices {
             let since = paths[at].unansweredSince ?? now
             paths[at].unansweredSince = since
-            let isException = waited.map { $0 <= patience } ?? !paths[at].hasAnswered
-            guard now - since <= patience || isException || now - paths[at].usedAt >= Self.pause
+            let isException =
+                waited.map { $0 <= patience } ?? (isRepeated || !paths[at].hasAnswered)
+            guard now - since <= patience || isException || now - paths[at].usedAt >= pause
             else { continue }
             paths[at].usedAt = now
             chosen.append(paths[at].address)

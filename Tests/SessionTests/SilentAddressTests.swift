@@ -57,6 +57,21 @@ struct SilentAddressTests {
         #expect(beat(100, alive: []) == [10, 10])
     }
 
+    @Test("with a short lease, a peer that only receives still gets heartbeats in each lease")
+    mutating func mute() {
+        network.hosts[0].sessions.lease = .milliseconds(500)
+        _ = beat(21, alive: [])
+        #expect(beat(100, alive: []) == [50, 50])
+    }
+
+    @Test("a reply also goes to a silent address if the peer asks again at once")
+    mutating func crossed() {
+        _ = beat(1, alive: [first, second])
+        _ = beat(33, alive: [first])
+        network.hosts[0].sessions.lease = .seconds(2)
+        #expect(beat(10, alive: [first]) == [10, 10])
+    }
+
     @Test("if the last network fails, the very next message also tries the silent one")
     mutating func swapped() {
         _ = beat(1, alive: [first, second])
