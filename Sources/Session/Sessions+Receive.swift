@@ -65,6 +65,7 @@ extension Sessions {
         case .plaintext(let opened, let isNewest):
             plaintext = opened
             peers[place.peer].speaksOn = index
+            hurryIfBack(place.peer, at: now)
             if isNewest {
                 peers[place.peer].heard(from: source)
             } else {

@@ -62,6 +62,14 @@ struct RepetitionTests {
         #expect(network.hosts[1].heard.map(\.utf8.count) == [longest.count])
     }
 
+    @Test("a peer that returns after an outage gets the message at the fastest pace")
+    mutating func afterOutage() {
+        _ = repeatMessage(message, for: .seconds(4)) { _ in false }
+        network.skip(.seconds(1))
+        _ = repeatMessage(message, for: .milliseconds(50)) { _ in true }
+        #expect(network.hosts[1].heard.map(\.utf8.count) == [message.count])
+    }
+
     @Test("a repetition ends by itself, and much later the message is new again")
     mutating func ends() {
         network.isLost = { _ in true }
