@@ -65,15 +65,20 @@ struct AddressProbes {
     func results(for member: Election.Member, hasAnswered: (SocketAddress) -> Bool)
         -> [MeasuredAddress]
     {
-        member.addresses.compactMap { text in
-            let own = targets.filter { $0.node == member.id && $0.text == text }
-            guard !own.isEmpty else { return nil }
-            return MeasuredAddress(
+        func result(_ text: String, _ own: [Target]) -> MeasuredAddress {
+            MeasuredAddress(
                 address: text,
                 answers: own.contains(where: \.isAnswered),
                 answersFullSize: own.contains { $0.isAnswered && $0.isFullSize },
                 hasAnswered: own.contains { hasAnswered($0.address) }
             )
+        }
+        return member.addresses.flatMap { text -> [MeasuredAddress] in
+            let own = targets.filter { $0.node == member.id && $0.text == text }
+            // A name may have addresses that were never usable. One that was is reported alone.
+            let used = own.filter { $0.isFullSize && hasAnswered($0.address) }.map(\.address)
+            guard used.count > 1 else { return own.isEmpty ? [] : [result(text, own)] }
+            return used.map { one in result("\(one)", own.filter { $0.address == one }) }
         }
     }
 }

@@ -224,7 +224,7 @@ enum WayFinding: Finding, Equatable {
                 + "\(address), only at another address"
         case .narrow(let member, let address):
             "short datagrams of this host reach \(member) at \(address), but long ones do not; a "
-                + "decree of more than 1 kB cannot pass"
+                + "decree of more than 1 kB cannot pass this way"
         case .behind(let member, let decree):
             "\(member) answers, but has not received and stored decree \(decree); it cannot vote "
                 + "without it"

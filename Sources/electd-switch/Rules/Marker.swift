@@ -17,7 +17,7 @@ enum Marker: Equatable {
     var isFinished: Bool { if case .finished = self { true } else { false } }
 }
 
-/// What systemd knows of the last start of a promotion, at one moment.
+/// The last start of a promotion, as systemd describes it at one moment.
 ///
 /// The defaults describe a unit that never started. systemd also forgets a unit that has ended
 /// without a failure, if no other unit refers to it.
