@@ -24,7 +24,8 @@ def _processes(machine):
     for pid in filter(str.isdigit, os.listdir(f"{machine}/root/proc")):
         with contextlib.suppress(OSError), open(f"{machine}/root/proc/{pid}/stat", "rb", 0) as file:
             name, _, state = file.read(80).decode().partition("(")[2].rpartition(") ")
-            if not state.startswith("Z"):
+            # A script in /etc/init.d has the name of its service, and package scripts run it on every host.
+            if not state.startswith("Z") and not os.readlink(f"{machine}/root/proc/{pid}/exe").endswith("/dash"):
                 names.add(name)
     return names
 

@@ -145,6 +145,8 @@ def named_services():
     everywhere(f"systemctl enable --now {own}")
     packaged = "postgresql.service nginx.service cron.service uuidd.socket"
     add(packaged)
+    # PostgreSQL has started without its mount. The companion would also undo the first stop of such an old process.
+    everywhere(f"systemctl restart {packaged}")
     probes = {name: effects.process(name) for name in ("postgres", "nginx", "cron", "cron-job", "timed-job")}
     probes |= {
         "writes to PostgreSQL": effects.postgresql_write,
