@@ -28,6 +28,7 @@ struct LongMessage: Sendable {
     private var left = 0
     /// How many of the next fragments belong to the copy for a peer that has returned.
     private var hurried = 0
+    private var wasHurried = false
     private(set) var due = Instant.never
 
     /// Every queue has room for a message of this length, such as the heartbeat of 200 members.
@@ -60,10 +61,12 @@ struct LongMessage: Sendable {
         (place, left, due) = (place + 1, count + hurried, now)
     }
 
-    /// Puts a fast copy before the rest of this repetition, or before the next one.
+    /// Puts a fast copy before the rest of this repetition, or before the next one. This happens only
+    /// once, and only after slow repetitions, because some peers always speak rarely.
     mutating func hurry(at now: Instant) {
-        if isUnderWay { (left, due) = (left - hurried + count, now) }
-        hurried = count
+        guard !wasHurried, repetitions >= 3 else { return }
+        if isUnderWay { (left, due) = (left + count, now) }
+        (hurried, wasHurried) = (count, true)
     }
 
     /// Returns the next fragment.
