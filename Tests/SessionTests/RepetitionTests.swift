@@ -9,6 +9,9 @@ struct RepetitionTests {
     private var network = SessionNetwork.pair()
     private let message = [UInt8](repeating: 120, count: 20 * Fragment.chunkBytes)
 
+    /// If beta receives nothing, it speaks rarely. Within this lease that is not an outage.
+    init() { for host in 0...1 { network.hosts[host].sessions.lease = .seconds(2) } }
+
     /// Sends the message from alpha to beta, under a new number as a reply has.
     private mutating func send(_ message: [UInt8]) {
         let beta = network.hosts[1].key
@@ -42,8 +45,6 @@ struct RepetitionTests {
 
     @Test("the first copy leaves at once, and each repetition is half as fast, down to 64 ms")
     mutating func pace() {
-        // Beta receives nothing, and so speaks rarely. Within this lease that is not an outage.
-        for host in 0...1 { network.hosts[host].sessions.lease = .seconds(2) }
         let times = repeatMessage(message, for: .seconds(4)) { _ in false }
         let gaps = stride(from: 0, to: 8 * 20, by: 20).map { times[$0 + 11] - times[$0 + 10] }
         #expect(gaps == [0, 2, 4, 8, 16, 32, 64, 64].map(Span.milliseconds))
