@@ -87,8 +87,6 @@ struct PeerState: Sendable {
     private(set) var targets: [SocketAddress] = []
     /// Which of `targets` answer.
     var paths = Paths()
-    /// When its last message or fragment arrived. Unlike `lastHeard`, a handshake does not count.
-    var spokeAt = Instant.zero
     /// The addresses at which it was found before its key was known; empty for a member.
     var found: [SocketAddress] = []
     /// The oldest first. Datagrams are sent on the last one.

@@ -12,8 +12,7 @@ import Paxos
 //     repetition 1    | | | | | | | |                 a fragment every 2 ms
 //     repetition 2    |   |   |   |   |   |   |   |   every 4 ms, and so on up to 64 ms
 //
-// While a repetition is under way, requests for another one are ignored. An outage slows them down
-// too, so a peer that returns first gets one more copy at the fastest pace.
+// While a repetition is under way, requests for another one are ignored.
 
 /// A message of many fragments that was sent to a peer lately.
 struct LongMessage: Sendable {
@@ -26,9 +25,6 @@ struct LongMessage: Sendable {
     /// The next fragment, and how many are left of this repetition.
     private var place = 0
     private var left = 0
-    /// How many of the next fragments belong to the copy for a peer that has returned.
-    private var hurried = 0
-    private var wasHurried = false
     private(set) var due = Instant.never
 
     /// Every queue has room for a message of this length, such as the heartbeat of 200 members.
@@ -58,15 +54,7 @@ struct LongMessage: Sendable {
         askedAt = now
         guard !isUnderWay else { return }
         // Each repetition begins one fragment later, in case a link drops every second datagram.
-        (place, left, due) = (place + 1, count + hurried, now)
-    }
-
-    /// Puts a fast copy before the rest of this repetition, or before the next one. This happens only
-    /// once, and only after slow repetitions, because some peers always speak rarely.
-    mutating func hurry(at now: Instant) {
-        guard !wasHurried, repetitions >= 3 else { return }
-        if isUnderWay { (left, due) = (left + count, now) }
-        (hurried, wasHurried) = (count, true)
+        (place, left, due) = (place + 1, count, now)
     }
 
     /// Returns the next fragment.
@@ -75,12 +63,11 @@ struct LongMessage: Sendable {
     ///   silent. Its silence says nothing about the rate of the link.
     mutating func next(sharing: Int?, at now: Instant) -> [UInt8] {
         let fragment = Fragment.plaintext(of: bytes, number: number, place: place % count)
-        let halvings = hurried > 0 ? 0 : min(repetitions, 5)
-        (place, left, hurried) = (place + 1, left - 1, max(0, hurried - 1))
+        (place, left) = (place + 1, left - 1)
         // All silent peers are due at the same moments, so that hundreds of them wake the owner once.
         let tick = Span(nanoseconds: now.nanoseconds % Self.longestGap.nanoseconds)
         let gap =
-            sharing.map { Self.firstGap * ($0 << halvings) } ?? Self.longestGap - tick
+            sharing.map { Self.firstGap * ($0 << min(repetitions, 5)) } ?? Self.longestGap - tick
         due = isUnderWay ? now + min(gap, Self.longestGap) : .never
         if !isUnderWay, sharing != nil { repetitions += 1 }
         return fragment
@@ -109,17 +96,6 @@ extension Sessions {
         let shared = longMessages.last.flatMap { $0.bytes == bytes ? $0.bytes : nil } ?? bytes
         longMessages.append(LongMessage(shared, number: number, to: peer, at: now))
         return nil
-    }
-
-    /// Must be called when a datagram of the peer has been opened.
-    mutating func hurryIfBack(_ known: Int, at now: Instant) {
-        let silence = now - peers[known].spokeAt
-        peers[known].spokeAt = now
-        // Heartbeats are at most a third of the lease apart.
-        guard silence > max(lease / 2, .milliseconds(250)) else { return }
-        for at in longMessages.indices where longMessages[at].peer == peers[known].key {
-            longMessages[at].hurry(at: now)
-        }
     }
 
     /// Returns the fragments that are due.

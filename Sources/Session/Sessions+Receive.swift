@@ -65,7 +65,6 @@ extension Sessions {
         case .plaintext(let opened, let isNewest):
             plaintext = opened
             peers[place.peer].speaksOn = index
-            hurryIfBack(place.peer, at: now)
             if isNewest {
                 peers[place.peer].heard(from: source)
             } else {

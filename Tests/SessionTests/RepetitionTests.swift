@@ -9,9 +9,6 @@ struct RepetitionTests {
     private var network = SessionNetwork.pair()
     private let message = [UInt8](repeating: 120, count: 20 * Fragment.chunkBytes)
 
-    /// If beta receives nothing, it speaks rarely. Within this lease that is not an outage.
-    init() { for host in 0...1 { network.hosts[host].sessions.lease = .seconds(2) } }
-
     /// Sends the message from alpha to beta, under a new number as a reply has.
     private mutating func send(_ message: [UInt8]) {
         let beta = network.hosts[1].key
@@ -63,14 +60,6 @@ struct RepetitionTests {
             return true
         }
         #expect(network.hosts[1].heard.map(\.utf8.count) == [longest.count])
-    }
-
-    @Test("a peer that returns after an outage gets the message at the fastest pace")
-    mutating func afterOutage() {
-        _ = repeatMessage(message, for: .seconds(4)) { _ in false }
-        network.skip(.seconds(1))
-        _ = repeatMessage(message, for: .milliseconds(50)) { _ in true }
-        #expect(network.hosts[1].heard.map(\.utf8.count) == [message.count])
     }
 
     @Test("a repetition ends by itself, and much later the message is new again")
