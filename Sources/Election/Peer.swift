@@ -91,6 +91,12 @@ struct Peer: Hashable, Sendable {
 
     mutating func replied(at now: Instant) { (repliedAt, unansweredSince) = (now, nil) }
 
+    /// Its lease has expired. If it has not answered the canvass either, its earlier replies no
+    /// longer show that it is reachable.
+    mutating func lostLeadership() {
+        if unansweredSince != nil { repliedAt = nil }
+    }
+
     /// Whether its messages still arrived after it had answered nothing for this long.
     func isDeaf(for span: Span) -> Bool {
         guard let heardAt, let since = unansweredSince ?? repliedAt else { return false }

@@ -18,6 +18,7 @@ extension Replica {
         leader.forgetIncidentals(at: now)
         (maintenance, joining) = (Maintenance(), Joining(wasMember: joining.wasMember))
         queue.forgetIncidentals()
+        currentList = CurrentList()
         heardLeader = heardLeader(at: now)
         if case .canvassing(var canvassing) = phase {
             canvassing.forgetIncidentals()

@@ -23,6 +23,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var peers: [Peer] = []
     var heardLeader: HeardLeader?
     var publishing = Publishing()
+    var currentList = CurrentList()
     var maintenance = Maintenance()
     var joining = Joining()
     var queue = CommandQueue()
@@ -237,6 +238,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         for envelope in ready.messages { outgoing.deliver(envelope, from: me) }
         let isBallotPending = recordState.after(.promised) != nil
         recordState.stored(id, at: now)
+        currentList.stored(recordState.decided)
         // A ballot may be used once it is on disk (R3, ballots), and its time begins then.
         if isBallotPending, recordState.after(.promised) == nil { giveTime(at: now) }
         for at in peers.indices {

@@ -11,6 +11,8 @@ public struct View: Hashable, Sendable {
     /// How many voters are reachable, with this host if it votes.
     public var reachable: Int
     public var members: [Seen]
+    /// See `Replica.membersUntil`.
+    public var membersUntil = Instant.zero
     /// Hosts on the initial list that have not been heard.
     public var missing: [String]
     public var activity: String
@@ -95,6 +97,7 @@ extension Replica {
             missing: missingFounders,
             activity: activity(at: now)
         )
+        view.membersUntil = membersUntil
         view.pauseLeft = pauseEnd(at: now).map { $0 - now }
         view.applicants = applicants(at: now)
         view.refusal = isJoining ? joining.refusal.text : nil

@@ -89,6 +89,9 @@ extension Replica {
         guard learner.learn(decree) else { return }
         noteLease(decree.state.settings, after: before?.settings)
         if let before { leader.joins.note(decree.state, after: before, at: now) }
+        if let old = before?.leader, decree.state.cause == .expired, let at = place(of: old) {
+            peers[at].lostLeadership()
+        }
         voter.open(decree.slot + 1, &recordState)
         recordState.changed(.decided)
         if founding.end() { recordState.changed(.origin) }

@@ -100,6 +100,7 @@ extension Replica {
         // After a start, this host may know the leader before it may grant it a lease (R7).
         if node != me, node == decided.leader { follow(heartbeat, of: node, at: now) }
         guard !isHalted else { return }
+        if node == decided.leader { noteNewestSlot(by: heartbeat, at: now) }
         var after: RecordID?
         let grants = isVoter || heartbeat.isForFutureVoter
         if grants {

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// Until when the list of members on this host's disk is current.
+///
+/// A heartbeat of a leader with a lease says that its slot is the newest one. That counts for the
+/// rest of the lease, and only once this host has the slot on disk: a follower with a slow disk
+/// still knows the leader, but publishes an old list.
+struct CurrentList: Hashable, Sendable {
+    private(set) var until = Instant.zero
+    private var announcedSlot: Slot = 0
+    private var announcedUntil = Instant.zero
+
+    mutating func announced(_ slot: Slot, until end: Instant, onDisk: Decree?) {
+        (announcedSlot, announcedUntil) = (slot, end)
+        stored(onDisk)
+    }
+
+    mutating func stored(_ decree: Decree?) {
+        if let decree, decree.slot >= announcedSlot { until = max(until, announcedUntil) }
+    }
+}
+
+extension Replica {
+    /// The members of `answer(at:)` are current before this time: they were the newest list at most
+    /// one lease ago, plus the network's delay. It is zero until this run has heard a leader.
+    public var membersUntil: Instant { currentList.until }
+
+    /// A leader also hears its own heartbeats. The grace of a restart counts as one lease.
+    mutating func noteNewestSlot(by heartbeat: Heartbeat, at now: Instant) {
+        guard heartbeat.leaseLeft > .zero else { return }
+        let end = now + min(heartbeat.leaseLeft, settings.lease)
+        currentList.announced(heartbeat.slot, until: end, onDisk: recordState.decided)
+    }
+}
