@@ -38,7 +38,8 @@ test-all: lint test explore simulate proof model-small test-outside test-package
 	ALL=1 $(MAKE) test-host test-services
 	$(MAKE) chaos fuzz
 
-build: $(DAEMON) release-electd-switch release-electsim ## electd, electctl, electd-switch and electsim into .build/release
+build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release
+	@ln -sf electd .build/release/electd-switch
 
 http: needs ## electd-http into HTTP/.build/release
 	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product electd-http

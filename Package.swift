@@ -7,10 +7,12 @@ import PackageDescription
 let isStatic = Context.environment["ELECTD_STATIC"] != nil
 let fullyStatic: [LinkerSetting] = isStatic ? [.unsafeFlags(["-static-executable"])] : []
 
-/// Hardens the daemons: every symbol is bound at the start, so the table of symbols can be read-only.
-/// CLinux/hypot.c explains the second flag.
+/// Hardens the services: every symbol is bound at the start, so the table of symbols can be read-only.
+/// Exported symbols would take 1.7 MiB. CLinux/hypot.c explains the last flag.
 let daemon: [LinkerSetting] = [
-    .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now", "-Xlinker", "--wrap=hypotf"])
+    .unsafeFlags(
+        ["-z", "now", "--no-export-dynamic", "--wrap=hypotf"].flatMap { ["-Xlinker", $0] }
+    )
 ]
 
 /// `make fuzz` sets ELECTD_FUZZ: then our modules count which branches an input takes, and look for
@@ -134,17 +136,24 @@ let package = Package(
             dependencies: ["Control", "Linux", system],
             swiftSettings: strict
         ),
-        .executableTarget(
-            name: "electd",
-            dependencies: ["Control", "Daemon", "Linux", arguments],
-            swiftSettings: strict,
-            linkerSettings: daemon
+        .target(
+            name: "Services",
+            dependencies: ["Config", "Control", "ElectClient", "ElectTypes", "Linux"],
+            swiftSettings: strict
         ),
-        .executableTarget(
+        .target(
             name: "electd-switch",
             dependencies: [
                 "Config", "Control", "ElectClient", "ElectTypes", "Linux", "Systemd", arguments,
                 system,
+            ],
+            swiftSettings: strict
+        ),
+        .executableTarget(
+            name: "electd",
+            dependencies: [
+                "Config", "Control", "Daemon", "ElectClient", "Linux", "Services", "electd-switch",
+                arguments,
             ],
             swiftSettings: strict,
             linkerSettings: daemon
@@ -152,8 +161,8 @@ let package = Package(
         .executableTarget(
             name: "electctl",
             dependencies: [
-                "Config", "Control", "ElectClient", "ElectTypes", "Election", "Linux", "State",
-                arguments, system,
+                "Config", "Control", "ElectClient", "ElectTypes", "Election", "Linux", "Services",
+                "State", arguments, system,
             ],
             swiftSettings: strict,
             linkerSettings: fullyStatic
@@ -250,6 +259,11 @@ let package = Package(
         .testTarget(
             name: "SwitchTests",
             dependencies: ["electd-switch", "Control", "ElectTypes"],
+            swiftSettings: strict
+        ),
+        .testTarget(
+            name: "ServicesTests",
+            dependencies: ["Control", "ElectTypes", "Linux", "Services"],
             swiftSettings: strict
         ),
         .testTarget(

@@ -32,7 +32,8 @@ fail() {
 files() { # PART
     case $1 in
     electd)
-        into /usr/sbin electd electd-switch
+        # The services share one file, and its name selects the service.
+        printf 'electd %s\n' /usr/sbin/electd /usr/sbin/electd-switch /usr/lib/electd/electctl
         into /usr/bin electctl
         into /usr/lib/electd services.sh
         into "$units" systemd/*.service systemd/*.socket systemd/*.target
@@ -102,7 +103,11 @@ install_part() { # PART
     files "$1" | while read -r source target; do
         mode=644
         [ ! -x "$source" ] || mode=755
-        install -D -m $mode "$source" "$root$target"
+        mkdir -p "$root${target%/*}"
+        # With a symbolic link, pidof(1) and the journal would take each service for the daemon.
+        if [ "$source" = "${last_source:-}" ] && ln -f "$last_target" "$root$target" 2>/dev/null; then continue; fi
+        install -m $mode "$source" "$root$target"
+        last_source=$source last_target=$root$target
     done
     mkdir -p "$lists"
     files "$1" | cut -d' ' -f2 >"$list"

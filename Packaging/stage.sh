@@ -11,7 +11,7 @@ mkdir "$1"
 stage=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."
 
-for program in electd electd-switch electctl electsim; do
+for program in electd electctl electsim; do
     if [ ! -x ".build/release/$program" ]; then
         echo "stage: cannot find .build/release/$program; run 'make build'" >&2
         exit 1

@@ -67,6 +67,8 @@ int clinux_confine(int thread, const uint64_t *words) {
     return sched_setaffinity(thread, sizeof set, &set) < 0 ? -errno : 0;
 }
 
+const char *clinux_program_name(void) { return program_invocation_short_name; }
+
 uint32_t clinux_effective_user(void) { return geteuid(); }
 
 int clinux_host_name(char *text, size_t capacity) {

@@ -242,3 +242,7 @@ public struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvert
         problems.map(\.description).joined(separator: "\n")
     }
 }
+
+extension Configuration {
+    package var socket: String { "\(runtimeDirectory)/electd.sock" }
+}

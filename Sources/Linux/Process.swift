@@ -22,6 +22,9 @@ public func groupID(named name: String) throws(SystemError) -> UInt32? {
     return group
 }
 
+/// The name under which this process was started, without its directory.
+package func programName() -> String { unsafe String(cString: clinux_program_name()) }
+
 /// The arguments of this process, without its name. If a preloaded library has moved the
 /// environment, the Swift runtime finds no arguments, but the kernel does.
 public func commandArguments() -> [String] {

@@ -10,8 +10,6 @@ import FoundationEssentials
 import Glibc
 
 extension Configuration {
-    var socket: String { "\(runtimeDirectory)/electd.sock" }
-
     /// Whether there is evidence that the socket belongs to another daemon. A different path is not
     /// enough, because `electd --runtime-dir` or a mount may have moved the socket.
     func isForeign(socket other: String) -> Bool {

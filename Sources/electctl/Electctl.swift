@@ -102,16 +102,6 @@ struct Electctl: ParsableCommand {
     }
 }
 
-struct Failure: Error {
-    var status: Control.ExitCode
-    var message: String
-
-    init(_ status: Control.ExitCode, _ message: String = "") {
-        self.status = status
-        self.message = message
-    }
-}
-
 extension String {
     fileprivate func trimming(prefix: String) -> Substring {
         hasPrefix(prefix) ? dropFirst(prefix.count) : self[...]

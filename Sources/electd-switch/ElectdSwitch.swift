@@ -10,7 +10,9 @@ import Control
 import Glibc
 import Linux
 
-@main
+/// The `main` of the companion, the guard and the generator.
+package func runSwitch() { ElectdSwitch.main() }
+
 struct ElectdSwitch: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "electd-switch",

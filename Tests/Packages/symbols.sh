@@ -14,7 +14,7 @@ if later "$(getconf GNU_LIBC_VERSION)" "glibc 2.37"; then
 fi
 
 status=0
-for program in electd electd-switch electctl electsim; do
+for program in electd electctl electsim; do
     needed=$(readelf --version-info ".build/release/$program" | sed -n 's/.*Name: \([^ ]*\).*/\1/p')
     for limit in GLIBC_2.34 GLIBCXX_3.4.29 CXXABI_1.3.13 LIBSYSTEMD_247; do
         highest=$(sed -n "/^${limit%_*}_[0-9]/p" <<<"$needed" | sort -V | tail -n 1)

@@ -259,7 +259,7 @@ for program in electctl electsim; do
     same "$page: options"
 done
 
-options Sources/electd/*.swift | sed 's/^electd/*/' >"$work/code"
+options Sources/electd/DaemonCommand.swift | sed 's/^electd/*/' >"$work/code"
 printf '%s\n' '* -h' '* --help' '* --version' >>"$work/code"
 page_options man/electd.8 >"$work/page"
 same "man/electd.8: options"
@@ -298,7 +298,7 @@ environment() { # PAGE DIRECTORY...
     } >"$work/code" || true
     same "$page: environment"
 }
-environment man/electctl.1 Sources/electctl Sources/ElectClient
+environment man/electctl.1 Sources/electctl Sources/ElectClient Sources/Services
 environment man/electd.8 Sources/electd Sources/Daemon Sources/Systemd
 type Systemd Notifier >"$work/notifier"
 environment man/electd-switch.8 Sources/electd-switch "$work/notifier"

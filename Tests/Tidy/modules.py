@@ -48,7 +48,7 @@ def main():
         code = "".join(file.read_text() for file in directories[module].rglob("*.swift"))
         for where, found in (
             ("Package.swift", declared.get(module, set())),
-            ("the code", set(re.findall(IMPORT, code)) & set(allowed)),
+            ("the code", {name.replace("_", "-") for name in re.findall(IMPORT, code)} & set(allowed)),
         ):
             for other in sorted(found ^ imports):
                 verb = "imports" if other in found else "does not import"

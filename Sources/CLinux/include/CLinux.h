@@ -197,6 +197,7 @@ enum { CLINUX_PROCESSOR_WORDS = 16 };
 int clinux_processors(int thread, uint64_t *words);
 int clinux_confine(int thread, const uint64_t *words);
 uint32_t clinux_effective_user(void);
+const char *clinux_program_name(void);
 int clinux_host_name(char *text, size_t capacity);
 // Asks NSS, which may block. -ENOENT if the group does not exist; -ENOSYS in a static program.
 int clinux_group_named(const char *name, uint32_t *gid);

@@ -6,8 +6,7 @@ import Daemon
 import Glibc
 import Linux
 
-@main
-struct Electd: ParsableCommand {
+struct DaemonCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "electd",
         abstract: "Elect a leader together with other hosts, and tell the programs of this host.",
@@ -40,9 +39,9 @@ struct Electd: ParsableCommand {
     /// Runs the command. For a wrong command line the exit code is 2, not the library's 64.
     static func main() {
         endOnSignalsAsProcessOne()
-        let command: Electd
+        let command: DaemonCommand
         do {
-            command = try Electd.parse(commandArguments())
+            command = try parse(commandArguments())
         } catch {
             let code = exitCode(for: error).rawValue
             guard code != EXIT_SUCCESS else { exit(withError: error) }

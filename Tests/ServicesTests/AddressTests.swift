@@ -5,10 +5,10 @@ import ElectTypes
 import Linux
 import Testing
 
-@testable import electctl
+@testable import Services
 
-@Suite("electctl hold-address")
-struct HoldAddressTests {
+@Suite("A floating address")
+struct AddressTests {
     private func entry(
         _ interface: String,
         _ index: UInt32,
@@ -29,7 +29,7 @@ struct HoldAddressTests {
         interface: String = "",
         among present: [InterfaceAddress]
     ) throws -> String {
-        let address = try #require(FloatingAddress(text))
+        let address = try FloatingAddress(parsing: text)
         do {
             let place = try address.place(on: interface, among: present)
             return "\(place.address.host)/\(place.prefixLength) on \(place.interface)"
@@ -45,7 +45,7 @@ struct HoldAddressTests {
             "10.0.0.1/24/24", "10.0.0/24", "fd00::1/129", "db1/24", "10.0.0.1/+4", "10.0.0.1/²",
         ]
     )
-    func malformed(_ text: String) { #expect(FloatingAddress(text) == nil) }
+    func malformed(_ text: String) { #expect((try? FloatingAddress(parsing: text)) == nil) }
 
     @Test("on an interface of the same network the address gets its own prefix")
     func inNetwork() throws {

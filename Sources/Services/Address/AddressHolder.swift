@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import Glibc
+import Linux
+
+/// Keeps an address on an interface while the lease page says that this host leads.
+///
+///      lease seen                     removed       end of the lease
+///         |──────────────────────────────|── an eighth ──|──── up to 2 s ────|
+///                                                           removed by the kernel
+///
+/// If this process is killed or stopped, the kernel removes the address, which it can only do in
+/// whole seconds.
+struct AddressHolder: ~Copyable {
+    private let place: InterfaceAddress
+    private let pagePath: String
+    /// For hosts without systemd. Otherwise electd-switch watches the carrier.
+    private let readiness: ReadyReporter
+    private var page: LeasePageReader?
+    private let signals: SignalSource
+    private let changes: InterfaceChanges
+    private var timer: BootTimer
+    private var poller: Poller
+    private let log: (String) -> Void
+    private var isHeld = false
+    private var announced = 0
+    private var announcedAt = Instant.zero
+
+    /// The pause before each announcement. There are several, because some get lost.
+    private static let pauses: [Span] = [0, 100, 100, 100, 100, 5_000].map(Span.milliseconds)
+    private static let pauseWithoutLease = Span.milliseconds(100)
+
+    init(_ place: InterfaceAddress, socket: String, log: @escaping (String) -> Void)
+        throws(SystemError)
+    {
+        let signals = try SignalSource([SIGTERM, SIGINT])
+        let changes = try InterfaceChanges()
+        let timer = try BootTimer()
+        let poller = try Poller()
+        try poller.add(signals.descriptor, .readable, token: 0)
+        try poller.add(changes.descriptor, .readable, token: 1)
+        try poller.add(timer.descriptor, .readable, token: 2)
+        self.place = place
+        self.log = log
+        pagePath = LeasePageReader.path(beside: socket)
+        readiness = ReadyReporter(socket: socket)
+        self.signals = signals
+        self.changes = changes
+        self.timer = timer
+        self.poller = poller
+    }
+
+    mutating func run() throws {
+        defer { try? isHeld ? place.remove() : place.removeLeftover() }
+        var lookAt = Instant.zero
+        while true {
+            let now = Instant.now()
+            if now >= lookAt {
+                let isFirst = lookAt == .zero
+                lookAt = try look(now)
+                if isFirst { notifyReady() }
+            }
+            try timer.arm(at: isHeld ? min(lookAt, announce(now)) : lookAt)
+            for ready in try poller.wait() {
+                switch ready.token {
+                case 0: return
+                case 1: if try changes.concern(place.index) { (announced, lookAt) = (0, now) }
+                default: timer.acknowledge()
+                }
+            }
+        }
+    }
+
+    private mutating func look(_ now: Instant) throws -> Instant {
+        let host = place.address.host
+        let failure = InterfaceAddress.linkFailure(of: place.interface)
+        readiness.report(failure.map { "\(host) needs \(place.interface): \($0)" }, of: "address")
+        if let removeAt = removalTime(now) {
+            if !isHeld {
+                try place.refuseIfConfigured()
+                // If /proc/sys is read-only, another holder adds its address again at once.
+                try? place.promoteSecondaries()
+            }
+            // At least half a second longer than until the next look.
+            try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
+            if !isHeld { log("\(host) is on \(place.interface): this host leads") }
+            if !isHeld { (isHeld, announced) = (true, 0) }
+            return removeAt
+        }
+        if isHeld {
+            try place.remove()
+            log("\(host) is removed from \(place.interface): this host no longer leads")
+            isHeld = false
+        }
+        return now + Self.pauseWithoutLease
+    }
+
+    /// The time to remove the address unless the lease is renewed; nil if this host does not lead.
+    private mutating func removalTime(_ now: Instant) -> Instant? {
+        if page == nil { page = try? LeasePageReader(path: pagePath) }
+        guard page?.lease() != nil, let fields = page?.read(), fields.answer == .leader else {
+            return nil
+        }
+        let removeAt = fields.jobEnd().killAt
+        return removeAt > now ? removeAt : nil
+    }
+
+    private mutating func announce(_ now: Instant) -> Instant {
+        guard announced < Self.pauses.count else { return .never }
+        // Two announcements have a pause between them, even after a change of the interface.
+        let pause = announced == 0 ? Self.pauses[1] : Self.pauses[announced]
+        guard now >= announcedAt + pause else { return announcedAt + pause }
+        do throws(SystemError) {
+            if let sender = try place.hardwareAddress() {
+                let announcement = Announcement(
+                    of: place.address,
+                    at: sender,
+                    isRouter: place.isRouter
+                )
+                try place.send(
+                    announcement.payload,
+                    type: announcement.type,
+                    to: announcement.destination
+                )
+            }
+        } catch {
+            // If the interface is down, the address is announced again when the interface is up.
+            if announced == 0 { log("cannot announce \(place.address.host): \(error)") }
+        }
+        announced += 1
+        announcedAt = now
+        return announced < Self.pauses.count ? now + Self.pauses[announced] : .never
+    }
+
+    private func notifyReady() {
+        guard let path = unsafe getenv("NOTIFY_SOCKET"),
+            let manager = try? UnixDatagram(to: unsafe String(cString: path))
+        else { return }
+        _ = manager.send(Array("READY=1".utf8))
+    }
+}
