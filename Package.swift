@@ -91,6 +91,7 @@ let package = Package(
             dependencies: ["ElectTypes", "Paxos", crypto],
             swiftSettings: pure
         ),
+        .target(name: "Jobs", dependencies: ["ElectTypes"], swiftSettings: pure),
 
         // The operating system and the programs.
         .target(name: "CLinux"),
@@ -144,7 +145,8 @@ let package = Package(
         .target(
             name: "electd-switch",
             dependencies: [
-                "Config", "Control", "ElectClient", "ElectTypes", "Linux", "Systemd", arguments,
+                "Config", "Control", "ElectClient", "ElectTypes", "Jobs", "Linux", "Systemd",
+                arguments,
                 system,
             ],
             swiftSettings: strict
@@ -161,7 +163,8 @@ let package = Package(
         .executableTarget(
             name: "electctl",
             dependencies: [
-                "Config", "Control", "ElectClient", "ElectTypes", "Election", "Linux", "Services",
+                "Config", "Control", "ElectClient", "ElectTypes", "Election", "Jobs", "Linux",
+                "Services",
                 "State", arguments, system,
             ],
             swiftSettings: strict,
@@ -258,7 +261,7 @@ let package = Package(
         .testTarget(name: "LinuxTests", dependencies: ["Linux", system], swiftSettings: strict),
         .testTarget(
             name: "SwitchTests",
-            dependencies: ["electd-switch", "Control", "ElectTypes"],
+            dependencies: ["electd-switch", "Control", "ElectTypes", "Jobs"],
             swiftSettings: strict
         ),
         .testTarget(
@@ -285,7 +288,8 @@ let package = Package(
         .testTarget(
             name: "ElectctlTests",
             dependencies: [
-                "electctl", "Config", "ElectClient", "ElectTypes", "FakeElectd", "Control", "Linux",
+                "electctl", "Config", "ElectClient", "ElectTypes", "FakeElectd", "Control", "Jobs",
+                "Linux",
                 arguments,
             ],
             swiftSettings: strict

@@ -4,6 +4,7 @@ import Config
 import Control
 import ElectClient
 import Glibc
+import Jobs
 import Linux
 import SystemPackage
 import Systemd

@@ -8,6 +8,7 @@ import ArgumentParser
 import Config
 import Control
 import Glibc
+import Jobs
 import Linux
 
 /// The `main` of the companion, the guard and the generator.

@@ -2,6 +2,7 @@
 
 import Control
 import ElectTypes
+import Jobs
 import Testing
 
 @testable import electctl

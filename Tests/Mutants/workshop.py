@@ -20,7 +20,7 @@ from mutant import Mutant
 
 CORE = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Scenarios", "GoldenFile"]
 SHELL = CORE + [
-    "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "State", "Session", "Daemon",
+    "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "State", "Session", "Jobs", "Daemon",
     "ElectClient", "FakeElectd",
 ]
 

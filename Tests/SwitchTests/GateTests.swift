@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
+import ElectTypes
 import Foundation
 import Testing
 
+@testable import Jobs
 @testable import electd_switch
 
 @Suite("which units get a gate")

@@ -4,6 +4,7 @@ import Control
 import ElectTypes
 import Testing
 
+@testable import Jobs
 @testable import electd_switch
 
 @Suite("how long the units of the leader may run")

@@ -2,7 +2,7 @@
 
 import Testing
 
-@testable import electd_switch
+@testable import Jobs
 
 @Suite("the markers of promotions")
 struct MarkerTests {

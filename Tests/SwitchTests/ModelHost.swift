@@ -2,7 +2,7 @@
 
 import ElectTypes
 
-@testable import electd_switch
+@testable import Jobs
 
 /// A host around the real supervisor: its files, its daemon, and a systemd that does things late and
 /// in any order. It has no guard, so the supervisor alone must keep the promises.

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
 import ElectTypes
 import Glibc
 import Testing
 
-@testable import electd_switch
+@testable import Jobs
 
 @Suite("the supervisor of the units")
 struct SupervisorTests {
@@ -14,10 +13,8 @@ struct SupervisorTests {
 
     /// A leader on which these members run.
     private func leading(_ members: [String: UnitFacts]) -> Observation {
-        var seen = Observation(
-            lease: LeaseTimes(stopAt: .never, killAt: .never, epoch: 7),
-            hold: .held
-        )
+        var seen = Observation()
+        (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .held)
         seen.set = UnitSet(
             members.merging([target: UnitFacts(needs: members.keys.sorted())]) { $1 }
         )

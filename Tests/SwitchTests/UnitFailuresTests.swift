@@ -3,7 +3,7 @@
 import ElectTypes
 import Testing
 
-@testable import electd_switch
+@testable import Jobs
 
 @Suite struct UnitFailuresTests {
     /// The seconds in which the host is not ready with `MoveAfter=3s`. It leads until the first one.

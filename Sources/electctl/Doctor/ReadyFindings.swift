@@ -2,6 +2,7 @@
 
 import Config
 import Control
+import ElectTypes
 
 enum ReadyFinding: Finding, Equatable {
     case host(reason: String)

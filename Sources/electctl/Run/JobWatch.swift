@@ -3,6 +3,7 @@
 import Control
 import ElectClient
 import Glibc
+import Jobs
 import Linux
 import SystemPackage
 
@@ -291,5 +292,16 @@ struct JobWatch: ~Copyable {
             pollfd(fd: $0?.rawValue ?? -1, events: Int16(POLLIN), revents: 0)
         }
         unsafe poll(&polled, nfds_t(polled.count), -1)
+    }
+}
+
+extension Tenure {
+    mutating func see(_ page: LeaseFields, at now: Instant) {
+        see(
+            leads: page.answer == .leader ? page.epoch : nil,
+            writtenAt: Instant(page.writtenAt),
+            validUntil: Instant(page.validUntil),
+            at: now
+        )
     }
 }

@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import Glibc
+import Jobs
 import Linux
 
 struct RunCommand: ParsableCommand {

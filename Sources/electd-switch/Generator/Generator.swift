@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import Jobs
 import Linux
 
 /// Gives units their gates before systemd loads them (systemd.generator(7)), so that not even the

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Glibc
+import Jobs
 
 /// The units of a host as far as files show them. The output of other generators is not known yet.
 struct UnitFiles {

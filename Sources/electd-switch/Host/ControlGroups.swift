@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Glibc
+import Jobs
 import Linux
 
 /// Through its control group the kernel shows and kills all processes of a unit, without the service

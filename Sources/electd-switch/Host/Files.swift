@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Glibc
+import Jobs
 import Linux
 
 /// Returns nil if the file cannot be read.

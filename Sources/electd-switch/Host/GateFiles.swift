@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Glibc
+import Jobs
 import Linux
 
 /// The gates that the generator cannot make. They are in /etc, so that they apply at the next boot.

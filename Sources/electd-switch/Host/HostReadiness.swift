@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectClient
+import Jobs
 import Linux
 import SystemPackage
 

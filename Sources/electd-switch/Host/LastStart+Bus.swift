@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Glibc
+import Jobs
 import Systemd
 
 extension LastStart {
@@ -19,6 +20,7 @@ extension LastStart {
                     || value("SuccessExitStatus")[0].list.contains(status))
         }
 
+        self.init()
         id = value("InvocationID").list.map { String(0x100 + $0.number, radix: 16).dropFirst() }
             .joined()
         hasBegun = value("ExecMainStartTimestampMonotonic").number != 0

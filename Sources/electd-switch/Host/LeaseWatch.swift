@@ -2,21 +2,15 @@
 
 import Control
 import ElectClient
+import Jobs
 import Linux
-
-/// The lease of this host, with the times of `JobEnd`.
-struct LeaseTimes: Equatable {
-    var stopAt: Instant
-    var killAt: Instant
-    var epoch: UInt64
-}
 
 extension LeaseTimes {
     /// Returns nil if this host does not lead, or `killAt` has passed.
     init?(_ page: LeaseFields, stopGuard: Span?, now: Instant) {
+        guard page.answer == .leader else { return nil }
         let end = page.jobEnd(stopGuard.map { .stopGuard($0) } ?? .standard)
-        guard page.answer == .leader, now < end.killAt else { return nil }
-        self.init(stopAt: end.stopAt, killAt: end.killAt, epoch: page.epoch)
+        self.init(end, epoch: page.epoch, at: now)
     }
 }
 

@@ -2,6 +2,7 @@
 
 import Control
 import Glibc
+import Jobs
 import Linux
 import Systemd
 
@@ -23,14 +24,13 @@ struct SwitchDirectory: ~Copyable {
     }
 
     var state: SwitchState {
-        var state = SwitchState(
-            listed: read(.units)?.words,
-            markers: markers,
-            isFenced: has(.fenced),
-            hasObjected: has(.undemoted),
-            isUpgraded: has(.upgraded),
-            inherited: read(.inherited)?.words ?? []
-        )
+        var state = SwitchState()
+        state.listed = read(.units)?.words
+        state.markers = markers
+        state.isFenced = has(.fenced)
+        state.hasObjected = has(.undemoted)
+        state.isUpgraded = has(.upgraded)
+        state.inherited = read(.inherited)?.words ?? []
         for unit in state.markers.keys {
             // systemd keeps this link for the journal while the unit is active.
             state.invocations[unit] = target(ofLink: "/run/systemd/units/invocation:\(unit)")

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Jobs
 import Systemd
 
 extension UnitFacts {
@@ -25,7 +26,8 @@ extension UnitFacts {
         func names(_ properties: [String]) -> [String] { properties.flatMap { value($0).texts } }
         func commands(_ name: String) -> [[String]] { value(name).list.map { $0[1].texts } }
 
-        self.init(load: value("LoadState").text)
+        self.init()
+        load = value("LoadState").text
         dependents = names(Self.stops + ["Triggers"])
         if value("Accept").number == 1 {
             // Each connection is a new instance.

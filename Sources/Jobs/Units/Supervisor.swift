@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import ElectTypes
 
 // Decides when units start, stop and are killed. It has no clock, no bus and no file: observations
 // and time go in, and actions come out in the order in which they must be done.
@@ -15,8 +15,8 @@ import ElectTypes
 // The lease page is enough to stop the units. To start them, electd must also have said that this
 // companion holds the leadership.
 
-struct Supervisor {
-    enum Action: Equatable {
+package struct Supervisor {
+    package enum Action: Equatable {
         /// Writes the units that may still run. With nil there are none, and a hand-over continues.
         case list([String]?)
         case setEnvironment(Side, String)
@@ -49,7 +49,7 @@ struct Supervisor {
     }
 
     /// The pause before a start, stop or kill is repeated. It gives `ExecStopPost=` time to run.
-    static let retryTime = Span.seconds(1)
+    package static let retryTime = Span.seconds(1)
     /// From SIGTERM to SIGKILL: for follower units at a promotion, and for the processes that a
     /// stopped unit leaves behind.
     static let shortStop = Span.seconds(1)
@@ -70,12 +70,12 @@ struct Supervisor {
     private var knownStrays: [String] = []
     private var knownMembers: [Side: Set<String>] = [:]
     /// Whether the last step waits for something that causes no event.
-    private(set) var isPolling = false
+    package private(set) var isPolling = false
 
-    init(holdLimit: Span) { self.holdLimit = holdLimit }
+    package init(holdLimit: Span) { self.holdLimit = holdLimit }
 
     /// If there are actions, the caller must do them, observe again, and take the next step.
-    mutating func step(_ seen: Observation, at now: Instant) -> [Action] {
+    package mutating func step(_ seen: Observation, at now: Instant) -> [Action] {
         (actions, isPolling) = ([], false)
         attempts = attempts.filter { now < $1 + Self.retryTime }
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
+import ElectTypes
 
 /// Lines that electd adds to a unit.
-struct DropIn: Equatable {
-    var name: String
-    var text: String
+package struct DropIn: Equatable {
+    package var name: String
+    package var text: String
+
+    package init(name: String, text: String) { (self.name, self.text) = (name, text) }
 
     /// Its start fails while the units of the leader must end; see its file.
-    static let gateTarget = "electd-gate.target"
+    package static let gateTarget = "electd-gate.target"
 
-    static func memberName(_ side: Side) -> String { "10-electd-\(side).conf" }
+    package static func memberName(_ side: Side) -> String { "10-electd-\(side).conf" }
 
     /// For a unit that only the job needs. `systemctl isolate` would stop it, and so perhaps the
     /// job. With these lines it stops only if the units that are enabled for the boot do.
-    static func needed(_ unit: String) -> DropIn {
+    package static func needed(_ unit: String) -> DropIn {
         // A target would be ordered after the unit of its PartOf=.
         let end =
             unit.isTarget ? "Conflicts=rescue.target emergency.target" : "PartOf=multi-user.target"
@@ -23,7 +25,7 @@ struct DropIn: Equatable {
 
     /// The name sorts last, so that no other drop-in resets the conditions. A gate has no command,
     /// because that would run with the unit's files and environment, which its user may control.
-    static func gate(_ side: Side, of unit: String) -> DropIn {
+    package static func gate(_ side: Side, of unit: String) -> DropIn {
         var text = "[Unit]\nConditionPathExists=\(side.gate.path())\nIgnoreOnIsolate=yes\n"
         // An address follows the lease by itself.
         if unit.isService, unit.floatingAddress == nil {
@@ -41,7 +43,7 @@ extension UnitSet {
     }
 
     /// For each unit that lacks a gate, its lines. The gate of a template covers the instances.
-    var missingGates: [String: String] {
+    package var missingGates: [String: String] {
         var texts: [String: String] = [:]
         for side in Side.allCases {
             let units = self[side].units

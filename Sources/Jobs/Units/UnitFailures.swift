@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import ElectTypes
 
 /// Decides when failing units make this host unready (`MoveAfter=`).
 ///
@@ -8,7 +8,7 @@ import ElectTypes
 ///       '────────── MoveAfter= ──────────────────'──── unready, ten times as long ────'
 ///
 /// Only a leader can see whether the units work, so the verdict must expire.
-struct UnitFailures {
+package struct UnitFailures {
     private let moveAfter: Span
     private var grant: Grant?
     private var restarts: [String: UInt64] = [:]
@@ -16,13 +16,13 @@ struct UnitFailures {
     private var series: (since: Instant, until: Instant)?
     private var verdict: (reason: String, until: Instant)?
 
-    init(moveAfter: Span) { self.moveAfter = moveAfter }
+    package init(moveAfter: Span) { self.moveAfter = moveAfter }
 
     /// A service that crashes again and again runs in between.
     private var memory: Span { max(moveAfter, .seconds(60)) }
 
     /// Returns why this host is not ready; nil if it is.
-    mutating func step(_ seen: Observation, at now: Instant) -> String? {
+    package mutating func step(_ seen: Observation, at now: Instant) -> String? {
         if seen.files.grants[.leader] != grant {
             (grant, restarts, series) = (seen.files.grants[.leader], [:], nil)
         }

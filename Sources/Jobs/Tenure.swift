@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
-import ElectTypes
+package import ElectTypes
 
 /// How long the command may run under one epoch, and how it ends. `JobEnd` has the times for a
 /// lease that is not renewed.
 ///
 /// This type reads no clock and no lease page, so tests can play any history.
-struct Tenure {
-    enum Cause: UInt32 {
+package struct Tenure {
+    package enum Cause: UInt32 {
         /// The lease is about to end, and electd has not renewed it.
         case notRenewed = 1
         case handOver
@@ -17,31 +16,31 @@ struct Tenure {
         case leftBehind
     }
 
-    enum Order: Equatable {
+    package enum Order: Equatable {
         case run(until: Instant)
         /// SIGTERM now, SIGKILL at this instant.
         case end(killAt: Instant)
     }
 
-    let epoch: UInt64
+    package let epoch: UInt64
     /// From SIGTERM to SIGKILL; nil for the default.
-    let grace: Span?
-    var letGoBy: Instant?
+    package let grace: Span?
+    package var letGoBy: Instant?
     /// The first reason counts even if the lease is renewed later, because the command has already
     /// got SIGTERM.
-    private(set) var cause: Cause?
-    private(set) var endingSince = Instant.zero
+    package private(set) var cause: Cause?
+    package private(set) var endingSince = Instant.zero
     private var lostAt: Instant?
     private var validUntil = Instant.zero
     private var writtenAt = Instant.zero
 
-    init(epoch: UInt64, grace: Span?) {
+    package init(epoch: UInt64, grace: Span?) {
         self.epoch = epoch
         self.grace = grace
     }
 
     /// How late one of the two processes may be before the other one acts.
-    var tolerance: Span { killAhead / 3 }
+    package var tolerance: Span { killAhead / 3 }
 
     private var killAhead: Span { validUntil - jobEnd.killAt }
 
@@ -54,19 +53,24 @@ struct Tenure {
     /// From SIGTERM to SIGKILL while the lease is renewed.
     private static let timeToStop = Span.seconds(10)
 
-    mutating func see(_ page: LeaseFields, at now: Instant) {
-        guard page.answer == .leader, page.epoch == epoch else { return lose(at: now) }
-        validUntil = Instant(page.validUntil)
-        writtenAt = Instant(page.writtenAt)
+    /// - Parameter leads: the epoch under which the lease page says `leader`.
+    package mutating func see(
+        leads: UInt64?,
+        writtenAt: Instant,
+        validUntil: Instant,
+        at now: Instant
+    ) {
+        guard leads == epoch else { return lose(at: now) }
+        (self.writtenAt, self.validUntil) = (writtenAt, validUntil)
     }
 
-    mutating func lose(at now: Instant) { lostAt = lostAt ?? now }
+    package mutating func lose(at now: Instant) { lostAt = lostAt ?? now }
 
-    mutating func end(_ cause: Cause, at now: Instant) {
+    package mutating func end(_ cause: Cause, at now: Instant) {
         if self.cause == nil { (self.cause, endingSince) = (cause, now) }
     }
 
-    mutating func order(at now: Instant) -> Order {
+    package mutating func order(at now: Instant) -> Order {
         if let lostAt {
             end(.lost, at: now)
             return .end(killAt: lostAt)

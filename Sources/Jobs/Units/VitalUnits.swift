@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The units that boot, login, the network or electd need. electd never gates, stops or kills them.
-struct VitalUnits {
-    static let daemon = "electd.service"
+package struct VitalUnits {
+    package static let daemon = "electd.service"
 
-    static let targets = Set(
+    package static let targets = Set(
         [
             "basic", "cryptsetup", "default", "emergency", "getty", "graphical", "halt", "local-fs",
             "local-fs-pre", "multi-user", "network", "network-online", "network-pre", "nss-lookup",
@@ -40,11 +40,11 @@ struct VitalUnits {
 
     private let neededByDaemon: Set<String>
 
-    init(daemon: UnitFacts) { neededByDaemon = Set(daemon.after + daemon.needs) }
+    package init(daemon: UnitFacts) { neededByDaemon = Set(daemon.after + daemon.needs) }
 
     /// - Parameter isChosen: whether the administrator has named this very unit. A tunnel or a
     ///   routing daemon may be the job, but it never becomes a part of the job by a dependency.
-    func contains(_ unit: String, _ facts: UnitFacts, isChosen: Bool) -> Bool {
+    package func contains(_ unit: String, _ facts: UnitFacts, isChosen: Bool) -> Bool {
         let name =
             unit.isService || unit.hasSuffix(".socket")
             ? String(unit.stem.prefix { $0 != "@" }) : ""

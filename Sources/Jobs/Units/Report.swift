@@ -2,20 +2,20 @@
 
 // The lines of the `UnitReport`, from the same observation as the decisions of the supervisor.
 
-import Control
+package import ElectTypes
 
 extension Observation {
     private static let stopped = "inactive stopped"
 
     /// One line for the state of each unit.
-    var states: [UnitReport.Line] {
+    package var states: [UnitReport.Line] {
         Side.allCases.flatMap { side in
             all(side).dropFirst().map { line(of: $0, side) }
         }
     }
 
     /// The first unit of the leader that fails, and how. One that was stopped by hand does not.
-    var failure: String? {
+    package var failure: String? {
         guard files.grants[.leader] != nil else { return nil }
         let failures = states.filter { $0.kind == .missing && $0.detail != Self.stopped }
             .map { "\($0.unit) \($0.detail)" }
@@ -72,7 +72,7 @@ extension UnitSet {
     ]
 
     /// The faults of the set-up, and the limits that apply to it; see LIMITS in electd-switch(8).
-    func limits(runtime: String = SwitchFile.defaultRuntime) -> [UnitReport.Line] {
+    package func limits(runtime: String = SwitchFile.defaultRuntime) -> [UnitReport.Line] {
         var lines = fenceFaults
         if !leader.units.contains(where: { self[$0].isPromotion }) {
             lines += fence.map { .init(.idleFence, $0) }

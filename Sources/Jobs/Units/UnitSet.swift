@@ -1,41 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
+package import ElectTypes
 
 /// Which units belong to the leader and which to a follower: the members of the target, the units
 /// that stop with a member or are triggered by one, and so on.
 ///
 ///      electd-leader.target ──▶ postgresql.service ──▶ postgresql@15-main.service
 ///                           ──▶ backup.timer ──▶ backup.service
-struct UnitSet {
-    struct Group {
-        var target = ""
+package struct UnitSet {
+    package struct Group {
+        package var target = ""
         /// Without the target. A template stands for all its instances.
-        var units: [String] = []
+        package var units: [String] = []
         /// The units that the target itself starts.
-        var members: Set<String> = []
+        package var members: Set<String> = []
         /// The units that a start of the target starts.
-        var expected: Set<String> = []
+        package var expected: Set<String> = []
         /// The vital units that were reached. They and the units on the way are left out.
-        var vital: [String] = []
-        var parents: [String: String] = [:]
+        package var vital: [String] = []
+        package var parents: [String: String] = [:]
 
         /// How the unit was reached, as in `electd-leader.target > a.timer > a.service`.
-        func chain(to unit: String) -> String {
+        package func chain(to unit: String) -> String {
             let parent = parents[unit] ?? parents[unit.template]
             return parent.map { "\(chain(to: $0)) > \(unit)" } ?? unit
         }
     }
 
-    private(set) var leader = Group()
-    private(set) var follower = Group()
+    package private(set) var leader = Group()
+    package private(set) var follower = Group()
     /// The units of `Fence=` that may be killed.
-    private(set) var fence: [String] = []
-    private(set) var fenceFaults: [UnitReport.Line] = []
-    let facts: [String: UnitFacts]
+    package private(set) var fence: [String] = []
+    package private(set) var fenceFaults: [UnitReport.Line] = []
+    package let facts: [String: UnitFacts]
     private let vital: VitalUnits
 
-    init(_ facts: [String: UnitFacts], target: String = Side.leader.target, fence: [String] = []) {
+    package init(
+        _ facts: [String: UnitFacts],
+        target: String = Side.leader.target,
+        fence: [String] = []
+    ) {
         self.facts = facts
         vital = VitalUnits(daemon: facts[VitalUnits.daemon] ?? UnitFacts())
         var dependents = facts.mapValues(\.dependents)
@@ -57,11 +61,13 @@ struct UnitSet {
         }
     }
 
-    subscript(side: Side) -> Group { side == .leader ? leader : follower }
-    subscript(unit: String) -> UnitFacts { facts[unit] ?? facts[unit.template] ?? UnitFacts() }
+    package subscript(side: Side) -> Group { side == .leader ? leader : follower }
+    package subscript(unit: String) -> UnitFacts {
+        facts[unit] ?? facts[unit.template] ?? UnitFacts()
+    }
 
     /// The units whose facts are still needed to complete the set.
-    var unread: [String] {
+    package var unread: [String] {
         let reached = Side.allCases.flatMap { side in
             let group = self[side]
             // If the template belongs to the group too, one gate serves all its instances.
@@ -121,7 +127,7 @@ struct UnitSet {
 }
 
 /// A breadth-first search. The result does not contain the roots.
-func search(
+package func search(
     from roots: [String],
     next: (String) -> [String]
 ) -> (units: [String], parents: [String: String]) {

@@ -1,52 +1,77 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// The state of a unit: what systemd says, and what the kernel says.
-struct UnitState: Equatable {
-    var active = "inactive"
-    var sub = "dead"
+package struct UnitState: Equatable {
+    package var active: String
+    package var sub: String
     /// The type of the queued job, such as `start`; empty without one.
-    var job = ""
+    package var job: String
     /// Whether its control group has processes. Only read if systemd expects none.
-    var hasProcesses = false
-    var hasAddress = false
+    package var hasProcesses = false
+    package var hasAddress = false
     /// When systemd last tried to start it, on the clock of `Grant.since`. Like the next two, it is
     /// only read for a unit that should run.
-    var triedAt: UInt64 = 0
-    var result = "success"
-    var restarts: UInt64 = 0
+    package var triedAt: UInt64 = 0
+    package var result = "success"
+    package var restarts: UInt64 = 0
     /// Only read for a promotion.
-    var lastStart = LastStart()
+    package var lastStart = LastStart()
 
-    var isDown: Bool { active == "inactive" || active == "failed" }
-    var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
+    package init(active: String = "inactive", sub: String = "dead", job: String = "") {
+        (self.active, self.sub, self.job) = (active, sub, job)
+    }
+
+    package var isDown: Bool { active == "inactive" || active == "failed" }
+    package var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
     /// systemd 257 waits forever in this state if a dependency of the restart has failed.
     var hasLostRestart: Bool { sub == "auto-restart-queued" && job.isEmpty }
-    var runs: Bool { !isDown || hasProcesses || hasAddress }
-    var hasEnded: Bool { !runs && job.isEmpty }
+    package var runs: Bool { !isDown || hasProcesses || hasAddress }
+    package var hasEnded: Bool { !runs && job.isEmpty }
+}
+
+/// The lease of this host, with the times of `JobEnd`.
+package struct LeaseTimes: Equatable {
+    package var stopAt: Instant
+    package var killAt: Instant
+    package var epoch: UInt64
+}
+
+extension LeaseTimes {
+    /// Returns nil if `killAt` has passed.
+    package init?(_ end: JobEnd, epoch: UInt64, at now: Instant) {
+        guard now < end.killAt else { return nil }
+        self.init(stopAt: end.stopAt, killAt: end.killAt, epoch: epoch)
+    }
 }
 
 /// An open gate.
-struct Grant: Equatable {
-    var epoch: UInt64
+package struct Grant: Equatable {
+    package var epoch: UInt64
     /// Microseconds of `CLOCK_MONOTONIC`.
-    var since: UInt64
+    package var since: UInt64
+
+    package init(epoch: UInt64, since: UInt64) { (self.epoch, self.since) = (epoch, since) }
 }
 
 /// The contents of the companion's directory; see `SwitchFile`.
-struct SwitchState: Equatable {
-    var grants: [Side: Grant] = [:]
-    var environments: [Side: String] = [:]
-    var listed: [String]?
-    var markers: [String: Marker] = [:]
+package struct SwitchState: Equatable {
+    package var grants: [Side: Grant] = [:]
+    package var environments: [Side: String] = [:]
+    package var listed: [String]?
+    package var markers: [String: Marker] = [:]
     /// The ID of the present start of each unit that has a marker.
-    var invocations: [String: String] = [:]
-    var isFenced = false
-    var hasObjected = false
-    var isUpgraded = false
-    var inherited: [String] = []
+    package var invocations: [String: String] = [:]
+    package var isFenced = false
+    package var hasObjected = false
+    package var isUpgraded = false
+    package var inherited: [String] = []
+
+    package init() {}
 
     /// The listed units whose promotion may be in effect.
-    var promoted: [String] {
+    package var promoted: [String] {
         markers.keys.filter { unit in (listed ?? []).contains { $0 == unit || $0 == unit.template }
         }
         .sorted()
@@ -54,7 +79,7 @@ struct SwitchState: Equatable {
 
     /// The listed units that are killed at the end of the lease. A demotion may finish, but not a
     /// promotion that has started again since its marker was written.
-    var killable: [String] {
+    package var killable: [String] {
         (listed ?? []).filter { unit in
             invocations[unit].map { markers[unit] != .finished($0) } ?? true
         }
@@ -62,8 +87,8 @@ struct SwitchState: Equatable {
 }
 
 /// Everything that one step of the supervisor depends on.
-struct Observation {
-    enum HoldState {
+package struct Observation {
+    package enum HoldState {
         /// The daemon is away, or this host does not lead. Only the lease page counts.
         case none
         case held
@@ -72,30 +97,32 @@ struct Observation {
         case lost
     }
 
-    var lease: LeaseTimes?
-    var hold = HoldState.none
+    package var lease: LeaseTimes?
+    package var hold = HoldState.none
     /// The variables for the side on which this host is. Empty while it is unsure.
-    var environments: [Side: String] = [:]
+    package var environments: [Side: String] = [:]
     /// False stops the units of the leader although this host leads.
-    var mayRun = true
+    package var mayRun = true
     /// Whether the companion has got SIGTERM.
-    var isEnding = false
-    var files = SwitchState()
-    var set = UnitSet([:])
+    package var isEnding = false
+    package var files = SwitchState()
+    package var set = UnitSet([:])
     /// A missing unit has ended.
-    var units: [String: UnitState] = [:]
+    package var units: [String: UnitState] = [:]
     /// Whether `set` and `units` are complete, and were read after the last change of a gate.
     /// Otherwise they are the last known values, and prove nothing.
-    var isCurrent = false
+    package var isCurrent = false
 
-    static let shutdown = "shutdown.target"
+    package init() {}
 
-    subscript(unit: String) -> UnitState { units[unit] ?? UnitState() }
+    package static let shutdown = "shutdown.target"
 
-    var isShuttingDown: Bool { self[Self.shutdown].job == "start" }
+    package subscript(unit: String) -> UnitState { units[unit] ?? UnitState() }
+
+    package var isShuttingDown: Bool { self[Self.shutdown].job == "start" }
 
     /// The target, its units, and the former units of the leader that have not ended yet.
-    func names(_ side: Side) -> [String] {
+    package func names(_ side: Side) -> [String] {
         let names = [set[side].target] + set[side].units
         guard side == .leader else { return names }
         let former = Set(files.listed ?? []).subtracting(names).sorted()
@@ -106,7 +133,7 @@ struct Observation {
     }
 
     /// The same with each template replaced by its instances.
-    func all(_ side: Side) -> [String] { instances(of: names(side)) }
+    package func all(_ side: Side) -> [String] { instances(of: names(side)) }
 
     private func instances(of names: [String]) -> [String] {
         names.flatMap { name in

@@ -6,7 +6,7 @@
 //      none ──▶ undone ──▶ begun ──▶ finished ──▶ undone ──▶ none
 //          gate opens  starts     exits      stop succeeds  gate closes
 
-enum Marker: Equatable {
+package enum Marker: Equatable {
     /// Nothing is left of the start with this ID, but the unit can start again at any time.
     case undone(String)
     case begun
@@ -21,15 +21,17 @@ enum Marker: Equatable {
 ///
 /// The defaults describe a unit that never started. systemd also forgets a unit that has ended
 /// without a failure, if no other unit refers to it.
-struct LastStart: Equatable {
+package struct LastStart: Equatable {
     /// The invocation ID.
-    var id = ""
+    package var id = ""
     /// Whether `ExecStart=` was reached.
-    var hasBegun = false
-    var isComplete = false
-    var isOver = true
+    package var hasBegun = false
+    package var isComplete = false
+    package var isOver = true
     /// Whether the stop commands have run since, and have succeeded. A reload of systemd erases this.
-    var isUndone = true
+    package var isUndone = true
+
+    package init() {}
 }
 
 extension Observation {
