@@ -5,16 +5,11 @@ import Jobs
 import Linux
 import Systemd
 
-/// Kills the units of the leader shortly before the lease ends, even if the daemon, the companion,
-/// the bus and the service manager hang. It needs only files.
+/// The loop around `GuardRules`: it kills the units of the leader shortly before the lease ends.
 struct Guard: ~Copyable {
     private let files: SwitchDirectory
     private var lease: LeaseWatch
-
-    /// The pause between two looks at the lease, which may end early.
-    private static let interval = Span.milliseconds(20)
-    /// The same while no unit may run.
-    private static let idleInterval = Span.milliseconds(100)
+    private var rules = GuardRules()
 
     init(runtime: String, stopGuard: Span?) throws(SystemError) {
         files = try SwitchDirectory(runtime: runtime)
@@ -24,46 +19,42 @@ struct Guard: ~Copyable {
     mutating func run() throws(SystemError) -> Never {
         var watchdog = Watchdog()
         watchdog.notifier.say("READY=1")
-        var killAt: Instant?
-        var killAgainAt = Instant.zero
-        var hasStopped = false
         while true {
-            // In this order, because the companion writes the list after a lease has begun.
-            let isNeeded = files.has(.units)
+            let hasUnits = files.has(.units)
             let times = lease.times()
-            if times != nil || !isNeeded {
-                (killAt, killAgainAt, hasStopped) = (times?.killAt, .zero, false)
-            } else if killAgainAt <= .now() {
-                try kill(due: killAt.take())
-                hasStopped = hasStopped || stop()
-                killAgainAt = .now() + Supervisor.retryTime
-            }
+            try perform(rules.step(hasUnits: hasUnits, lease: times, at: .now()))
             watchdog.feed()
-            let left = (times?.killAt ?? .never) - .now()
-            sleep(for: min(left, isNeeded ? Self.interval : Self.idleInterval))
+            sleep(for: rules.deadline - .now())
         }
     }
 
-    private func kill(due: Instant?) throws(SystemError) {
-        // The gate closes first, so that systemd restarts no killed service.
-        try files.remove(.permitted)
-        let state = files.state
-        let units = state.listed ?? []
-        let killed = ControlGroups(of: state.killable).kill()
-        let late = due.map { (.now() - $0).wholeMilliseconds } ?? 0
-        for (_, address) in floatingAddresses(of: units) { try? address.remove() }
-        if !state.promoted.isEmpty { files.fence() }
+    private mutating func perform(_ actions: [GuardRules.Action]) throws(SystemError) {
+        for action in actions {
+            switch action {
+            case .close: try files.remove(.permitted)
+            case .readFiles: try perform(rules.end(files.state))
+            case .kill(let units, let due): kill(units, due: due)
+            case .removeAddresses(let units):
+                for (_, address) in floatingAddresses(of: units) { try? address.remove() }
+            case .fence: files.fence()
+            case .stop(let units): if stop(units) { rules.noteStop() }
+            }
+        }
+    }
+
+    private func kill(_ units: [String], due: Instant?) {
+        let killed = ControlGroups(of: units).kill()
         guard !killed.isEmpty else { return }
+        let late = due.map { (.now() - $0).wholeMilliseconds } ?? 0
         let remark = late > 50 ? ", \(late) ms late: this host is too busy for its lease" : ""
         say(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
     }
 
-    /// Returns whether systemd has received the requests. The companion may hang, and only systemd
-    /// can run a demotion, close a socket, or cancel a restart that has passed the gate.
-    private func stop() -> Bool {
+    /// Returns whether systemd has received the requests.
+    private func stop(_ units: [String]) -> Bool {
         guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return false }
         let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital, .link).isEmpty
-        for unit in files.read(.units)?.words ?? [] { try? bus.stop(unit, alone: reachesVital) }
+        for unit in units { try? bus.stop(unit, alone: reachesVital) }
         // Requests that the service manager has not read are lost with the connection.
         return (try? bus.units(matching: [Side.leader.target])) != nil
     }

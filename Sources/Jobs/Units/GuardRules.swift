@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+/// Decides when the guard ends the units of the leader. It needs only files and the lease page, so
+/// it works even if the daemon, the companion and the service manager hang.
+package struct GuardRules {
+    package enum Action: Equatable {
+        /// Removes `permitted`.
+        case close
+        /// Reads all files, and continues with the actions of `end`.
+        case readFiles
+        /// `due` is the time that the lease allowed for the first kill.
+        case kill([String], due: Instant?)
+        case removeAddresses(of: [String])
+        case fence
+        /// Asks systemd to stop the units, and calls `noteStop` if it has replied. Only systemd can
+        /// run a demotion, close a socket, or cancel a restart that has passed the gate.
+        case stop([String])
+    }
+
+    /// The pause between two looks at the lease, which may end early.
+    private static let interval = Span.milliseconds(20)
+    /// The same while no unit may run.
+    private static let idleInterval = Span.milliseconds(100)
+
+    private var killAt: Instant?
+    private var killAgainAt = Instant.zero
+    private var hasStopped = false
+    /// The latest time for the next step.
+    package private(set) var deadline = Instant.zero
+
+    package init() {}
+
+    /// - Parameter hasUnits: whether the file `units` exists. It must be read before the lease,
+    ///   because the companion writes it after a lease has begun.
+    package mutating func step(hasUnits: Bool, lease: LeaseTimes?, at now: Instant) -> [Action] {
+        deadline = min(
+            lease?.killAt ?? .never,
+            now + (hasUnits ? Self.interval : Self.idleInterval)
+        )
+        guard hasUnits, lease == nil else {
+            (killAt, killAgainAt, hasStopped) = (lease?.killAt, .zero, false)
+            return []
+        }
+        guard killAgainAt <= now else { return [] }
+        killAgainAt = now + Supervisor.retryTime
+        // The gate closes first, so that systemd restarts no killed service.
+        return [.close, .readFiles]
+    }
+
+    /// - Parameter files: as read behind the closed gate.
+    package mutating func end(_ files: SwitchState) -> [Action] {
+        let units = files.listed ?? []
+        var actions = [
+            Action.kill(files.killable, due: killAt.take()), .removeAddresses(of: units),
+        ]
+        if !files.promoted.isEmpty { actions.append(.fence) }
+        if !hasStopped { actions.append(.stop(units)) }
+        return actions
+    }
+
+    package mutating func noteStop() { hasStopped = true }
+}
