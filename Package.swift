@@ -128,7 +128,7 @@ let package = Package(
             name: "Daemon",
             dependencies: [
                 "Paxos", "Election", "Wire", "Storage", "Session", "State", "Linux", "Systemd",
-                "Config", "Control", "ElectTypes", system,
+                "Config", "Control", "ElectTypes", "Jobs", system,
             ],
             swiftSettings: strict
         ),
@@ -305,7 +305,8 @@ let package = Package(
             name: "DaemonTests",
             dependencies: [
                 "Config", "Daemon", "State", "Storage", "Session", "Control", "ElectClient",
-                "FakeElectd", "GoldenFile", "ElectTypes", "Election", "Linux", "Paxos", system,
+                "FakeElectd", "GoldenFile", "ElectTypes", "Election", "Jobs", "Linux", "Paxos",
+                system,
             ],
             swiftSettings: strict
         ),

@@ -4,9 +4,6 @@
 /// each `switch` over them in an application.
 package struct SetReady: Hashable, Sendable {
     package static let method = "io.electd.SetReady"
-    /// The names under which the programs of electd report a failure without any configuration
-    /// begin with this.
-    package static let ownPrefix = "electd:"
     /// This file is in the runtime directory while `Strict=yes` forbids the leader's jobs.
     package static let blockedFile = "blocked"
 

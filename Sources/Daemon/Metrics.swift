@@ -2,6 +2,7 @@
 
 internal import Control
 internal import Election
+internal import Jobs
 internal import Linux
 internal import Paxos
 internal import Session
@@ -288,8 +289,8 @@ extension Node {
         let report = UnitReport(text: text(of: .report))
         let companion = Int32(text(of: .pid).filter(\.isNumber))
         // The companion holds the leadership even if it has no unit.
-        let hasJob = (control?.holdingProcesses ?? []).contains {
-            $0 != companion || !report.all(.running).isEmpty
+        let hasJob = jobs.holders.contains {
+            control?.process(of: $0) != companion || !report.all(.running).isEmpty
         }
         page.add(
             "electd_job_running",

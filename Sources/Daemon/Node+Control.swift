@@ -9,33 +9,6 @@ internal import Paxos
 extension Node: ControlHost {
     var name: String { me.name }
     var sequence: UInt64 { reporter.sequence }
-    var holdLimit: Span { settings.holdLimit }
-    var publishedAt: Instant { reporter.publisher.writtenAt }
-    var promisedUntil: Instant {
-        get { reporter.publisher.promisedUntil }
-        set { reporter.publisher.promisedUntil = newValue }
-    }
-    var isStopping: Bool { lifetime.isStopping }
-    var handsOver: Bool { isStopping || replica.handsOver }
-    /// Looks at the file once a millisecond at most, because programs may call more often.
-    var unitsMayRun: Bool {
-        let now = Instant.now()
-        if now - units.seenAt >= .milliseconds(1) {
-            units = (unsafe access(path(of: .units), F_OK) == 0, now)
-        }
-        return units.mayRun
-    }
-
-    var hasFailedDemotion: Bool { unsafe access(path(of: .undemoted), F_OK) == 0 }
-
-    private func path(of file: SwitchFile) -> String {
-        "\(settings.switchDirectory)/\(file.rawValue)"
-    }
-
-    /// Empty if the companion has not written the file.
-    func text(of file: SwitchFile) -> String {
-        String(decoding: (try? File.contents(path(of: file), limit: 1 << 20)) ?? [], as: UTF8.self)
-    }
 
     func leader(at now: Instant) -> LeaderReply { reporter.leader(replica.answer(at: now)).reply }
 
@@ -106,26 +79,6 @@ extension Node: ControlHost {
             lateness: reporter.lateness,
             longestGrant: reporter.longestGrant
         )
-    }
-
-    func holdChanged(_ isHeld: Bool) {
-        step(.asked(.held(isHeld)), at: .now())
-        stopUnlessHeld()
-    }
-
-    func callOffHandover() {
-        let undemoted = text(of: .undemoted)
-        let units = (undemoted.isEmpty ? text(of: .units) : undemoted).split(separator: "\n")
-        let first = units.first.map { String($0) } ?? "electd-leader.target"
-        let names = units.count > 1 ? "\(first) and \(units.count - 1) more" : first
-        let why =
-            undemoted.isEmpty
-            ? "\(names) did not stop on \(name) in \(holdLimit), so \(name) continues to lead: run "
-                + "'systemctl status \(first)' there, or raise HoldLimit="
-            : "the stop command of \(names) failed on \(name), so \(name) continues to lead: run "
-                + "'journalctl -u \(first)' there, or set Fence="
-        warn(why)
-        step(.asked(.callOff(why)), at: .now())
     }
 
     func warn(_ text: String) { say(.warning, text) }

@@ -4,6 +4,7 @@ internal import Config
 internal import Control
 internal import Election
 internal import Glibc
+internal import Jobs
 internal import Linux
 internal import Paxos
 internal import Session
@@ -47,28 +48,29 @@ extension Node {
         var recovered = recovered
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())
-        if leads, reporter.publisher.block != .stopped { control?.expectHolders(at: .now()) }
+        if leads {
+            jobs.inherit(
+                leaseEnd: reporter.publisher.published.validUntil,
+                promisedUntil: reporter.publisher.promisedUntil,
+                at: .now()
+            )
+        }
+        followJobs()
         if let decided { checkClusterName(of: decided) }
         connect(at: .now())
         finishTurn()
     }
 
     var stopLimit: Span {
-        let holds = control?.isHeld ?? false
-        return lease * 2 + .seconds(1)
-            + (holds ? settings.holdLimit + ControlServer.killLimit : .zero)
+        lease * 2 + .seconds(1) + (jobs.isHeld ? jobs.holdLimit + JobControl.killLimit : .zero)
     }
 
     /// SIGTERM: hands over leadership, then ends.
     func stop() {
         guard !lifetime.isStopping else { return }
         lifetime.stop(by: .now() + stopLimit)
-        control?.updateHolds(at: .now())
-        stopUnlessHeld()
-    }
-
-    func stopUnlessHeld() {
-        if lifetime.isStopping, !(control?.isHeld ?? false) { step(.asked(.stop), at: .now()) }
+        jobs.stop()
+        followJobs()
     }
 
     /// SIGUSR1: ends for a restart, and keeps the lease. A leader first asks for a lease of
@@ -81,7 +83,7 @@ extension Node {
 
     func reload(_ configuration: Configuration) {
         settings.join = configuration.join.map(\.description)
-        settings.holdLimit = configuration.holdLimit
+        jobs.holdLimit = configuration.holdLimit
         settings.restartGrace = configuration.restartGrace
         settings.stopGuard = configuration.stopGuard
         configure(configuration.ready)

@@ -3,6 +3,7 @@
 internal import Control
 internal import Election
 internal import Glibc
+internal import Jobs
 internal import Linux
 internal import Paxos
 
@@ -67,6 +68,7 @@ extension Node {
     func withdraw(because cause: String?, at now: Instant = .now()) {
         let answer = replica.answer(at: now)
         reporter.publisher.withdraw(to: answer, at: now)
+        if answer.standing != .leader { jobs.withdraw() }
         writeFiles(at: now)
         control?.answerChanged()
         let text = "withdrawn: this host now says \(answer.standing)"
@@ -97,13 +99,13 @@ extension Node {
     }
 
     func finishTurn() {
-        followReadiness()
+        followJobs()
+        reportReadiness()
         let now = Instant.now()
         if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }
         if let notice = joinNotice(at: now) { warn(notice) }
         if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
-        control?.updateHolds(at: now)
         guard reporter.hasNewAnswer else { return }
         reporter.hasNewAnswer = false
         control?.answerChanged()

@@ -3,6 +3,7 @@
 internal import Control
 internal import ElectTypes
 internal import Election
+internal import Jobs
 internal import Linux
 internal import Paxos
 internal import Session
@@ -35,6 +36,7 @@ final class Node {
     var leftOut: [PublicKey] = []
     /// Until then, another change of the cluster key needs `--force`.
     var keyIsRecentUntil = Instant.zero
+    var jobs: JobControl
     var units = (mayRun: false, seenAt: Instant.zero)
     private var requestIDs: SplitMix64
 
@@ -53,6 +55,7 @@ final class Node {
     ) {
         me = state.record.node
         self.settings = settings
+        jobs = JobControl(holdLimit: settings.holdLimit, block: reporter.publisher.block)
         replica = CachedReplica(Replica(seed: seed))
         requestIDs = SplitMix64(seed: ~seed)
         self.network = network
@@ -287,7 +290,7 @@ final class Node {
         next = earlier(next, network.searchAt)
         next = earlier(next, writer.deadline)
         next = earlier(next, diskDeadline)
-        next = earlier(next, control?.readiness.deadline)
+        next = earlier(next, jobs.deadline)
         next = earlier(next, measurements.deadline)
         next = earlier(next, missedHeartbeats.deadline)
         return earlier(next, lifetime.stopBy) ?? .never
@@ -319,7 +322,8 @@ final class Node {
 
 struct NodeSettings {
     var join: [String]
-    var holdLimit: Span
+    /// At the start. `JobControl` has the present value.
+    let holdLimit: Span
     var restartGrace = Span.zero
     var switchDirectory = ""
     /// Only for reports: electd-switch applies it.

@@ -10,6 +10,7 @@
 internal import Control
 internal import Election
 internal import Glibc
+internal import Jobs
 internal import Linux
 internal import Paxos
 internal import SystemPackage
@@ -87,7 +88,7 @@ final class Server {
         if let job = files.look(at: now) { node.writer.doAside(job) }
     }
 
-    var wasToldToEnd: Bool { node.isStopping || node.lifetime.isRestarting }
+    var wasToldToEnd: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }
 
     private var deadline: Instant {
         min(node.deadline, control.deadline ?? .never, manager.deadline ?? .never)
@@ -97,7 +98,8 @@ final class Server {
     private func reportSpin() {
         let owners = [
             ("the election", node.replica.deadline), ("the network", node.network.deadline),
-            ("the socket", control.deadline), ("the watchdog", manager.deadline),
+            ("the socket", control.deadline), ("the job", node.jobs.deadline),
+            ("the watchdog", manager.deadline),
         ]
         let owner = owners.first { ($0.1 ?? .never) <= .now() }?.0 ?? "the node"
         let text = "a deadline of \(owner) stays in the past: report this bug, and restart electd"

@@ -4,6 +4,7 @@ internal import Config
 internal import Control
 internal import Election
 internal import Glibc
+internal import Jobs
 internal import Linux
 internal import SystemPackage
 
@@ -17,6 +18,8 @@ final class WaitingRun {
     private let since = Instant.now()
     private let sinceText = timestamp(unixSeconds: time(nil))
     private var control: ControlServer?
+    /// It takes no step, because this host cannot lead yet.
+    var jobs = JobControl(holdLimit: .zero)
 
     static let interval = Span.milliseconds(500)
     /// How long to wait for a credential. Only a new process gets one, and nothing reports
@@ -97,17 +100,6 @@ extension WaitingRun: ControlHost {
 
     var name: String { configuration.nodeName }
     var sequence: UInt64 { 0 }
-    var handsOver: Bool { false }
-    var holdLimit: Span { .zero }
-    var publishedAt: Instant { since }
-    var promisedUntil: Instant {
-        get { .zero }
-        set {}
-    }
-    var isStopping: Bool { false }
-    var unitsMayRun: Bool { false }
-    var hasFailedDemotion: Bool { false }
-    func callOffHandover() {}
 
     func historyBytes(limit: Int) -> [UInt8] { HistoryReply(entries: []).reply() }
 
@@ -138,7 +130,6 @@ extension WaitingRun: ControlHost {
         throw .unsure("this host is in no cluster yet: \(missing.sentence)")
     }
 
-    func holdChanged(_ isHeld: Bool) {}
     func warn(_ text: String) {}
     func makeRequestID() -> RequestID { RequestID(0) }
 

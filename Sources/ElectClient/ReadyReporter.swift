@@ -36,7 +36,11 @@ package final class ReadyReporter {
 
     /// Makes the host unready, without any configuration, until the reason is nil.
     package func report(_ reason: String?, of part: String) {
-        let statement = SetReady(name: SetReady.ownPrefix + part, isReady: false, reason: reason)
+        let statement = SetReady(
+            name: ReadySettings.ownPrefix + part,
+            isReady: false,
+            reason: reason
+        )
         state(reason == nil ? [] : [statement])
     }
 

@@ -3,6 +3,7 @@
 import Control
 import Election
 import FakeElectd
+import Jobs
 import Linux
 import Testing
 
@@ -23,7 +24,7 @@ struct HoldTests {
 
     private func change(_ change: (SocketUnderTest) -> Void) {
         change(server)
-        server.control?.updateHolds(at: .now())
+        server.followJobs()
     }
 
     /// The states in the replies to the holder. `…` means that more replies follow.
@@ -55,7 +56,7 @@ struct HoldTests {
         #expect(try holder.replies().isEmpty)
         #expect(server.heldWords.isEmpty)
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
-        server.control?.answerChanged()
+        server.followJobs()
         #expect(try holder.replies().count == 1)
         #expect(server.heldWords == [true])
     }
@@ -77,7 +78,7 @@ struct HoldTests {
         holder.close()
         try server.settle()
         #expect(server.heldWords == [true, false])
-        #expect(server.remarks.isEmpty)
+        #expect(server.overdue == 0)
     }
 
     @Test("a hand-over waits for all holders")
@@ -111,13 +112,12 @@ struct HoldTests {
     @Test("a hand-over stops waiting for a program that does not let go in time, and warns")
     func overdue() throws {
         change {
-            $0.holdLimit = .zero
+            $0.jobs.holdLimit = .zero
             $0.handsOver = true
         }
-        server.control?.updateHolds(at: .now())
+        server.followJobs()
         #expect(server.heldWords == [true, false])
-        #expect(server.remarks.count == 1)
-        #expect(server.remarks[0].contains("did not let go of leadership within"))
+        #expect(server.overdue == 1)
         #expect(try words() == ["held…", "let_go…"])
         change { $0.answer = FakeElectd.Samples.answer(.follower, epoch: 7) }
         #expect(try words() == ["lost"])
@@ -128,13 +128,14 @@ struct HoldTests {
         let server = try SocketUnderTest()
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         server.handsOver = true
-        server.control?.expectHolders(at: .now())
+        server.jobs.inherit(leaseEnd: .never, promisedUntil: .zero, at: .now())
+        server.followJobs(at: .now())
         #expect(server.heldWords == [true])
         let holder = try server.connect()
         try holder.send(Call(.hold, more: true))
         #expect(try holder.replies().count == 1)
-        let end = try #require(server.control?.deadline)
-        server.control?.updateHolds(at: end)
+        let end = server.jobs.deadline
+        server.followJobs(at: end)
         let reply = try Reply<HoldReply>(Array(#require(holder.replies().first).utf8))
         #expect(reply.content.state == .letGo)
         holder.close()
@@ -146,25 +147,27 @@ struct HoldTests {
     func noneReturns() throws {
         let server = try SocketUnderTest()
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
-        server.control?.expectHolders(at: .now())
-        server.control?.updateHolds(at: try #require(server.control?.deadline))
+        server.jobs.inherit(leaseEnd: .never, promisedUntil: .zero, at: .now())
+        server.followJobs(at: .now())
+        server.followJobs(at: server.jobs.deadline)
         #expect(server.heldWords == [true, false])
     }
 
     @Test("after a restart, the time limit of units begins when electd-switch can be asked")
     func unitsReturning() throws {
         server.unitsMayRun = true
-        server.holdLimit = .milliseconds(1)
+        server.jobs.holdLimit = .milliseconds(1)
         server.handsOver = true
         let now = Instant.now()
-        server.control?.expectHolders(at: now)
-        server.control?.updateHolds(at: now + .milliseconds(500))
+        server.jobs.inherit(leaseEnd: .never, promisedUntil: .zero, at: now)
+        server.followJobs(at: now)
+        server.followJobs(at: now + .milliseconds(500))
         #expect(server.callOffs == 0)
         #expect(try words() == ["held…"])
-        server.control?.updateHolds(at: now + .milliseconds(1_000))
+        server.followJobs(at: now + .milliseconds(1_000))
         #expect(server.callOffs == 0)
         #expect(try words() == ["let_go…"])
-        server.control?.updateHolds(at: now + .milliseconds(1_001))
+        server.followJobs(at: now + .milliseconds(1_001))
         #expect(server.callOffs == 1)
     }
 
@@ -175,7 +178,7 @@ struct HoldTests {
         change { $0.unitsMayRun = true }
         #expect(server.heldWords == [true, false, true])
         change { $0.handsOver = true }
-        #expect(try #require(server.control?.deadline) <= .now() + .milliseconds(5))
+        #expect(server.jobs.deadline <= .now() + .milliseconds(5))
         change { $0.unitsMayRun = false }
         #expect(server.heldWords == [true, false, true, false])
         #expect(server.callOffs == 0)
@@ -185,9 +188,9 @@ struct HoldTests {
     func leaseEndsDuringTheWait() throws {
         change { ($0.unitsMayRun, $0.handsOver) = (true, true) }
         change { $0.answer = FakeElectd.Samples.answer(.unsure) }
-        #expect(server.control?.deadline == nil)
+        #expect(server.jobs.deadline == .never)
         change { $0.unitsMayRun = false }
-        #expect(server.control?.deadline == nil)
+        #expect(server.jobs.deadline == .never)
     }
 
     @Test(
@@ -195,7 +198,8 @@ struct HoldTests {
         arguments: [false, true]
     )
     func failedDemotion(isStopping: Bool) throws {
-        change { ($0.unitsMayRun, $0.handsOver, $0.isStopping) = (true, true, isStopping) }
+        if isStopping { server.jobs.stop() }
+        change { ($0.unitsMayRun, $0.handsOver) = (true, true) }
         holder.close()
         try server.settle()
         change { $0.hasFailedDemotion = true }
@@ -209,7 +213,7 @@ struct HoldTests {
     func unitsTooLate() throws {
         change {
             $0.unitsMayRun = true
-            $0.holdLimit = .milliseconds(1)
+            $0.jobs.holdLimit = .milliseconds(1)
             $0.handsOver = true
         }
         #expect(try words() == ["held…", "let_go…"])
@@ -225,8 +229,8 @@ struct HoldTests {
     func unitsKilled() throws {
         change {
             $0.unitsMayRun = true
-            $0.holdLimit = .milliseconds(1)
-            $0.isStopping = true
+            $0.jobs.holdLimit = .milliseconds(1)
+            $0.jobs.stop()
             $0.handsOver = true
         }
         #expect(try words() == ["held…", "let_go…"])
@@ -263,6 +267,15 @@ struct HoldTests {
     func nextEpoch() throws {
         change { $0.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 8) }
         #expect(try words() == ["held…", "lost"])
+    }
+
+    @Test("the reason of an unready program is cut, and has no control characters")
+    func reason() throws {
+        let long = "a\nb" + String(repeating: "c", count: 300)
+        try server.connect().sendAndGo(
+            SetReady(name: "electd:x", isReady: false, reason: long, milliseconds: 60_000).bytes()
+        )
+        #expect(server.jobs.readiness.reasons == ["a b" + String(repeating: "c", count: 197)])
     }
 
     @Test("a hold needs no permission to change things; a oneway or single-reply call is refused")

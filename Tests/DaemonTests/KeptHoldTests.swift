@@ -3,6 +3,7 @@
 import Control
 import Election
 import FakeElectd
+import Jobs
 import Linux
 import Testing
 
@@ -22,7 +23,7 @@ struct KeptHoldTests {
     private func renew(epoch: UInt64 = 6, at time: Instant = .now()) {
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: epoch)
         (server.publishedAt, server.answer.validUntil) = (time, UInt64(time + .seconds(300)))
-        server.control?.updateHolds(at: .now())
+        server.followJobs()
     }
 
     private func reply() throws -> KeepHoldReply? {
@@ -81,7 +82,7 @@ struct KeptHoldTests {
         renew()
         _ = try call()
         server.handsOver = true
-        server.control?.updateHolds(at: .now())
+        server.followJobs()
         let last = try #require(try call())
         #expect(last.state == .letGo && last.workFor == 0 && last.endWithin <= 5000)
         #expect(server.heldWords == [true])
@@ -95,10 +96,10 @@ struct KeptHoldTests {
         renew()
         _ = try call()
         server.handsOver = true
-        server.control?.updateHolds(at: .now())
-        server.control?.updateHolds(at: try #require(server.control?.deadline))
+        server.followJobs()
+        server.followJobs(at: server.jobs.deadline)
         #expect(server.heldWords == [true, false])
-        #expect(server.control?.deadline == nil)
+        #expect(server.jobs.deadline == .never)
         #expect(try call() == KeepHoldReply(.letGo, epoch: 6))
     }
 

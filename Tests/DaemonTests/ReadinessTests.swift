@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Config
-import Control
-import Election
+import ElectTypes
 import Testing
 
-@testable import Daemon
+@testable import Jobs
 
 @Suite struct ReadinessTests {
     private final class Host {
@@ -33,8 +32,8 @@ import Testing
             for time: UInt64? = nil,
             from connection: UInt64 = 1
         ) {
-            let call = SetReady(name: name, isReady: isReady, reason: "a\nb", milliseconds: time)
-            readiness.take(call, from: connection, at: now)
+            let (failure, time) = (isReady ? nil : "a b", time.map(Span.milliseconds))
+            readiness.take(name, failure: failure, for: time, from: connection, at: now)
             pass(0)
         }
 

@@ -4,6 +4,7 @@ import Control
 import Election
 import FakeElectd
 import Glibc
+import Jobs
 import Linux
 import SystemPackage
 
@@ -25,20 +26,37 @@ final class SocketUnderTest: ControlHost {
     var sequence: UInt64 = 12
     /// Whether this host is about to give up leadership.
     var handsOver = false
-    var holdLimit = Span.milliseconds(5000)
+    var jobs = JobControl(holdLimit: .seconds(5))
     var publishedAt = Instant.now()
-    var promisedUntil = Instant.zero
-    var isStopping = false
     var unitsMayRun = false
     var hasFailedDemotion = false
     private(set) var callOffs = 0
 
-    func callOffHandover() {
-        callOffs += 1
-        handsOver = false
+    /// Takes steps of `jobs`, as the daemon does at the end of each turn.
+    func followJobs(at now: Instant = .now()) {
+        var facts = JobControl.Facts()
+        (facts.handsOver, facts.hasUnits) = (handsOver, unitsMayRun)
+        facts.hasFailedDemotion = hasFailedDemotion
+        if answer.role == .leader {
+            let end = Instant(answer.validUntil)
+            facts.lease = .init(epoch: answer.epoch, writtenAt: publishedAt, validUntil: end)
+        }
+        let effects = jobs.step(facts, at: now)
+        for effect in effects {
+            switch effect {
+            case .reply(let news, let token): control?.reply(news, to: token)
+            case .overdue: overdue += 1
+            case .held(let isHeld): heldWords.append(isHeld)
+            case .callOff: (callOffs, handsOver) = (callOffs + 1, false)
+            default: break
+            }
+        }
+        if !effects.isEmpty { followJobs(at: now) }
     }
 
-    /// The values that `holdChanged` was called with.
+    /// How many programs did not let go in time.
+    private(set) var overdue = 0
+    /// What the replica would be told about holds.
     private(set) var heldWords: [Bool] = []
     private(set) var remarks: [String] = []
 
@@ -77,7 +95,7 @@ final class SocketUnderTest: ControlHost {
         guard !ready.isEmpty || control?.hasUnfinishedCalls ?? false else { return false }
         control?.beginTurn()
         for one in ready { control?.handle(one) }
-        control?.updateHolds(at: .now())
+        followJobs()
         return true
     }
 
@@ -110,8 +128,6 @@ final class SocketUnderTest: ControlHost {
         commands.append(ask.command)
         lastForce = ask.force
     }
-
-    func holdChanged(_ isHeld: Bool) { heldWords.append(isHeld) }
 
     func warn(_ text: String) { remarks.append(text) }
 

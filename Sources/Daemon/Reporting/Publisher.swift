@@ -2,17 +2,12 @@
 
 internal import Control
 internal import Election
+internal import Jobs
 internal import Linux
 
 /// Publishes the answer of this host in the lease page and the status files (electd-status(5)). A
 /// withdrawal changes the page first, because programs may read it at any moment.
 struct Publisher: ~Copyable {
-    /// The content of the file by which `Strict=yes` forbids the jobs. It outlasts a restart.
-    enum Block: String {
-        case stopping = "stopping\n"
-        case stopped = ""
-    }
-
     private let directory: Directory
     private var page: LeasePage
     private var files = StatusFile()
@@ -21,7 +16,7 @@ struct Publisher: ~Copyable {
     private var renewedAt = Instant.zero
     private var filesWrittenAt = Instant.zero
     private(set) var trouble: SystemError?
-    private(set) var block: Block?
+    private(set) var block: JobControl.Block?
     /// Whether the files could be neither written nor removed.
     private var hasOutdatedFiles = false
     /// The latest end of a lease that was withdrawn.
@@ -53,7 +48,7 @@ struct Publisher: ~Copyable {
     }
 
     /// After a failure the next call tries again. `write` reports the trouble with the directory.
-    mutating func setBlock(_ new: Block?) {
+    mutating func setBlock(_ new: JobControl.Block?) {
         guard new != block else { return }
         do throws(SystemError) {
             if let text = new.map({ Array($0.rawValue.utf8) }) {

@@ -4,6 +4,7 @@ internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
+internal import Jobs
 internal import Linux
 internal import Paxos
 
@@ -46,8 +47,8 @@ extension ControlServer {
             connection.waitsFor = .events
             say(snapshot(at: now), to: connection)
         case .hold:
-            (connection.waitsFor, connection.holding) = (.hold, .waiting)
-            updateHolds(at: now)
+            connection.waitsFor = .hold
+            host.jobs.hold(connection.token)
         case .transfer(let asked):
             guard allows(connection, unless: asked.to.flatMap(HostName.objection)) else { return }
             begin(.transfer(to: asked.to), timeout: asked.timeoutMilliseconds, of: connection)
@@ -152,7 +153,6 @@ extension ControlServer {
     }
 
     func answerChanged() {
-        updateHolds(at: .now())
         for connection in connections {
             if case .command(let command) = connection.waitsFor {
                 finishIfDecided(command, of: connection)

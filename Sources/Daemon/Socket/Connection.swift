@@ -28,9 +28,6 @@ final class Connection {
     let user: UInt32?
     let stream: UnixStream
     var waitsFor = Wait.none
-    /// Nil unless the program holds the leadership, or waits for it.
-    var holding: HoldPhase?
-    var kept = KeptHold()
     var isOneway = false
     var inputHasEnded = false
     var isEnding = false

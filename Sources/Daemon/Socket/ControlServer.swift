@@ -2,6 +2,7 @@
 
 internal import Control
 internal import Election
+internal import Jobs
 internal import Linux
 internal import Paxos
 
@@ -15,22 +16,12 @@ final class ControlServer {
     let loop: EventLoop
 
     var connections: [Connection] = []
-    var readiness = Readiness()
     var nextToken = Token.firstConnection
     private var buffer = [UInt8](repeating: 0, count: 16 << 10)
     private var unfinished: [UInt64] = []
     private var unsent: [UInt64] = []
     private var callsLeft = callsPerTurn.all
     private var turnEnds = Instant.never
-    /// Whether the election knows that a program holds the leadership.
-    var isHeld = false
-    /// While the lease of the last run continues, its holders connect again until then, and each
-    /// hand-over waits; nil if all had the time.
-    var holdersReturnBy: Instant?
-    /// Programs that called KeepHold in the last run may still be stopping until then.
-    var formerWorkEndsBy: Instant?
-    /// How long a hand-over waits for units, and when to check them again; nil if it does not wait.
-    var unitsWait: (until: Instant, lookAt: Instant)?
     /// When to accept connections again, if none is closed before; nil if they are accepted now.
     var acceptAgainAt: Instant?
     /// When the warning about a lack of descriptors may be repeated.
@@ -78,11 +69,7 @@ final class ControlServer {
     }
 
     var deadline: Instant? {
-        let own = [acceptAgainAt, holdersReturnBy, formerWorkEndsBy, unitsWait?.lookAt].reduce(
-            nil,
-            earlier
-        )
-        return connections.reduce(own) { earlier($0, earlier($1.deadline, $1.holding?.until)) }
+        connections.reduce(acceptAgainAt) { earlier($0, $1.deadline) }
     }
 
     func handle(_ ready: Ready) {
@@ -181,7 +168,7 @@ final class ControlServer {
         try? loop.remove(listener.descriptor)
     }
 
-    private func connection(_ token: UInt64) -> Connection? {
+    func connection(_ token: UInt64) -> Connection? {
         var places = 0..<connections.count
         while !places.isEmpty {
             let middle = places.lowerBound + places.count / 2
@@ -195,7 +182,7 @@ final class ControlServer {
     private func close(_ connection: Connection) {
         guard !connection.isClosed else { return }
         connection.isClosed = true
-        readiness.close(connection.token)
+        host.jobs.close(connection.token)
         try? loop.remove(connection.stream.descriptor)
         connections.removeAll { $0 === connection }
         unfinished.removeAll { $0 == connection.token }
@@ -218,7 +205,8 @@ final class ControlServer {
                 setReady(call, of: connection)
             case .call(.keepHold(let isOneway)):
                 connection.isOneway = isOneway
-                keepHold(of: connection)
+                connection.waitsFor = .holdNews
+                host.jobs.keepHold(connection.token, at: now)
             case .call(.request(let call)):
                 begin(call, of: connection)
             case .fault(let error, let isOneway):
@@ -304,28 +292,8 @@ protocol ControlHost: AnyObject {
 
     var sequence: UInt64 { get }
 
-    var handsOver: Bool { get }
-
-    var holdLimit: Span { get }
-
-    /// When the lease page was last written.
-    var publishedAt: Instant { get }
-
-    /// The latest end that a reply of KeepHold has allowed, also in an earlier run.
-    var promisedUntil: Instant { get set }
-
-    var isStopping: Bool { get }
-
-    /// Whether units of electd-leader.target may run here; see electd-switch(8).
-    var unitsMayRun: Bool { get }
-
-    /// Whether those units have ended, but one of them has failed to undo its promotion.
-    var hasFailedDemotion: Bool { get }
-
-    /// Cancels the hand-over, because those units have not stopped in time, or a demotion has failed.
-    func callOffHandover()
-
-    func holdChanged(_ isHeld: Bool)
+    /// Takes the holds and the statements about readiness.
+    var jobs: JobControl { get set }
 
     func warn(_ text: String)
 

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Config
-internal import Control
-internal import Election
-internal import Linux
+package import ElectTypes
 
 /// Decides from the statements of local programs whether this host is ready.
 ///
 ///     ready ── a condition fails ──▶ failing ── all hold ──▶ recovering ── after a wait ──▶ ready
 ///
 /// The wait doubles with each relapse, so a check that flaps cannot make leadership flap.
-struct Readiness {
+package struct Readiness {
     private struct Statement {
         let name: String
         /// Nil if the statement lasts for a time instead.
@@ -32,19 +29,18 @@ struct Readiness {
     private var wait = Span.zero
     private var failedAt: Instant?
     /// Why this host is not ready; empty if it is ready.
-    private(set) var reasons: [String] = []
+    package private(set) var reasons: [String] = []
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
 
     private static let waits = Span.seconds(2)...Span.seconds(60)
     /// A failure within this time after the last one is a relapse.
     private static let memory = Span.seconds(600)
-    private static let reasonLimit = 200
 
     /// When `update` must be called even if nothing happens.
-    var deadline: Instant? {
-        let expiry = statements.lazy.map(\.until).min()
-        if case .recovering(let until) = phase { return earlier(until, expiry) }
+    var deadline: Instant {
+        let expiry = statements.lazy.map(\.until).min() ?? .never
+        if case .recovering(let until) = phase { return min(until, expiry) }
         return expiry
     }
 
@@ -60,26 +56,29 @@ struct Readiness {
         statements = statements.filter { counts($0.name) }
     }
 
-    func counts(_ name: String) -> Bool {
-        name.hasPrefix(SetReady.ownPrefix) || settings.conditions.contains { $0.name == name }
+    package func counts(_ name: String) -> Bool {
+        name.hasPrefix(ReadySettings.ownPrefix) || settings.conditions.contains { $0.name == name }
     }
 
     /// Whether a program without the right to change anything may use this name.
-    func isOpen(_ name: String) -> Bool {
+    package func isOpen(_ name: String) -> Bool {
         !counts(name) || settings.values(of: .program).contains(name)
     }
 
-    mutating func take(_ call: SetReady, from connection: UInt64, at now: Instant) {
-        guard counts(call.name) else { return }
-        statements.removeAll { $0.name == call.name && ($0.connection ?? connection) == connection }
-        var statement = Statement(name: call.name, connection: connection)
-        if let time = call.milliseconds {
-            (statement.connection, statement.until) = (nil, now + .milliseconds(time))
-        }
-        if !call.isReady {
-            let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
-            statement.failure = String(decoding: reason, as: UTF8.self).printable
-        }
+    /// A call of SetReady.
+    ///
+    /// - Parameter time: how long the statement lasts; nil for as long as its connection.
+    package mutating func take(
+        _ name: String,
+        failure: String?,
+        for time: Span? = nil,
+        from connection: UInt64,
+        at now: Instant
+    ) {
+        guard counts(name) else { return }
+        statements.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
+        var statement = Statement(name: name, connection: connection, failure: failure)
+        if let time { (statement.connection, statement.until) = (nil, now + time) }
         statements.append(statement)
     }
 
@@ -93,8 +92,10 @@ struct Readiness {
         statements.removeAll { $0.until <= now }
         reasons = settings.conditions.compactMap(failure)
         isBlocked = settings.isStrict && !reasons.isEmpty
-        reasons += statements.filter { $0.name.hasPrefix(SetReady.ownPrefix) }.compactMap(\.failure)
-            .sorted()
+        reasons += statements.filter { $0.name.hasPrefix(ReadySettings.ownPrefix) }.compactMap(
+            \.failure
+        )
+        .sorted()
         guard reasons.isEmpty else { return fail(at: now) }
         if phase == .failing { phase = .recovering(until: now + wait) }
         if case .recovering(let until) = phase, now < until, !staysLeader {
@@ -123,13 +124,5 @@ struct Readiness {
             condition.kind == .program
             ? "no such program has reported" : "no result from 'electctl check'"
         return "\(condition): \(stated ?? silence)"
-    }
-}
-
-extension ControlServer {
-    func setReady(_ call: SetReady, of connection: Connection) {
-        guard readiness.isOpen(call.name) || allows(connection) else { return }
-        readiness.take(call, from: connection.token, at: .now())
-        say(SetReadyReply(counts: readiness.counts(call.name)).reply(), to: connection)
     }
 }

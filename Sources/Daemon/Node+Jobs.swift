@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Election
+internal import Glibc
+internal import Jobs
+internal import Linux
+internal import Paxos
+
+/// The readiness that was last published.
+struct ReportedReadiness: Equatable {
+    var reasons: [String] = []
+    var unready: [NodeID] = []
+}
+
+extension Node {
+    var leads: Bool { reporter.publisher.published.standing == .leader }
+
+    func configure(_ ready: ReadySettings) { jobs.configure(ready, leads: leads, at: .now()) }
+
+    /// Takes steps of `JobControl` until it has no effect left.
+    func followJobs() {
+        while true {
+            let now = Instant.now()
+            let effects = jobs.step(jobFacts(at: now), at: now)
+            if effects.isEmpty { break }
+            for effect in effects { perform(effect) }
+        }
+        // A write may have failed.
+        reporter.publisher.setBlock(jobs.block)
+    }
+
+    private func jobFacts(at now: Instant) -> JobControl.Facts {
+        var facts = JobControl.Facts()
+        let answer = replica.answer(at: now)
+        if answer.standing == .leader, let epoch = answer.decree?.epoch {
+            facts.lease = JobControl.Lease(
+                epoch: epoch,
+                writtenAt: reporter.publisher.writtenAt,
+                validUntil: answer.validUntil
+            )
+        }
+        facts.handsOver = replica.handsOver
+        // Programs may call more often than once a millisecond.
+        if now - units.seenAt >= .milliseconds(1) { units = (has(.units), now) }
+        facts.hasUnits = units.mayRun
+        if facts.hasUnits, facts.handsOver || jobs.isStopping {
+            facts.hasFailedDemotion = has(.undemoted)
+        }
+        return facts
+    }
+
+    private func perform(_ effect: JobControl.Effect) {
+        switch effect {
+        case .block(let block): reporter.publisher.setBlock(block)
+        case .promise(let end):
+            reporter.publisher.promisedUntil = max(reporter.publisher.promisedUntil, end)
+        case .reply(let news, let token): control?.reply(news, to: token)
+        case .overdue(let token):
+            warn(
+                "process \(control?.process(of: token) ?? 0) did not let go of leadership within "
+                    + "\(jobs.holdLimit): continuing the hand-over"
+            )
+        case .held(let isHeld): step(.asked(.held(isHeld)), at: .now())
+        case .ready(let isReady): step(.asked(.ready(isReady)), at: .now())
+        case .callOff: callOffHandover()
+        case .stop: step(.asked(.stop), at: .now())
+        }
+    }
+
+    private func callOffHandover() {
+        let undemoted = text(of: .undemoted)
+        let units = (undemoted.isEmpty ? text(of: .units) : undemoted).split(separator: "\n")
+        let first = units.first.map { String($0) } ?? "electd-leader.target"
+        let names = units.count > 1 ? "\(first) and \(units.count - 1) more" : first
+        let why =
+            undemoted.isEmpty
+            ? "\(names) did not stop on \(name) in \(jobs.holdLimit), so \(name) continues to lead: "
+                + "run 'systemctl status \(first)' there, or raise HoldLimit="
+            : "the stop command of \(names) failed on \(name), so \(name) continues to lead: run "
+                + "'journalctl -u \(first)' there, or set Fence="
+        warn(why)
+        step(.asked(.callOff(why)), at: .now())
+    }
+
+    private func has(_ file: SwitchFile) -> Bool { unsafe access(path(of: file), F_OK) == 0 }
+
+    private func path(of file: SwitchFile) -> String {
+        "\(settings.switchDirectory)/\(file.rawValue)"
+    }
+
+    /// Empty if the companion has not written the file.
+    func text(of file: SwitchFile) -> String {
+        String(decoding: (try? File.contents(path(of: file), limit: 1 << 20)) ?? [], as: UTF8.self)
+    }
+
+    /// Reports changes of the readiness of all members.
+    func reportReadiness() {
+        let (old, reasons) = (reporter.readiness, jobs.readiness.reasons)
+        let new = ReportedReadiness(reasons: reasons, unready: replica.unreadyMembers)
+        guard new != old else { return }
+        reporter.readiness = new
+        if reasons != old.reasons {
+            let why = reasons.joined(separator: "; ")
+            report(
+                why.isEmpty ? "this host is ready" : "this host is not ready: \(why)",
+                isGood: why.isEmpty
+            )
+        }
+        let others = new.unready.filter { $0 != me }
+        if others != old.unready.filter({ $0 != me }) {
+            let names = others.isEmpty ? "none" : others.map(\.name).joined(separator: ", ")
+            report("other members that are not ready: \(names)", isGood: others.isEmpty)
+        }
+    }
+
+    private func report(_ text: String, isGood: Bool) {
+        say(isGood ? .notice : .warning, text)
+        tell(kind: "readiness", cause: nil, text: text)
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The section `[Ready]`: a host is ready while all its conditions hold.
+public struct ReadySettings: Hashable, Sendable {
+    public struct Condition: Hashable, Sendable, CustomStringConvertible {
+        public enum Kind: String, Sendable {
+            case unit = "Unit"
+            case link = "Link"
+            case command = "Command"
+            case program = "Program"
+        }
+
+        public var kind: Kind
+        public var value: String
+
+        package init(kind: Kind, value: String) { (self.kind, self.value) = (kind, value) }
+
+        /// The name in SetReady. A program's name cannot contain `=`.
+        public var name: String { kind == .program ? value : "\(kind.rawValue)=\(value)" }
+
+        /// Every user can read the status, so the rest of a command, perhaps a password, is left out.
+        public var description: String {
+            "\(kind.rawValue)=\(value.prefix { !$0.isWhitespace && $0 != "=" })"
+        }
+    }
+
+    public var conditions: [Condition] = []
+    /// The time from one check to the next, and the longest time that a check may take.
+    public var interval = Span.seconds(1)
+    /// How often in a row the check of a unit or a command must fail.
+    public var failures = 2
+    public var user: String?
+    public var isStrict = false
+
+    public init() {}
+
+    /// The conditions that `electctl check` tests.
+    public var checks: [Condition] { conditions.filter { $0.kind != .program } }
+
+    /// The names under which the programs of electd report a failure without any configuration
+    /// begin with this.
+    package static let ownPrefix = "electd:"
+
+    /// How long a leader waits for statements after a restart. Programs repeat them every second.
+    public static let grace = Span.seconds(3)
+
+    /// How long the result of a check lasts. A restarted checker has a new one before that.
+    public var validity: Span { interval + Self.grace }
+
+    public func values(of kind: Condition.Kind) -> [String] {
+        conditions.filter { $0.kind == kind }.map(\.value)
+    }
+}

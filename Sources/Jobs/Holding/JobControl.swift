@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Before a hand-over, the programs of this host that act as the leader must end (electd(7), HOLDING
+// LEADERSHIP):
+//
+//      transfer ──▶ let_go ──▶ they stop, and close ──▶ withdrawn ──▶ released ──▶ next host leads
+//
+// The hand-over waits for programs for HoldLimit= at most, because any program that can open the
+// socket may call Hold. Units of electd-leader.target can prevent a transfer, because their list is
+// a file that only root can write. The file stays if electd-switch dies.
+//
+// A restart of electd closes the connections, while the lease and the programs continue. So the next
+// run gives them time to connect again before a hand-over can begin. A program that calls KeepHold
+// returns only after its work has ended, so a hand-over also waits for the time that it was allowed.
+
+package import ElectTypes
+
+/// The rules of the daemon about jobs: holds, readiness, `Strict=`, and the wait for units.
+package struct JobControl {
+    package struct Lease: Equatable {
+        package var epoch: UInt64
+        package var writtenAt: Instant
+        package var validUntil: Instant
+
+        package init(epoch: UInt64, writtenAt: Instant, validUntil: Instant) {
+            (self.epoch, self.writtenAt, self.validUntil) = (epoch, writtenAt, validUntil)
+        }
+    }
+
+    /// What the replica and the files of the companion say at the time of a step.
+    package struct Facts {
+        /// Nil unless this host leads.
+        package var lease: Lease?
+        /// Whether the replica waits to hand over.
+        package var handsOver = false
+        /// Whether the file `units` exists.
+        package var hasUnits = false
+        /// Whether those units have ended, but one of them has failed to undo its promotion.
+        package var hasFailedDemotion = false
+
+        package init() {}
+    }
+
+    /// The content of the file by which `Strict=yes` forbids the jobs. It outlasts a restart.
+    package enum Block: String {
+        case stopping = "stopping\n"
+        case stopped = ""
+    }
+
+    package enum Effect: Equatable {
+        /// Writes the file `blocked`, or removes it.
+        case block(Block?)
+        /// Stores the latest end that a reply of KeepHold has allowed, for the next run.
+        case promise(until: Instant)
+        case reply(HoldNews, to: UInt64)
+        /// The hand-over no longer waits for the program on this connection.
+        case overdue(UInt64)
+
+        // Inputs for the replica.
+        case held(Bool)
+        case ready(Bool)
+        /// Units have not stopped in time, or a demotion has failed.
+        case callOff
+        case stop
+    }
+
+    /// How long the daemon waits for killed units when it stops.
+    package static let killLimit = Span.seconds(5)
+    /// Clients try to connect every 100 ms.
+    package static let returnLimit = Span.seconds(1)
+    private static let unitsLook = Span.milliseconds(5)
+
+    package var holdLimit: Span
+    package var readiness = Readiness()
+    package private(set) var block: Block?
+    /// Whether the replica knows that the leadership is held.
+    package private(set) var isHeld = false
+    package private(set) var isStopping = false
+    /// The readiness that the replica knows.
+    private var isReady = true
+    private var hasPassedStop = false
+    private var claims: [Claim] = []
+    /// While the lease of the last run continues, its holders connect again until then, and each
+    /// hand-over waits; nil if all had the time.
+    private var holdersReturnBy: Instant?
+    /// Programs that called KeepHold in the last run may still be stopping until then.
+    private var formerWorkEndsBy: Instant?
+    /// How long a hand-over waits for units, and when to check them again; nil if it does not wait.
+    private var unitsWait: (until: Instant, lookAt: Instant)?
+
+    /// - Parameter block: as the last run has left it.
+    package init(holdLimit: Span, block: Block? = nil) {
+        (self.holdLimit, self.block) = (holdLimit, block)
+    }
+
+    /// The latest time for the next step.
+    package var deadline: Instant {
+        var next = min(readiness.deadline, unitsWait?.lookAt ?? .never)
+        next = min(next, holdersReturnBy ?? .never, formerWorkEndsBy ?? .never)
+        return claims.reduce(next) { min($0, $1.until ?? .never) }
+    }
+
+    /// The connections whose programs a hand-over would wait for.
+    package var holders: [UInt64] { claims.filter(\.delays).map(\.connection) }
+
+    // Inputs. Each takes effect in the next step.
+
+    package mutating func configure(_ ready: ReadySettings, leads: Bool, at now: Instant) {
+        readiness.configure(ready, isWorking: leads && block == nil, at: now)
+    }
+
+    /// This run continues the lease of the last one.
+    ///
+    /// - Parameter promisedUntil: from the latest `Effect.promise`.
+    package mutating func inherit(
+        leaseEnd: Instant,
+        promisedUntil: Instant,
+        returnLimit: Span = returnLimit,
+        at now: Instant
+    ) {
+        guard block != .stopped else { return }
+        holdersReturnBy = now + returnLimit
+        formerWorkEndsBy = min(promisedUntil, leaseEnd, now + holdLimit)
+    }
+
+    /// A call of Hold.
+    package mutating func hold(_ connection: UInt64) {
+        claims.removeAll { $0.connection == connection }
+        claims.append(Claim(connection, isKept: false))
+    }
+
+    /// A call of KeepHold.
+    package mutating func keepHold(_ connection: UInt64, at now: Instant) {
+        guard let index = claims.firstIndex(where: { $0.connection == connection }) else {
+            return claims.append(Claim(connection, isKept: true))
+        }
+        claims[index].callAgain(at: now)
+    }
+
+    package mutating func close(_ connection: UInt64) {
+        claims.removeAll { $0.connection == connection }
+        readiness.close(connection)
+    }
+
+    /// The lease page no longer says `leader`. The holds end even if it does so again at the next
+    /// step.
+    package mutating func withdraw() {
+        for index in claims.indices { claims[index].lose() }
+    }
+
+    /// SIGTERM.
+    package mutating func stop() { isStopping = true }
+
+    // Steps.
+
+    /// If there are effects, the caller must do them, gather the facts again, and take the next step.
+    /// An effect for the replica ends a step, because it can change the facts.
+    package mutating func step(_ facts: Facts, at now: Instant) -> [Effect] {
+        if let end = holdersReturnBy, end <= now { holdersReturnBy = nil }
+        if let end = formerWorkEndsBy, end <= now { formerWorkEndsBy = nil }
+        let (leads, wantsHandOver) = (facts.lease != nil, facts.handsOver || isStopping)
+        readiness.update(staysLeader: leads && !wantsHandOver, at: now)
+        let handsOver = wantsHandOver && holdersReturnBy == nil
+        let mustEnd = handsOver || (readiness.isBlocked && holdersReturnBy == nil)
+        let mayReturn = holdersReturnBy != nil || formerWorkEndsBy != nil
+
+        // The replica must know about a hold before the program does.
+        if !isHeld, mayReturn || (leads && !mustEnd && claims.contains(where: \.isWaiting)) {
+            return [setHeld(true)]
+        }
+        let due: Block? = readiness.isBlocked ? (isHeld ? .stopping : .stopped) : nil
+        if block != due {
+            block = due
+            return [.block(due)]
+        }
+        if isReady != readiness.reasons.isEmpty {
+            isReady.toggle()
+            return [.ready(isReady)]
+        }
+        let units = waitForUnits(facts, handsOver: handsOver, at: now)
+        if units == .callOff { return [.callOff] }
+
+        var effects: [Effect] = []
+        let order = Claim.Order(
+            lease: facts.lease,
+            letGoBy: mustEnd ? now + holdLimit : nil,
+            killsLate: killsUnits(facts)
+        )
+        for index in claims.indices {
+            if wantsHandOver, claims[index].until ?? .never <= now {
+                effects.append(.overdue(claims[index].connection))
+            }
+            claims[index].follow(order, at: now, &effects)
+        }
+        claims.removeAll(where: \.isOver)
+
+        if isHeld != (mayReturn || units == .hold || claims.contains(where: \.delays)) {
+            effects.append(setHeld(!isHeld))
+        } else if isStopping, !isHeld, !hasPassedStop {
+            hasPassedStop = true
+            effects.append(.stop)
+        }
+        return effects
+    }
+
+    private mutating func setHeld(_ isHeld: Bool) -> Effect {
+        self.isHeld = isHeld
+        return .held(isHeld)
+    }
+
+    /// Whether to kill units that do not stop in time. Otherwise the hand-over is called off.
+    private func killsUnits(_ facts: Facts) -> Bool {
+        facts.hasUnits && (isStopping || holdLimit == .zero)
+    }
+
+    private enum UnitsVerdict { case none, hold, callOff }
+
+    private mutating func waitForUnits(_ facts: Facts, handsOver: Bool, at now: Instant)
+        -> UnitsVerdict
+    {
+        guard facts.lease != nil, facts.hasUnits, handsOver else {
+            unitsWait = nil
+            return facts.lease != nil && facts.hasUnits ? .hold : .none
+        }
+        let until = unitsWait?.until ?? now + holdLimit
+        unitsWait = (until, now + Self.unitsLook)
+        if facts.hasFailedDemotion {
+            // Waiting does not help, and a stop cannot be called off.
+            if isStopping { return .none }
+        } else {
+            guard until <= now else { return .hold }
+            if killsUnits(facts) { return now < until + Self.killLimit ? .hold : .none }
+        }
+        unitsWait = nil
+        return .callOff
+    }
+}
