@@ -193,7 +193,8 @@ let package = Package(
         .executableTarget(
             name: "electsim",
             dependencies: [
-                "Config", "Control", "Election", "Simulator", "Scenarios", "Explorer", arguments,
+                "Config", "Control", "Election", "Linux", "Simulator", "Scenarios", "Explorer",
+                arguments,
             ],
             path: "Sources/Simulation/electsim",
             swiftSettings: strict,

@@ -130,37 +130,6 @@ int clinux_stand_guard(const char *name, int signal) {
     return prctl(PR_SET_PDEATHSIG, signal) < 0 ? -errno : 0;
 }
 
-int clinux_start(const char *words, int count, int group) {
-    const char *arguments[count + 1];
-    for (int i = 0; i < count; i++, words += strlen(words) + 1) arguments[i] = words;
-    arguments[count] = NULL;
-    pid_t pid = fork();
-    if (pid < 0) return -errno;
-    if (pid > 0) {
-        // Parent and child both set it, because either may run first.
-        (void)setpgid(pid, group);
-        return pid;
-    }
-    (void)setpgid(0, group);
-    // Ends the command if this process is killed.
-    (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    execvp(arguments[0], (char *const *)arguments);
-    int reason = errno;
-    dprintf(2, "%s: %s: %s\n", program_invocation_short_name, arguments[0], strerror(reason));
-    _exit(reason == ENOENT ? 127 : 126);
-}
-
-int clinux_start_sleeper(void) {
-    pid_t parent = getpid(), pid = fork();
-    if (pid != 0) return pid < 0 ? -errno : pid;
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
-        execlp("sleep", "sleep", "2147483647", (char *)NULL);
-    _exit(127);
-}
-
 int clinux_reap(int *status) {
     int word;
     pid_t pid;

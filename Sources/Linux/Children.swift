@@ -32,21 +32,6 @@ public enum Children {
     /// Whether this process, and so its children, has a controlling terminal.
     public static var haveTerminal: Bool { clinux_has_terminal() == 1 }
 
-    /// Starts a program, found in `$PATH` as in a shell. A program that cannot be run ends with 127
-    /// or 126, after a line on standard error.
-    ///
-    /// - Parameters:
-    ///   - arguments: each ends with a NUL. They need not be UTF-8.
-    ///   - group: the process group to join; nil for a new one.
-    public static func start(
-        _ arguments: [[CChar]],
-        group: Int32?
-    ) throws(SystemError) -> Int32 {
-        let words = Array(arguments.joined())
-        let started = unsafe clinux_start(words, Int32(arguments.count), group ?? 0)
-        return try checked(started, "fork")
-    }
-
     /// The next child that ended or stopped; nil if there is none.
     ///
     /// - Throws: `noChildProcess` if no descendant is left.
@@ -94,11 +79,6 @@ public enum Children {
 
     /// Kills descendants that /proc hides. This tries each process ID, which can take a second.
     public static func killHidden() { clinux_kill_children() }
-
-    /// Starts a process that only sleeps, with the group and the blocked signals of this one.
-    public static func startSleeper() throws(SystemError) -> Int32 {
-        try checked(clinux_start_sleeper(), "fork")
-    }
 
     private static func descendants() throws(SystemError) -> [clinux_process] {
         var others = try processes()

@@ -80,11 +80,8 @@ int clinux_udp_send(
 // other error, 0 if the queue is empty.
 int clinux_udp_take_error(int fd, struct clinux_address *peer);
 
-// Shell commands
 // Returns the ID of a user of /etc/passwd.
 int64_t clinux_local_user(const char *name);
-// Returns the process, which leads a new session. An empty `user` keeps that of this process.
-int clinux_start_shell(const char *command, const char *user);
 
 // Network interfaces, rtnetlink(7) and packet(7)
 struct clinux_interface_address {
@@ -215,13 +212,20 @@ int clinux_fork(void);
 int clinux_adopt_orphans(void);
 // Gives this process a process group and a name of its own; it gets `signal` when its parent ends.
 int clinux_stand_guard(const char *name, int signal);
-// Starts a program, found in $PATH, in the process group `group`; 0 is a new one. `words` are
-// `count` arguments, each ending with a NUL. A program that cannot be run ends with 127 or 126, as
-// in a shell.
-int clinux_start(const char *words, int count, int group);
-// Starts sleep(1) with the process group and the blocked signals of this process, and ends it when
-// this process ends.
-int clinux_start_sleeper(void);
+
+// See Launch.swift.
+enum { CLINUX_NULL_STREAM = -1, CLINUX_SAME_GROUP = -1, CLINUX_DETACHED = -2 };
+struct clinux_launch_settings {
+    int input, output, errors;
+    // 0 is a new process group.
+    int group;
+    int signal_at_parent_end;
+    int keeps_blocked_signals;
+};
+// `words` are `count` arguments, each ending with a NUL. `user` is empty for that of this process.
+int clinux_launch(
+    const char *words, int count, const char *user, struct clinux_launch_settings launch);
+int clinux_pipe(int *ends);
 
 enum { CLINUX_STOPPED = -1 };
 // Returns the next child that ended or stopped, 0 if there is none yet, or -ECHILD if there is no

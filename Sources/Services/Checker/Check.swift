@@ -33,15 +33,15 @@ final class Check {
     }
 
     private func start() {
-        do throws(SystemError) {
-            // Only root can ask systemd on a host without D-Bus. The name contains no quote.
-            process =
-                condition.kind == .unit
-                ? try Shell.start("exec systemctl is-active -- '\(condition.value)'", as: nil)
-                : try Shell.start(condition.value, as: user)
-        } catch {
-            count(error.description)
-        }
+        // Only root can ask systemd on a host without D-Bus.
+        let isUnit = condition.kind == .unit
+        var launch = Launch(
+            (isUnit ? ["systemctl", "is-active", "--"] : ["/bin/sh", "-c"]) + [condition.value]
+        )
+        launch.streams = (nil, nil, nil)
+        (launch.group, launch.signalAtParentEnd) = (.detached, SIGKILL)
+        launch.user = isUnit ? nil : user
+        do { process = try launch.start() } catch { count(error.description) }
     }
 
     func note(_ news: Children.News) {

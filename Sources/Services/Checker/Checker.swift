@@ -32,9 +32,9 @@ package struct Checker {
     private static func user(by settings: ReadySettings) throws(Failure) -> String? {
         let own = effectiveUser()
         if settings.values(of: .command).isEmpty || settings.user == nil && own != 0 { return nil }
-        let standard = Shell.userID(named: "electd-check") == nil ? "nobody" : "electd-check"
+        let standard = Launch.userID(named: "electd-check") == nil ? "nobody" : "electd-check"
         let name = settings.user ?? standard
-        guard let id = Shell.userID(named: name) else {
+        guard let id = Launch.userID(named: name) else {
             throw Failure(.configuration, "/etc/passwd has no user \(name): set User= in [Ready]")
         }
         guard own == 0 || own == id else {

@@ -10,22 +10,12 @@ final class Child {
 
     /// Appends standard output and standard error to the file `output`.
     init(_ path: String, _ arguments: [String], output: String = "/dev/null") throws {
-        var actions = unsafe posix_spawn_file_actions_t()
-        unsafe posix_spawn_file_actions_init(&actions)
-        defer { unsafe posix_spawn_file_actions_destroy(&actions) }
-        let flags = O_WRONLY | O_CREAT | O_APPEND
-        unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-        unsafe posix_spawn_file_actions_addopen(&actions, 1, output, flags, 0o600)
-        unsafe posix_spawn_file_actions_adddup2(&actions, 1, 2)
-        var words = unsafe ([path] + arguments).map { unsafe strdup($0) } + [nil]
-        defer { for index in unsafe words.indices { unsafe free(words[index]) } }
-        var pid: pid_t = 0
-        let error = unsafe posix_spawn(&pid, path, &actions, nil, &words, environ)
-        self.pid = pid
-        guard error == 0 else {
-            status = 127
-            throw BenchFailure("\(path) cannot be started: error \(error)")
-        }
+        guard unsafe access(path, X_OK) == 0 else { throw BenchFailure("cannot run \(path)") }
+        let file = unsafe open(output, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+        defer { close(file) }
+        var launch = Launch([path] + arguments)
+        launch.streams = (nil, file, file)
+        pid = try launch.start()
     }
 
     deinit {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Glibc
+import Linux
 
 /// This program in another process, so that a trap ends only a part of the work.
 struct Worker {
@@ -9,41 +10,10 @@ struct Worker {
 
     /// Returns nil if the system refuses. `isQuiet` drops standard error.
     init?(_ arguments: [String], isQuiet: Bool = false) {
-        var ends: [Int32] = [-1, -1]
-        guard unsafe pipe(&ends) == 0 else { return nil }
-        // Later workers must not keep this pipe open.
-        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        var actions = unsafe posix_spawn_file_actions_t()
-        unsafe posix_spawn_file_actions_init(&actions)
-        unsafe posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO)
-        if isQuiet {
-            unsafe posix_spawn_file_actions_addopen(
-                &actions,
-                STDERR_FILENO,
-                "/dev/null",
-                O_WRONLY,
-                0
-            )
-        }
-        defer { unsafe posix_spawn_file_actions_destroy(&actions) }
-        var words = unsafe arguments.map { unsafe strdup($0) } + [nil]
-        defer { unsafe words.forEach { unsafe free($0) } }
-        var process: pid_t = 0
-        let failure = unsafe posix_spawn(
-            &process,
-            "/proc/self/exe",
-            &actions,
-            nil,
-            &words,
-            environ
-        )
-        close(ends[1])
-        guard failure == 0 else {
-            close(ends[0])
-            return nil
-        }
-        self.process = process
-        output = ends[0]
+        var launch = Launch(["/proc/self/exe"] + arguments.dropFirst())
+        if isQuiet { launch.streams.errors = nil }
+        guard let started = try? launch.startWithPipe() else { return nil }
+        (process, output) = started
     }
 
     func finish() -> [String] {

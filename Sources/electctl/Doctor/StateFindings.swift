@@ -169,27 +169,13 @@ enum Look {
     static func program(_ words: String...) -> String? { program(words) }
 
     static func program(_ words: [String]) -> String? {
-        var ends: [Int32] = [0, 0]
-        guard unsafe pipe(&ends) == 0 else { return nil }
-        defer { close(ends[0]) }
-        // Otherwise the child would keep the pipe open, and its output would not end.
-        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        var actions = unsafe posix_spawn_file_actions_t()
-        unsafe posix_spawn_file_actions_init(&actions)
-        defer { unsafe posix_spawn_file_actions_destroy(&actions) }
-        unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-        unsafe posix_spawn_file_actions_adddup2(&actions, ends[1], 1)
-        unsafe posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0)
         // The PATH of users may lack the programs of administrators.
         let script = "PATH=$PATH:/usr/sbin:/sbin exec timeout 5 \"$@\""
-        let call = ["sh", "-c", script, "sh"] + words
-        var arguments = unsafe call.map { unsafe strdup($0) } + [nil]
-        defer { for index in unsafe arguments.indices { unsafe free(arguments[index]) } }
-        var child: pid_t = 0
-        let spawned = unsafe posix_spawnp(&child, call[0], &actions, nil, &arguments, environ)
-        close(ends[1])
-        guard spawned == 0 else { return nil }
-        let bytes = readAll(ends[0])
+        var launch = Launch(["sh", "-c", script, "sh"] + words)
+        launch.streams = (nil, nil, nil)
+        guard let (child, output) = try? launch.startWithPipe() else { return nil }
+        defer { close(output) }
+        let bytes = readAll(output)
         var status: Int32 = 0
         while unsafe waitpid(child, &status, 0) < 0, errno == EINTR {}
         return status == 0 ? String(decoding: bytes, as: UTF8.self) : nil

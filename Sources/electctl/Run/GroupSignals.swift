@@ -8,7 +8,7 @@ import Linux
 /// The kernel does not say which it was. So another member of the group sleeps with its signals
 /// blocked: a signal that is pending there went to the group.
 struct GroupSignals {
-    private var sleeper = try? Children.startSleeper()
+    private var sleeper = Self.startSleeper()
     /// Bit 0 is signal 1.
     private var pending: UInt64 = 0
 
@@ -19,12 +19,19 @@ struct GroupSignals {
             seen != 0
         {
             pending |= seen
-            sleeper = try? Children.startSleeper()
+            sleeper = Self.startSleeper()
             kill(old, SIGKILL)
         }
         let bit = UInt64(1) << UInt64(signal - 1)
         defer { pending &= ~bit }
         return pending & bit != 0
+    }
+
+    private static func startSleeper() -> Int32? {
+        var launch = Launch(["sleep", "2147483647"])
+        launch.streams = (nil, nil, nil)
+        (launch.signalAtParentEnd, launch.keepsBlockedSignals) = (SIGKILL, true)
+        return try? launch.start()
     }
 
     mutating func noteEnd(of process: Int32) {

@@ -142,7 +142,10 @@ struct JobWatch: ~Copyable {
             record.cause = tenure.cause
             return
         }
-        record.process = try Children.start(command, group: hasTerminal ? callerGroup : nil)
+        var launch = Launch(bytes: command)
+        launch.group = hasTerminal ? .joined(callerGroup) : .new
+        launch.signalAtParentEnd = SIGTERM
+        record.process = try launch.start()
         record.group = record.process
         try endInTime(for: electctl)
         hold?.letGo()

@@ -57,7 +57,9 @@ extension HostSetup {
         let words = ["systemctl", "--quiet", verb, "electd.service"]
         let child: Int32
         do {
-            child = try Children.start(words.map { Array($0.utf8CString) }, group: getpgrp())
+            var launch = Launch(words)
+            launch.signalAtParentEnd = SIGTERM
+            child = try launch.start()
         } catch { throw Failure(error) }
         var result: Int32 = 0
         // If SIGCHLD is ignored there is no result, and the wait for electd shows a failure.

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import CLinux
+internal import Glibc
+
+/// Starts a program, found in `$PATH` as in a shell. A program that cannot be run ends with 127 or
+/// 126.
+package struct Launch {
+    package enum Group {
+        /// The process group of this process.
+        case same
+        case new
+        case joined(Int32)
+        /// A session of its own, in the root directory, and with the default action for SIGPIPE.
+        case detached
+    }
+
+    /// Descriptors of this process for the standard streams; nil is /dev/null.
+    package var streams: (input: Int32?, output: Int32?, errors: Int32?) = (0, 1, 2)
+    package var group = Group.same
+    /// A name in /etc/passwd. With a user, this process must have a single thread.
+    package var user: String?
+    /// The program gets this signal when the thread that started it ends.
+    package var signalAtParentEnd: Int32?
+    package var keepsBlockedSignals = false
+    private let arguments: [[CChar]]
+
+    /// - Parameter arguments: each ends with a NUL. They need not be UTF-8.
+    package init(bytes arguments: [[CChar]]) { self.arguments = arguments }
+
+    package init(_ arguments: [String]) {
+        self.init(bytes: arguments.map { Array($0.utf8CString) })
+    }
+
+    /// Returns the process ID.
+    package func start() throws(SystemError) -> Int32 {
+        let null = Int32(CLINUX_NULL_STREAM)
+        let number: Int32 =
+            switch group {
+            case .same: Int32(CLINUX_SAME_GROUP)
+            case .new: 0
+            case .joined(let group): group
+            case .detached: Int32(CLINUX_DETACHED)
+            }
+        let launch = clinux_launch_settings(
+            input: streams.input ?? null,
+            output: streams.output ?? null,
+            errors: streams.errors ?? null,
+            group: number,
+            signal_at_parent_end: signalAtParentEnd ?? 0,
+            keeps_blocked_signals: keepsBlockedSignals ? 1 : 0
+        )
+        let words = Array(arguments.joined())
+        let process = unsafe clinux_launch(words, Int32(arguments.count), user ?? "", launch)
+        return try checked(process, "fork")
+    }
+
+    /// Starts the program with a pipe as its standard output. The caller must close `output`.
+    package func startWithPipe() throws(SystemError) -> (process: Int32, output: Int32) {
+        var ends: [Int32] = [-1, -1]
+        try checked(unsafe clinux_pipe(&ends), "pipe")
+        defer { close(ends[1]) }
+        var launch = self
+        launch.streams.output = ends[1]
+        do { return (try launch.start(), ends[0]) } catch {
+            close(ends[0])
+            throw error
+        }
+    }
+
+    /// Returns nil if /etc/passwd has no such user.
+    package static func userID(named name: String) -> UInt32? {
+        UInt32(exactly: unsafe clinux_local_user(name))
+    }
+}
