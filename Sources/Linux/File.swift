@@ -47,9 +47,15 @@ public struct File: ~Copyable, Sendable {
     }
 
     func contents(limit: Int) throws(SystemError) -> [UInt8] {
-        let bytes = try read(at: 0, count: limit + 1)
-        guard bytes.count <= limit else { throw SystemError("read", path, .fileTooLarge) }
-        return bytes
+        // Most files are tiny, so a buffer for the whole limit would cost more than the read.
+        var bytes: [UInt8] = []
+        while bytes.count <= limit {
+            let count = min(max(4096, bytes.count), limit + 1 - bytes.count)
+            let part = try read(at: bytes.count, count: count)
+            bytes += part
+            if part.count < count { return bytes }
+        }
+        throw SystemError("read", path, .fileTooLarge)
     }
 
     public var descriptor: FileDescriptor { owned.descriptor }
