@@ -122,7 +122,8 @@ install_part() { # PART
         /usr/lib/electd/services.sh installed
     else
         live_systemctl daemon-reload
-        live_systemctl try-restart $(boot_units "$1")
+        # Its address may be missing for now. systemd reports that, and keeps trying.
+        live_systemctl try-restart $(boot_units "$1") || true
     fi
     if [ -e "$lists/$1.new" ]; then
         systemctl --quiet enable $(boot_units "$1")

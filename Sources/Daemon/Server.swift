@@ -91,7 +91,7 @@ final class Server {
     var wasToldToEnd: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }
 
     private var deadline: Instant {
-        min(node.deadline, control.deadline ?? .never, manager.deadline ?? .never)
+        min(node.deadline, control.deadline ?? .never, manager.deadline)
     }
 
     /// Ends a debug build, so that every test with a real daemon finds such a bug.

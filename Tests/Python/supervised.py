@@ -155,7 +155,7 @@ def stopping_is_said():
 
 
 def watchdog_is_fed():
-    """the watchdog is fed at half of its time, and not while the daemon is paused"""
+    """the watchdog is fed four times within its time, and not while the daemon is paused"""
     with supervised(watchdog=1) as (host, manager):
         manager.until("READY")
         manager.until("WATCHDOG")
@@ -164,7 +164,7 @@ def watchdog_is_fed():
             manager.until("WATCHDOG")
         span = (time.monotonic() - began) / 4
         # A busy machine may be late, but messages must not come more often.
-        if span < 0.4:
+        if span < 0.2:
             raise Failed(f"it is fed every {span:.2f} s")
         host.send(signal.SIGSTOP)
         while True:

@@ -292,16 +292,15 @@ environment() { # PAGE DIRECTORY...
     {
         grep -rhoE '(variable|getenv)\("[A-Z_]+"\)' "$@" | sed 's/.*("\(.*\)")/\1/'
         # libsystemd reads these for its caller.
-        grep -rqw sd_watchdog_enabled "$@" && printf '%s\n' WATCHDOG_USEC WATCHDOG_PID
         grep -rqw sd_listen_fds_with_names "$@" &&
             printf '%s\n' LISTEN_FDS LISTEN_PID LISTEN_FDNAMES
     } >"$work/code" || true
     same "$page: environment"
 }
-environment man/electctl.1 Sources/electctl Sources/ElectClient Sources/Services
-environment man/electd.8 Sources/electd Sources/Daemon Sources/Systemd
-type Systemd Notifier >"$work/notifier"
-environment man/electd-switch.8 Sources/electd-switch "$work/notifier"
+notifier=Sources/Linux/Notifier.swift
+environment man/electctl.1 Sources/electctl Sources/ElectClient Sources/Services $notifier
+environment man/electd.8 Sources/electd Sources/Daemon Sources/Systemd $notifier
+environment man/electd-switch.8 Sources/electd-switch $notifier
 
 section man/electd.8 SIGNALS | tags | tr -s ' ' '\n' | sed '/^$/d' >"$work/page"
 code Daemon | sed -n 's/.*signalNumbers = \[\(.*\)\]/\1/p' | tr -d ' ' | tr , '\n' >"$work/code"

@@ -6,6 +6,8 @@ import Foundation
 import NIOCore
 import NIOPosix
 
+import struct ElectTypes.Instant
+import class Linux.Notifier
 import func Linux.endOnSignalsAsProcessOne
 
 /// Serves the answers of the local electd over HTTP. It only reads from the socket.
@@ -74,10 +76,23 @@ struct ElectdHTTP: AsyncParsableCommand {
         Task { [socket] in await site.events.follow(socket: socket) }
         Task { await site.events.sample() }
         do {
-            try await Self.server(for: site).bind(to: address).get().closeFuture.get()
+            let listener = try await Self.server(for: site).bind(to: address).get()
+            Task { try await Self.feedWatchdog(while: listener.eventLoop) }
+            try await listener.closeFuture.get()
         } catch {
             Self.say("cannot listen on \(listen): \(error)")
             throw ExitCode.failure
+        }
+    }
+
+    /// Each turn needs the thread that serves the clients, and one of those that ask electd.
+    private static func feedWatchdog(while loop: any EventLoop) async throws {
+        let notifier = Notifier()
+        while true {
+            notifier.finishTurn()
+            guard notifier.due != .never else { return }
+            let pause = notifier.due - Instant.now()
+            try await loop.scheduleTask(in: .nanoseconds(pause.nanoseconds)) {}.futureResult.get()
         }
     }
 

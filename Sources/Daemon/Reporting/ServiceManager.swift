@@ -2,6 +2,7 @@
 
 internal import Control
 internal import Election
+internal import Linux
 internal import Systemd
 
 /// Reports readiness, state and liveness to the service manager.
@@ -11,61 +12,36 @@ internal import Systemd
 /// that is cut off would restart forever. It does not depend on a sync either, because heartbeats
 /// do not wait for the disk.
 final class ServiceManager {
-    private let notifier: Notifier
-    private let interval: Span?
-    private var feedAt = Instant.zero
-    private var timerHasRung = false
-    /// `READY=1` could not be sent yet.
-    private var owesReady = false
-    /// The lines of `systemctl status`: the one that was sent last, and the one to send.
-    private var shown = ""
-    private var line = ""
+    private let notifier = Notifier()
+    private var timerHasRung = true
     private var refused = false
     private var isStopping = false
 
-    /// The time until a watchdog message that could not be sent is repeated.
-    private static let again = Span.milliseconds(100)
-
-    init(_ notifier: Notifier = Notifier()) {
-        self.notifier = notifier
-        interval = notifier.watchdogInterval.map { $0 / 2 }
-    }
-
-    var deadline: Instant? { interval.map { _ in feedAt } }
+    var deadline: Instant { notifier.due }
 
     func ready(_ status: Status, at now: Instant) {
         note(status)
-        sayReady()
-        if let interval { feedAt = now + interval }
+        finishTurn(canStore: true, at: now)
     }
 
     func note(_ status: Status) {
-        guard notifier.isSupervised else { return }
-        line = status.managerLine + (refused ? " configuration=refused" : "")
+        guard notifier.isSupervised, !isStopping else { return }
+        notifier.status = status.managerLine + (refused ? " configuration=refused" : "")
     }
 
     func heardTimer() { timerHasRung = true }
 
     func finishTurn(canStore: Bool, at now: Instant) {
-        if owesReady { sayReady() }
-        if line != shown, !isStopping, notifier.say("STATUS=\(line)") { shown = line }
-        guard let interval, feedAt <= now, timerHasRung, canStore else { return }
-        let isFed = notifier.say("WATCHDOG=1")
-        timerHasRung = false
-        feedAt = now + (isFed ? interval : min(interval, Self.again))
+        if notifier.finishTurn(at: now, isHealthy: timerHasRung && canStore) {
+            timerHasRung = false
+        }
     }
 
     /// - Parameter reload: returns whether the configuration was accepted.
     func reload(_ reload: () -> Bool, status: () -> Status) {
-        notifier.sayReloading()
+        notifier.sayReloading(at: monotonicMicroseconds())
         refused = !reload()
         note(status())
-        sayReady()
-    }
-
-    private func sayReady() {
-        shown = line
-        owesReady = !notifier.say("READY=1", "STATUS=\(line)") && notifier.isSupervised
     }
 
     func stopping(within span: Span) {

@@ -24,6 +24,7 @@ struct AddressHolder: ~Copyable {
     private var timer: BootTimer
     private var poller: Poller
     private let log: (String) -> Void
+    private let notifier = Notifier()
     private var isHeld = false
     private var announced = 0
     private var announcedAt = Instant.zero
@@ -57,12 +58,11 @@ struct AddressHolder: ~Copyable {
         var lookAt = Instant.zero
         while true {
             let now = Instant.now()
-            if now >= lookAt {
-                let isFirst = lookAt == .zero
-                lookAt = try look(now)
-                if isFirst { notifyReady() }
-            }
-            try timer.arm(at: isHeld ? min(lookAt, announce(now)) : lookAt)
+            if now >= lookAt { lookAt = try look(now) }
+            let due = isHeld ? min(lookAt, announce(now)) : lookAt
+            // The watchdog removes the address, so it must wait as long as the lease does.
+            notifier.finishTurn(at: now, extraTime: leaseLeft(now))
+            try timer.arm(at: min(due, notifier.due))
             for ready in try poller.wait() {
                 switch ready.token {
                 case 0: return
@@ -107,6 +107,11 @@ struct AddressHolder: ~Copyable {
         return removeAt > now ? removeAt : nil
     }
 
+    private func leaseLeft(_ now: Instant) -> Span {
+        guard isHeld, let fields = page?.read() else { return .zero }
+        return max(.zero, Instant(fields.validUntil) - now)
+    }
+
     private mutating func announce(_ now: Instant) -> Instant {
         guard announced < Self.pauses.count else { return .never }
         // Two announcements have a pause between them, even after a change of the interface.
@@ -132,12 +137,5 @@ struct AddressHolder: ~Copyable {
         announced += 1
         announcedAt = now
         return announced < Self.pauses.count ? now + Self.pauses[announced] : .never
-    }
-
-    private func notifyReady() {
-        guard let path = unsafe getenv("NOTIFY_SOCKET"),
-            let manager = try? UnixDatagram(to: unsafe String(cString: path))
-        else { return }
-        _ = manager.send(Array("READY=1".utf8))
     }
 }

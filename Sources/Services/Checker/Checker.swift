@@ -9,6 +9,7 @@ import Linux
 /// Runs the checks of `[Ready]`, and reports their results to electd.
 package struct Checker {
     private let log: (String) -> Void
+    private let notifier = Notifier()
 
     package init(log: @escaping (String) -> Void) { self.log = log }
 
@@ -16,6 +17,7 @@ package struct Checker {
     package func run(_ configuration: Configuration) throws(Failure) {
         let settings = configuration.ready
         guard !settings.checks.isEmpty else {
+            notifier.finishTurn()
             return log("nothing to check: [Ready] has no Unit=, Link= or Command=")
         }
         let user = try Self.user(by: settings)
@@ -46,6 +48,8 @@ package struct Checker {
     private func run(_ checks: [Check], _ reporter: ReadyReporter) throws(SystemError) {
         // If SIGCHLD was inherited as ignored, no exit status could be read.
         signal(SIGCHLD, SIG_DFL)
+        // Otherwise a command such as systemctl(1) would speak for this service.
+        unsafe unsetenv("NOTIFY_SOCKET")
         let signals = try SignalSource([SIGTERM, SIGINT, SIGCHLD])
         let links = try InterfaceChanges()
         var poller = try Poller()
@@ -62,7 +66,8 @@ package struct Checker {
             let failure = reporter.failure?.description
             if let failure, failure != logged { log("cannot report: \(failure)") }
             logged = failure
-            let due = checks.reduce(reporter.due) { min($0, $1.due) }
+            notifier.finishTurn()
+            let due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
             _ = try poller.wait(timeout: due - .now())
         }
     }

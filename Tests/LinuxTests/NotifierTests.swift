@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Glibc
-import Systemd
+import Linux
 import Testing
 
 @Suite("the service manager")
 struct NotifierTests {
-    @Test("a process without a service manager sends and inherits nothing")
+    @Test("a process without a service manager sends nothing")
     func alone() throws {
         let notifier = Notifier()
         // The test runner does not run as a service.
         #expect(!notifier.isSupervised)
         #expect(notifier.watchdogInterval == nil)
         #expect(notifier.say("READY=1") == false)
-        #expect(try takeInheritedSockets().isEmpty)
+        #expect(!notifier.finishTurn() && notifier.due == .never)
     }
 
     @Test("a service manager that hangs does not block, and later messages arrive")
@@ -31,6 +31,35 @@ struct NotifierTests {
         let count = unsafe recv(manager, &chunk, chunk.count, Int32(MSG_DONTWAIT))
         #expect(String(decoding: chunk.prefix(max(0, count)), as: UTF8.self) == "STATUS=0\nX=1")
         #expect(notifier.say("READY=1"))
+    }
+
+    @Test(
+        "readiness is repeated until the manager takes it, and the watchdog is fed four times in its time"
+    )
+    func turns() {
+        let name = "@electd-turns-\(getpid())"
+        let manager = bindDatagram(name)
+        defer { close(manager) }
+        func received() -> [String] {
+            var chunk = [UInt8](repeating: 0, count: 100)
+            let count = unsafe recv(manager, &chunk, chunk.count, Int32(MSG_DONTWAIT))
+            return count < 0 ? [] : [String(decoding: chunk[..<count], as: UTF8.self)] + received()
+        }
+        func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
+        let notifier = Notifier(path: name, watchdog: .seconds(2))
+        while notifier.say("X=1") {}
+        #expect(!notifier.finishTurn(at: at(0)) && notifier.due == at(100))
+        #expect(Set(received()) == ["X=1"])
+        #expect(notifier.finishTurn(at: at(100)) && notifier.due == at(600))
+        #expect(received() == ["READY=1\nWATCHDOG=1"])
+
+        notifier.finishTurn(at: at(599))
+        notifier.finishTurn(at: at(600), isHealthy: false)
+        #expect(received() == [])
+        notifier.finishTurn(at: at(600), extraTime: .seconds(6))
+        #expect(received() == ["WATCHDOG=1\nWATCHDOG_USEC=8000000"] && notifier.due == at(2600))
+        notifier.finishTurn(at: at(2600))
+        #expect(received() == ["WATCHDOG=1\nWATCHDOG_USEC=2000000"])
     }
 
     /// Listens under an abstract name.

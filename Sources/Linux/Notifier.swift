@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// sd_notify(3) blocks while the queue of the service manager is full, and the caller may be the
+// loop that sends heartbeats. So this file uses a non-blocking socket. It is opened only once,
+// because later the process may have no free descriptor.
+
+public import ElectTypes
+internal import Glibc
+
+/// Reports the state of a service to the service manager, and feeds its watchdog. Does nothing
+/// without a manager, and never blocks.
+///
+/// The loop that does the work calls `finishTurn` after each turn, and wakes at `due`.
+public final class Notifier {
+    private let manager: ManagerSocket?
+    /// The longest time between two `WATCHDOG=1`; nil if the manager does not expect any.
+    public let watchdogInterval: Span?
+    /// The line for `systemctl status`.
+    public var status: String?
+
+    private var shownStatus: String?
+    private var owesReady = true
+    private var extraTime = Span.zero
+    private var feedAt = Instant.zero
+    private var retryAt = Instant.never
+
+    /// The time until a message that could not be sent is repeated.
+    private static let retryPause = Span.milliseconds(100)
+
+    public convenience init() {
+        func variable(_ name: String) -> String? {
+            unsafe getenv(name).map { unsafe String(cString: $0) }
+        }
+        // The parent may be a script that does not use exec.
+        let isOurs = [nil, "\(getpid())", "\(getppid())"].contains(variable("WATCHDOG_PID"))
+        let microseconds = variable("WATCHDOG_USEC").flatMap { UInt64($0) } ?? 0
+        self.init(
+            path: variable("NOTIFY_SOCKET"),
+            watchdog: isOurs && microseconds > 0 ? .microseconds(microseconds) : nil
+        )
+    }
+
+    /// An abstract name starts with `@`; nil means no manager.
+    public init(path: String?, watchdog: Span? = nil) {
+        manager = path.flatMap { ManagerSocket($0) }
+        watchdogInterval = manager == nil ? nil : watchdog
+    }
+
+    public var isSupervised: Bool { manager != nil }
+
+    /// When `finishTurn` must be called again.
+    public var due: Instant { min(retryAt, watchdogInterval == nil ? .never : feedAt) }
+
+    /// The first call reports that the service is ready. Returns whether the watchdog was fed.
+    ///
+    /// - Parameters:
+    ///   - isHealthy: false lets the watchdog expire.
+    ///   - extraTime: how much longer than configured the service may now stand still.
+    @discardableResult
+    public func finishTurn(
+        at now: Instant = .now(),
+        isHealthy: Bool = true,
+        extraTime: Span = .zero
+    ) -> Bool {
+        guard isSupervised else { return false }
+        var lines = owesReady ? ["READY=1"] : []
+        if let status, owesReady || status != shownStatus { lines.append("STATUS=\(status)") }
+        let limit = watchdogInterval.flatMap { isHealthy && feedAt <= now ? $0 + extraTime : nil }
+        if let limit {
+            lines.append("WATCHDOG=1")
+            if extraTime != self.extraTime {
+                lines.append("WATCHDOG_USEC=\(limit.wholeMicroseconds)")
+            }
+        }
+        guard lines.isEmpty || say(lines.joined(separator: "\n")) else {
+            retryAt = now + Self.retryPause
+            if limit != nil { feedAt = retryAt }
+            return false
+        }
+        (owesReady, shownStatus, retryAt) = (false, status, .never)
+        // No more often than needed, because all services share one short queue.
+        if let limit { (feedAt, self.extraTime) = (now + limit / 4, extraTime) }
+        return limit != nil
+    }
+
+    /// The next turn reports that the service is ready again.
+    public func sayReloading(at monotonicMicroseconds: UInt64) {
+        say("RELOADING=1", "MONOTONIC_USEC=\(monotonicMicroseconds)")
+        owesReady = true
+    }
+
+    /// Returns false if the manager is busy or gone.
+    @discardableResult
+    public func say(_ assignments: String...) -> Bool {
+        manager?.send(assignments.joined(separator: "\n")) ?? false
+    }
+}
+
+private struct ManagerSocket {
+    private let descriptor: Int32
+    private let address: sockaddr_un
+    private let length: Int
+
+    init?(_ path: String) {
+        let name = Array(path.utf8)
+        var address = sockaddr_un()
+        guard name.first == UInt8(ascii: "/") || name.first == UInt8(ascii: "@"),
+            name.count < MemoryLayout.size(ofValue: address.sun_path)
+        else { return nil }
+        address.sun_family = sa_family_t(AF_UNIX)
+        unsafe withUnsafeMutableBytes(of: &address.sun_path) { room in
+            unsafe room.copyBytes(from: name)
+            if name.first == UInt8(ascii: "@") { unsafe room[0] = 0 }
+        }
+        self.address = address
+        length = MemoryLayout<sa_family_t>.size + name.count
+        let kind = SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
+        descriptor = socket(AF_UNIX, Int32(kind), 0)
+        if descriptor < 0 { return nil }
+    }
+
+    func send(_ text: String) -> Bool {
+        let bytes = Array(text.utf8)
+        let sent = unsafe withUnsafeBytes(of: address) { room in
+            unsafe sendto(
+                descriptor,
+                bytes,
+                bytes.count,
+                Int32(MSG_NOSIGNAL),
+                room.assumingMemoryBound(to: sockaddr.self).baseAddress,
+                socklen_t(length)
+            )
+        }
+        return sent == bytes.count
+    }
+}
