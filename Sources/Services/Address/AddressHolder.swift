@@ -29,8 +29,10 @@ struct AddressHolder: ~Copyable {
     private var announced = 0
     private var announcedAt = Instant.zero
 
-    /// The pause before each announcement. There are several, because some get lost.
-    private static let pauses: [Span] = [0, 100, 100, 100, 100, 5_000].map(Span.milliseconds)
+    /// Announcements begin with a burst, because some get lost. They never end, because a former
+    /// leader that was paused may still answer an old request of a client.
+    private static let burst = (count: 5, pause: Span.milliseconds(100))
+    private static let announcementPause = Span.seconds(5)
     private static let pauseWithoutLease = Span.milliseconds(100)
 
     init(_ place: InterfaceAddress, socket: String, log: @escaping (String) -> Void)
@@ -112,11 +114,14 @@ struct AddressHolder: ~Copyable {
         return max(.zero, Instant(fields.validUntil) - now)
     }
 
+    /// Two announcements have a pause between them, even after a change of the interface.
+    private var announceAt: Instant {
+        announcedAt + (announced < Self.burst.count ? Self.burst.pause : Self.announcementPause)
+    }
+
+    /// Returns the time of the next announcement.
     private mutating func announce(_ now: Instant) -> Instant {
-        guard announced < Self.pauses.count else { return .never }
-        // Two announcements have a pause between them, even after a change of the interface.
-        let pause = announced == 0 ? Self.pauses[1] : Self.pauses[announced]
-        guard now >= announcedAt + pause else { return announcedAt + pause }
+        guard now >= announceAt else { return announceAt }
         do throws(SystemError) {
             if let sender = try place.hardwareAddress() {
                 let announcement = Announcement(
@@ -136,6 +141,6 @@ struct AddressHolder: ~Copyable {
         }
         announced += 1
         announcedAt = now
-        return announced < Self.pauses.count ? now + Self.pauses[announced] : .never
+        return announceAt
     }
 }
