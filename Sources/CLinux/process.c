@@ -85,14 +85,20 @@ int clinux_allow_files(uint64_t count) {
     return setrlimit(RLIMIT_NOFILE, &limit) < 0 ? -errno : 0;
 }
 
-int clinux_lock_memory(void) {
+// Whether this process may lock any amount. With CAP_IPC_LOCK the limit does not count.
+static int locks_without_limit(rlim_t limit) {
+    if (limit == RLIM_INFINITY) return 1;
+    size_t size = limit + (1 << 20);
+    void *probe = mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_LOCKED, -1, 0);
+    return probe != MAP_FAILED && munmap(probe, size) == 0;
+}
+
+void clinux_lock_memory(void) {
     struct rlimit limit;
-    if (getrlimit(RLIMIT_MEMLOCK, &limit) < 0) return -errno;
-    if (limit.rlim_cur != RLIM_INFINITY) return 0;
-    if (mlockall(MCL_CURRENT) < 0) return -errno;
-    // Lock later mappings page by page on first use. Otherwise the whole stack of each new thread
-    // would be resident.
-    return mlockall(MCL_FUTURE | MCL_ONFAULT) < 0 ? -errno : 1;
+    if (getrlimit(RLIMIT_MEMLOCK, &limit) < 0 || mlockall(MCL_CURRENT) < 0) return;
+    // Under a limit, locking later mappings could make an allocation fail. They are locked page by
+    // page on first use, or the whole stack of each new thread would be resident.
+    if (locks_without_limit(limit.rlim_cur)) (void)mlockall(MCL_FUTURE | MCL_ONFAULT);
 }
 
 int clinux_hold_standard_streams(void) {

@@ -68,16 +68,6 @@ struct Startup {
         }
     }
 
-    /// Swapping would delay electd.
-    private func lockMemory() {
-        do throws(SystemError) {
-            _ = try lockMemoryIfUnlimited()
-        } catch {
-            var journal = JournalLines(environment)
-            journal.say(.warning, "cannot lock memory, so it may be swapped out: \(error)")
-        }
-    }
-
     private func takeSignals() throws(StartupError) -> SignalSource {
         do throws(SystemError) {
             return try SignalSource(Server.signalNumbers)

@@ -93,7 +93,7 @@ public enum Children {
         }
     }
 
-    private static func processes() throws(SystemError) -> [clinux_process] {
+    static func processes() throws(SystemError) -> [clinux_process] {
         var list = [clinux_process](repeating: clinux_process(), count: 1024)
         while true {
             let count = Int(

@@ -56,11 +56,9 @@ public func allowFiles(_ count: Int) throws(SystemError) {
     _ = try checked(clinux_allow_files(UInt64(count)), "setrlimit")
 }
 
-/// Locks all memory, so that swapping cannot delay this process, if LimitMEMLOCK= is `infinity`.
-/// Returns whether it is.
-public func lockMemoryIfUnlimited() throws(SystemError) -> Bool {
-    try checked(clinux_lock_memory(), "mlockall") == 1
-}
+/// Keeps the code and data of this process in memory, so that it needs no disk to continue. A fork
+/// does not inherit this. Does nothing if `RLIMIT_MEMLOCK` is too low; `electctl doctor` reports that.
+public func lockMemory() { clinux_lock_memory() }
 
 /// Only benchmarks need this (sched_setaffinity(2)).
 public struct Processors: Equatable, Sendable {

@@ -99,6 +99,8 @@ struct ElectdSwitch: ParsableCommand {
     }
 
     private func runGuard(runtime: String, _ stopGuard: Span?) -> Control.ExitCode {
+        // This also keeps the code of all other services in memory, because they share its files.
+        lockMemory()
         do throws(SystemError) {
             var watch = try Guard(runtime: runtime, stopGuard: stopGuard)
             try watch.run()

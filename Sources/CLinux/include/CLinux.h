@@ -187,8 +187,7 @@ int clinux_thread_start(void (*body)(void *), void *context, size_t stack_bytes)
 // fails.
 int clinux_hold_standard_streams(void);
 int clinux_allow_files(uint64_t count);
-// Locks all memory if RLIMIT_MEMLOCK is unlimited: returns 1 if so, else 0.
-int clinux_lock_memory(void);
+void clinux_lock_memory(void);
 // The processors of a thread, one bit each; thread 0 is the caller.
 enum { CLINUX_PROCESSOR_WORDS = 16 };
 int clinux_processors(int thread, uint64_t *words);

@@ -135,9 +135,11 @@ extension Diagnosis {
         let state = figures.setup?.stateDirectory ?? configuration?.stateDirectory
         let runtime = figures.setup?.runtimeDirectory ?? configuration?.runtimeDirectory
         let isMainUnit = [nil, SwitchFile.defaultRuntime].contains(runtime)
-        if let process = Self.process(state, isMainUnit: isMainUnit) {
-            examinations.append(process.examined())
-        }
+        let daemon = Self.process(state, isMainUnit: isMainUnit)
+        examinations += [
+            daemon.flatMap { ProcessFigures(of: $0) }?.examined(),
+            MemoryFigures.here(daemon: daemon, isMainUnit: isMainUnit).examined(),
+        ].compactMap { $0 }
         let units = UnitFigures.here(
             runtime: runtime ?? SwitchFile.defaultRuntime,
             stopGuard: configuration?.stopGuard ?? .milliseconds(timing.lease / 3)
@@ -222,18 +224,13 @@ extension Diagnosis {
     }
 
     /// The process that has locked the state directory, or else the main process of the unit.
-    private static func process(_ state: String?, isMainUnit: Bool) -> ProcessFigures? {
+    private static func process(_ state: String?, isMainUnit: Bool) -> Int32? {
         if let path = state, let directory = try? Directory.open(path),
             let holder = directory.lockHolder()
         {
-            return ProcessFigures(of: holder)
+            return holder
         }
-        guard isMainUnit else { return nil }
-        let main = Look.program("systemctl", "show", "-P", "MainPID", "electd.service")
-        guard let main, let process = Int32(main.filter(\.isNumber)), process > 0 else {
-            return nil
-        }
-        return ProcessFigures(of: process)
+        return isMainUnit ? Look.mainProcess(of: "electd.service") : nil
     }
 }
 

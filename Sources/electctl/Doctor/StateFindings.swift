@@ -192,6 +192,11 @@ enum Look {
         }
     }
 
+    static func mainProcess(of unit: String) -> Int32? {
+        let text = program("systemctl", "show", "-P", "MainPID", unit) ?? ""
+        return Int32(text.filter(\.isNumber)).flatMap { $0 > 0 ? $0 : nil }
+    }
+
     /// This program is static, and the NSS modules that getpwnam(3) loads would crash it. So it
     /// uses getent(1).
     static func user(named name: String) -> UInt32? {

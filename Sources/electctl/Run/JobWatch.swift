@@ -103,6 +103,7 @@ struct JobWatch: ~Copyable {
     mutating func run() throws(Failure) -> Int32 {
         do throws(SystemError) {
             try Children.adoptOrphans()
+            lockMemory()
             let electctl = getpid()
             let guardian = try Children.fork()
             if guardian == 0 {
@@ -132,6 +133,7 @@ struct JobWatch: ~Copyable {
     private mutating func standGuard(for electctl: Int32) throws(SystemError) {
         try Children.standGuard(name: "run-guard", signalAtParentEnd: SIGCHLD)
         try Children.adoptOrphans()
+        lockMemory()
         // The fork shares these with electctl.
         timer = try BootTimer()
         hold = nil

@@ -89,6 +89,8 @@ struct RunCommand: ParsableCommand {
 
     private func runAsLeader() throws(Failure) -> Int32 {
         let readiness = ReadyReporter(socket: socket.path)
+        // A standby reads its code from the disk now, and not at a failover.
+        if !noWait { lockMemory() }
         // A command that does not wait must not attract leadership.
         readiness.state(noWait ? [] : [SetReady(name: program, isReady: true)])
         while true {

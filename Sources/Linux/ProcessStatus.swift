@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import CLinux
+
+/// What /proc/PID/status says about a process or one of its threads (proc(5)).
+package struct ProcessStatus: Equatable, Sendable {
+    package let process: Int32
+    package let name: String
+    /// Whether it waits in the kernel (state D), usually for a disk. Not even SIGKILL may end that.
+    package let isWaiting: Bool
+    /// It grows whenever the thread has run.
+    private let switches: String
+
+    /// Returns nil if the thread has ended or is hidden.
+    package init?(of thread: Int32) {
+        guard let bytes = try? File.contents("/proc/\(thread)/status", limit: 1 << 20) else {
+            return nil
+        }
+        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+        func value(_ key: String) -> String {
+            String(lines.first { $0.hasPrefix("\(key):\t") }?.dropFirst(key.count + 2) ?? "")
+        }
+        process = Int32(value("Tgid")) ?? thread
+        name = value("Name")
+        isWaiting = value("State").hasPrefix("D")
+        switches = value("voluntary_ctxt_switches")
+    }
+
+    /// The processes of a process group, or all.
+    package static func all(inGroup group: Int32? = nil) -> [ProcessStatus] {
+        ((try? Children.processes()) ?? []).filter { group == nil || $0.group == group }
+            .compactMap { ProcessStatus(of: $0.pid) }
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Linux
+
+/// A process that must end a job in time, and has not locked its memory.
+struct UnlockedProcess: Finding, Equatable {
+    var name: String
+    var process: Int32
+
+    var word: String { "memory-not-locked" }
+    var isFault: Bool { false }
+
+    var sentence: String {
+        "\(name) (process \(process)) has not locked its memory: if the root disk hangs, the job may "
+            + "outlast the lease"
+    }
+
+    var step: String {
+        "start it with LimitMEMLOCK=infinity in its unit, or after 'ulimit -l unlimited'; a container "
+            + "needs that limit too"
+    }
+}
+
+struct MemoryFigures {
+    /// `status` is the text of /proc/PID/status.
+    var processes: [(name: String, process: Int32, status: String)]
+
+    /// Returns nil if there is no such process.
+    func examined() -> Examination? {
+        guard !processes.isEmpty else { return nil }
+        let unlocked = processes.filter {
+            Look.value("VmLck", in: $0.status)?.split(separator: " ").first == "0"
+        }
+        return Examination(
+            "memory",
+            saw: "locked by \(processes.count - unlocked.count) of \(processes.count)",
+            unlocked.map { UnlockedProcess(name: $0.name, process: $0.process) }
+        )
+    }
+
+    /// - Parameter isMainUnit: whether the daemon is that of electd.service. Nothing shows to which
+    ///   daemon a guard belongs, so all count for that one.
+    static func here(daemon: Int32?, isMainUnit: Bool) -> MemoryFigures {
+        var named = daemon.map { [("electd", $0)] } ?? []
+        if isMainUnit {
+            named +=
+                Look.mainProcess(of: "electd-guard.service").map { [("electd-guard", $0)] } ?? []
+            named += ProcessStatus.all().filter { $0.name == "run-guard" }
+                .map { ("electctl run", $0.process) }
+        }
+        return MemoryFigures(
+            processes: named.compactMap { name, process in
+                Look.file("/proc/\(process)/status").map { (name, process, $0) }
+            }
+        )
+    }
+}
