@@ -139,7 +139,7 @@ let package = Package(
         ),
         .target(
             name: "Services",
-            dependencies: ["Config", "Control", "ElectClient", "ElectTypes", "Linux"],
+            dependencies: ["Config", "Control", "ElectClient", "ElectTypes", "Linux", system],
             swiftSettings: strict
         ),
         .target(
@@ -154,7 +154,8 @@ let package = Package(
         .executableTarget(
             name: "electd",
             dependencies: [
-                "Config", "Control", "Daemon", "ElectClient", "Linux", "Services", "electd-switch",
+                "Config", "Control", "Daemon", "ElectClient", "Linux", "Services", "Systemd",
+                "electd-switch",
                 arguments,
             ],
             swiftSettings: strict,

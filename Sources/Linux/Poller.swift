@@ -4,6 +4,7 @@
 // order of events is visible in one place. Readiness is level-triggered.
 
 internal import CLinux
+internal import Glibc
 public import SystemPackage
 
 /// The states to wait for. Hang-up and error are always reported.
@@ -110,6 +111,13 @@ public struct Poller: ~Copyable {
         try checked(count, "epoll_wait")
         return ready
     }
+}
+
+/// Waits until a descriptor is readable, for a loop whose few descriptors come and go.
+package func waitForInput(at descriptors: [Int32?], timeout: Span? = nil) {
+    var watched = descriptors.map { pollfd(fd: $0 ?? -1, events: Int16(POLLIN), revents: 0) }
+    let limit = timeout.map { Int32(clamping: max(0, $0.millisecondsUp)) } ?? -1
+    _ = unsafe poll(&watched, nfds_t(watched.count), limit)
 }
 
 /// A timer on CLOCK_BOOTTIME (timerfd_create(2)), which also counts time in suspend.

@@ -26,6 +26,11 @@ package struct ProcessStatus: Equatable, Sendable {
         switches = value("voluntary_ctxt_switches")
     }
 
+    package var waitingText: String { "process \(process) (\(name)) waits in the kernel" }
+
+    package static let advice =
+        "no signal ends it: if its disk does not return, power this host off"
+
     /// The processes of a process group, or all.
     package static func all(inGroup group: Int32? = nil) -> [ProcessStatus] {
         ((try? Children.processes()) ?? []).filter { group == nil || $0.group == group }

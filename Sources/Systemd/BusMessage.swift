@@ -19,6 +19,14 @@ internal import Glibc
         return unsafe String(cString: name)
     }
 
+    /// The number of the request, if this is a reply.
+    var question: UInt64? {
+        var number: UInt64 = 0
+        guard unsafe pointer != nil, unsafe sd_bus_message_get_reply_cookie(pointer, &number) >= 0
+        else { return nil }
+        return number
+    }
+
     /// The decoded name of the object that has sent a signal; nil if it is not below `prefix`.
     func object(below prefix: String) -> String? {
         var name: UnsafeMutablePointer<CChar>?

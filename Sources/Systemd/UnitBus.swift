@@ -63,9 +63,8 @@ public enum UnitEvent: Equatable, Sendable {
     private static let (service, path) = ("org.freedesktop.systemd1", "/org/freedesktop/systemd1")
     private static let privateSocket = "/run/systemd/private"
 
-    public init(limit: Span) throws(BusError) {
-        let limit = UInt64(max(1, limit.wholeMicroseconds))
-        let end = monotonicMicroseconds() + limit
+    /// - Parameter limit: nil does not wait for the connection. Then use only `ask` and `nextReply`.
+    public init(limit: Span?) throws(BusError) {
         var opened: OpaquePointer?
         var result: Int32
         if geteuid() == 0, unsafe access(Self.privateSocket, F_OK) == 0 {
@@ -77,21 +76,26 @@ public enum UnitEvent: Equatable, Sendable {
         } else {
             result = unsafe sd_bus_open_system(&opened)
         }
-        // sd_bus_call(3) would wait for the connection without a limit.
-        while result >= 0, unsafe sd_bus_is_ready(opened) == 0 {
-            result = unsafe sd_bus_process(opened, nil)
-            guard result == 0 else { continue }
-            let now = monotonicMicroseconds()
-            result = now < end ? unsafe sd_bus_wait(opened, end - now) : -ETIMEDOUT
-        }
-        if result >= 0 {
-            result = unsafe sd_bus_set_method_call_timeout(opened, limit)
+        if let limit = limit.map({ UInt64(max(1, $0.wholeMicroseconds)) }) {
+            let end = monotonicMicroseconds() + limit
+            // sd_bus_call(3) would wait for the connection without a limit.
+            while result >= 0, unsafe sd_bus_is_ready(opened) == 0 {
+                result = unsafe sd_bus_process(opened, nil)
+                guard result == 0 else { continue }
+                let now = monotonicMicroseconds()
+                result = now < end ? unsafe sd_bus_wait(opened, end - now) : -ETIMEDOUT
+            }
+            if result >= 0 { result = unsafe sd_bus_set_method_call_timeout(opened, limit) }
         }
         guard result >= 0, let bus = unsafe opened else {
             _ = unsafe sd_bus_close_unref(opened)
             throw BusError("connect to the service manager", result)
         }
         unsafe self.bus = bus
+    }
+
+    public func setLimit(_ limit: Span) {
+        _ = unsafe sd_bus_set_method_call_timeout(bus, UInt64(max(1, limit.wholeMicroseconds)))
     }
 
     // A flush would block if the service manager hangs, so close without it.
@@ -146,16 +150,37 @@ public enum UnitEvent: Equatable, Sendable {
         return reply.readDictionary(keys: properties)
     }
 
+    /// Asks for a property of a unit without waiting. Returns the number of the question.
+    public func ask(_ property: String, of unit: String) throws(BusError) -> UInt64 {
+        let message = try request("Get", [.text("\(Self.service).Unit"), .text(property)], unit)
+        var question: UInt64 = 0
+        let result = unsafe sd_bus_send(bus, message.pointer, &question)
+        if result < 0 { throw BusError("Get \(unit)", result) }
+        return question
+    }
+
+    /// Returns nil if no reply to `ask` waits, and drops all events. The value of an error is its
+    /// message.
+    public func nextReply() throws(BusError) -> (question: UInt64, value: BusValue)? {
+        while let message = try nextMessage() {
+            if let question = message.question { return (question, message.read() ?? .list([])) }
+        }
+        return nil
+    }
+
+    private func nextMessage() throws(BusError) -> BusMessage? {
+        var received: OpaquePointer?
+        let result = unsafe sd_bus_process(bus, &received)
+        let message = unsafe BusMessage(received)
+        guard result >= 0 else { throw BusError("read from the service manager", result) }
+        return result == 0 ? nil : consume message
+    }
+
     /// Returns nil if no event waits. The private socket sends events without a subscription.
     ///
     /// - Throws: if the connection is lost.
     public func nextEvent() throws(BusError) -> UnitEvent? {
-        while true {
-            var received: OpaquePointer?
-            let result = unsafe sd_bus_process(bus, &received)
-            let message = unsafe BusMessage(received)
-            guard result >= 0 else { throw BusError("read from the service manager", result) }
-            if result == 0 { return nil }
+        while let message = try nextMessage() {
             switch message.member {
             case "Reloading": return .reload
             case "JobNew":
@@ -168,6 +193,7 @@ public enum UnitEvent: Equatable, Sendable {
             default: break
             }
         }
+        return nil
     }
 
     private func send(_ method: String, _ arguments: [String]) throws(BusError) {

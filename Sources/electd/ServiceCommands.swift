@@ -42,7 +42,7 @@ struct ServiceCommands: ParsableCommand {
             do { configuration = try Configuration(readingFrom: config) } catch {
                 throw Failure(.configuration, error.description)
             }
-            try Checker(log: log).run(configuration)
+            try Checker(units: BusQuestions(), log: log).run(configuration)
         }
     }
 

@@ -5,13 +5,27 @@ package import Control
 import ElectClient
 import Glibc
 import Linux
+import SystemPackage
+
+/// Asks systemd for the state of units, without a new process for each question. It never waits.
+package protocol UnitQuestions: AnyObject {
+    /// Readable when an answer may have arrived.
+    var descriptor: Int32? { get }
+    /// Returns the number of the question; nil if it cannot be sent.
+    func ask(_ unit: String) -> UInt64?
+    func nextAnswer() -> (question: UInt64, isActive: Bool)?
+}
 
 /// Runs the checks of `[Ready]`, and reports their results to electd.
 package struct Checker {
+    private let units: (any UnitQuestions)?
     private let log: (String) -> Void
     private let notifier = Notifier()
 
-    package init(log: @escaping (String) -> Void) { self.log = log }
+    /// - Parameter units: nil runs systemctl(1), for a static program that has no libsystemd.
+    package init(units: (any UnitQuestions)? = nil, log: @escaping (String) -> Void) {
+        (self.units, self.log) = (units, log)
+    }
 
     /// Returns after SIGTERM or SIGINT, or at once if there is nothing to check.
     package func run(_ configuration: Configuration) throws(Failure) {
@@ -21,7 +35,7 @@ package struct Checker {
             return log("nothing to check: [Ready] has no Unit=, Link= or Command=")
         }
         let user = try Self.user(by: settings)
-        let checks = settings.checks.map { Check($0, settings, user: user) }
+        let checks = settings.checks.map { Check($0, settings, user: user, units: units) }
         defer { for check in checks { check.kill() } }
         do throws(SystemError) {
             try run(checks, ReadyReporter(socket: configuration.socket))
@@ -52,13 +66,15 @@ package struct Checker {
         unsafe unsetenv("NOTIFY_SOCKET")
         let signals = try SignalSource([SIGTERM, SIGINT, SIGCHLD])
         let links = try InterfaceChanges()
-        var poller = try Poller()
-        try poller.add(signals.descriptor, .readable, token: 0)
-        try poller.add(links.descriptor, .readable, token: 1)
+        // So this process learns when the last process of a killed command has ended.
+        try Children.adoptOrphans()
         var logged: String?
         while true {
             while let number = try signals.next() { if number != SIGCHLD { return } }
             while let news = try? Children.next() { for check in checks { check.note(news) } }
+            while let (question, isActive) = units?.nextAnswer() {
+                for check in checks { check.note(answerTo: question, isActive: isActive) }
+            }
             // The change only wakes this loop, which looks at every link.
             _ = try links.concern(0)
             for check in checks { check.advance(at: .now()) }
@@ -68,7 +84,8 @@ package struct Checker {
             logged = failure
             notifier.finishTurn()
             let due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
-            _ = try poller.wait(timeout: due - .now())
+            let descriptors = [signals.descriptor.rawValue, links.descriptor.rawValue]
+            waitForInput(at: descriptors + [units?.descriptor], timeout: due - .now())
         }
     }
 }

@@ -293,10 +293,7 @@ struct JobWatch: ~Copyable {
         let isBlind = daemon == nil
         try timer.arm(at: isBlind ? min(instant, .now() + .milliseconds(20)) : instant)
         let watched = [forSignals ? signals.descriptor : nil, timer.descriptor, daemon]
-        var polled = watched.map {
-            pollfd(fd: $0?.rawValue ?? -1, events: Int16(POLLIN), revents: 0)
-        }
-        unsafe poll(&polled, nfds_t(polled.count), -1)
+        waitForInput(at: watched.map { $0?.rawValue })
     }
 }
 
