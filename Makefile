@@ -96,6 +96,10 @@ long-run: build ## random faults on three machines with systemd: the job must ne
 	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
 	Tests/Systemd/long_run.py
 
+hung-disk: deb ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
+	@Packaging/need.sh e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
+	python3 -B Tests/Systemd/kernel.py $(PACKAGE)
+
 chaos: $(DAEMON) ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/chaos.py $(or $(MINUTES),10) $(SEED)

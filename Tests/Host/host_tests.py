@@ -14,6 +14,7 @@ import containers
 import disks
 import evidence
 import doctor
+import hangs
 import keys
 import leases
 import limits
@@ -30,6 +31,6 @@ if __name__ == "__main__":
     modules = [
         networks, membership, keys, disks, limits, users, strangers, doctor, measures, evidence,
         releases, containers, container_recipe, addresses,
-        leases, moves, outages,
+        leases, moves, outages, hangs,
     ]
     sys.exit(cases.run([case for module in modules for case in module.CASES]))

@@ -154,7 +154,7 @@ class Machine:
                 + ["systemd-nspawn", "--quiet", f"--directory={self.root}"]
                 + [f"--machine={self._scope}", "--boot", "--register=no", "--keep-unit"]
                 + [f"--network-namespace-path=/run/netns/{self._scope}"]
-                + ["--capability=CAP_NET_ADMIN", "--link-journal=no", "--resolv-conf=off"]
+                + ["--capability=CAP_NET_ADMIN,CAP_IPC_LOCK", "--link-journal=no", "--resolv-conf=off"]
                 + ["--console=pipe"],
                 stdin=subprocess.DEVNULL,
                 stdout=console,

@@ -20,6 +20,7 @@ import key_cases
 import leader_cases
 import package_cases
 import ready_cases
+import service_cases
 import setup_cases
 import unit_cases
 from fleet import fleet
@@ -33,6 +34,7 @@ CASES = [
     *setup_cases.CASES,
     *install_cases.CASES,
     *ready_cases.CASES,
+    *service_cases.CASES,
     *host_cases.CASES,
     *key_cases.CASES,
     *example_cases.CASES,

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What ends a job is locked in memory, and a check that hangs on a disk is named and not repeated."""
+
+import json
+import pathlib
+import re
+import time
+
+from commands import alone, does, expect, findings, hears, restart, started
+from hosts import eventually
+from machine import Disk, need
+
+# Root may lock any amount, unless it gives up this capability.
+LIMITED = ["prlimit", "--memlock=0", "setpriv", "--bounding-set=-ipc_lock"]
+
+
+def children(process):
+    return pathlib.Path(f"/proc/{process}/task/{process}/children").read_text().split()
+
+
+def is_locked(process):
+    """Whether all code that the process has mapped from files is in memory, and locked there."""
+    text = pathlib.Path(f"/proc/{process}/smaps").read_text()
+    code = re.findall(r"(?s)r-xp [^\n]* /[^\n]*\nSize: +(\d+).*?Rss: +(\d+).*?VmFlags:([^\n]*)", text)
+    expect(code, text)
+    return all(size == resident and "lo" in flags.split() for size, resident, flags in code)
+
+
+def memory_is_locked():
+    """electd and both processes of `electctl run` lock their code; under a limit they run, and the doctor says so"""
+    need("prlimit", "setpriv")
+    for inside in ((), LIMITED):
+        with alone(inside) as host, started(host, "run", "--", "sh", "-c", "echo on; cat", inside=inside) as run:
+            hears(run, b"on")
+            (guard,) = children(run.pid)
+            for process in (host.process.pid, run.pid, guard):
+                expect(is_locked(process) != bool(inside), (inside, process))
+            expect(not is_locked(children(guard)[0]), "the command has inherited the lock")
+            expect(("memory-not-locked" in findings(host)) == bool(inside), findings(host))
+
+
+def check_on_a_hung_disk():
+    """a check that cannot be killed gets no successor, the host names its process, and it recovers with the disk"""
+    with alone() as host, Disk(host.directory / "disk") as disk:
+        with host.configuration.open("a") as file:
+            file.write(f"[Ready]\nCommand=touch {disk.path}/probe; true\nInterval=300ms\nUser=root\n")
+        restart(host)
+
+        def reasons():
+            time.sleep(0.1)
+            return " ".join(json.loads(does(host, "status", "--json")).get("unready_reasons", []))
+
+        with started(host, "check", "--config", str(host.configuration)) as checker:
+            eventually("the host is ready", lambda: not reasons())
+            with disk.hanging():
+                eventually("the process is named", lambda: "(touch) waits in the kernel" in reasons())
+                expect("power this host off" in reasons(), reasons())
+                waiting = children(checker.pid)
+                time.sleep(1.5)
+                expect(len(waiting) == 1 and children(checker.pid) == waiting, children(checker.pid))
+            eventually("the host is ready again", lambda: not reasons())
+
+
+CASES = [memory_is_locked, check_on_a_hung_disk]

@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What all services have in common: one program file, readiness, and a watchdog that does no harm."""
+
+import contextlib
+import time
+
+from address_cases import UNIT as ADDRESS
+from address_cases import address, there_alone
+from fleet import expect, fleet, package, page
+from hosts import eventually
+from ready_cases import all_ready, configured, everywhere
+
+NAMES = {
+    "electd": "electd",
+    "electd-switch": "electd-switch",
+    "electd-guard": "electd-switch",
+    "electd-check": "electctl",
+    ADDRESS: "electctl",
+}
+CHECK = "[Ready]\nUnit=systemd-journald\n"
+# As in release 0.2.0. The shell does not use exec.
+RELEASED = {
+    "electd-check.service": "/bin/sh -c '/usr/bin/electctl check; exit'",
+    "electd-address@.service": "/usr/bin/electctl hold-address --interface ${INTERFACE} %I",
+}
+
+
+def main_process(machine, unit):
+    return machine.show(unit, "MainPID")["MainPID"]
+
+
+@contextlib.contextmanager
+def all_services(lease):
+    """Yields the leader with all five services, and the holders of the address."""
+    fleet.ready().run("electctl", "set", f"lease={lease}", check=True)
+    try:
+        with configured(CHECK), address() as found:
+            yield found
+    finally:
+        fleet.ready().run("electctl", "set", f"lease={fleet.lease}", check=True)
+
+
+def is_replaced(machine, unit):
+    """Stops the processes of a service, and waits until its watchdog has had it restarted."""
+    before = main_process(machine, unit)
+    machine.run("systemctl", "kill", "-s", "STOP", unit, check=True)
+
+    def look():
+        time.sleep(0.1)
+        return main_process(machine, unit) not in (before, "0") and machine.is_active(unit)
+
+    eventually(f"{unit} is restarted", look)
+    expect("Watchdog timeout" in machine.journal("-u", unit, "-n", "20"), f"{unit} has ended in another way")
+
+
+def one_program_file():
+    """all services run from one file, under their released names, and a check of a unit starts no process"""
+    with all_services(fleet.lease) as (leader, _):
+        files = set()
+        for unit, name in NAMES.items():
+            process = f"/proc/{main_process(leader, unit)}"
+            expect(leader.run("cat", f"{process}/comm").stdout.strip() == name, f"{unit} is not named {name}")
+            files.add(leader.run("stat", "-Lc", "%i", f"{process}/exe", check=True).stdout)
+        expect(len(files) == 1, f"the services run from the files {files}")
+        expect(leader.run("pidof", "electd").stdout.split() == [main_process(leader, "electd")], "pidof finds more")
+        # The page faults of all children that have ended.
+        stat = leader.run("cat", f"/proc/{main_process(leader, 'electd-check')}/stat").stdout
+        expect(stat.split()[10] == "0", f"the checker has started a process: {stat}")
+
+
+def stopped_services_restart():
+    """systemd restarts each service that hangs, and the address returns"""
+    with all_services(fleet.lease) as (leader, _):
+        lines = fleet.job_lines(leader)
+        for unit in ("electd-check", "electd-guard", "electd-switch", ADDRESS):
+            is_replaced(leader, unit)
+        there_alone(leader)
+        fleet.job_went_on(leader, lines)
+        is_replaced(leader, "electd")
+        there_alone(all_ready())
+
+
+def stopped_http_restarts():
+    """systemd restarts an electd-http that hangs, and its start fails if it cannot listen"""
+    machine = fleet.ready()
+    fleet.install(machine, package("electd-http", target="http deb"))
+    try:
+        is_replaced(machine, "electd-http")
+        machine.write("/etc/default/electd-http", "ELECTD_HTTP_OPTIONS=--listen 10.88.0.222:7378\n")
+        expect(machine.run("systemctl", "restart", "electd-http").returncode != 0, "the start succeeds")
+    finally:
+        machine.run("sh", "-c", "rm -f /etc/default/electd-http; dpkg -P electd-http")
+
+
+def released_command_lines():
+    """with the released ExecStart= in a drop-in, checker and address start, feed the watchdog, and are restarted"""
+    fleet.ready()
+    try:
+        for machine in fleet.machines:
+            for unit, line in RELEASED.items():
+                machine.write(f"/etc/systemd/system/{unit}.d/old.conf", f"[Service]\nExecStart=\nExecStart={line}\n")
+        everywhere("systemctl daemon-reload; systemctl restart electd-check")
+        with all_services(fleet.lease) as (leader, _):
+            units = ("electd-check", ADDRESS)
+            before = [main_process(leader, unit) for unit in units]
+            time.sleep(4)
+            expect([main_process(leader, unit) for unit in units] == before, "a watchdog has expired")
+            for unit in units:
+                is_replaced(leader, unit)
+    finally:
+        everywhere("rm /etc/systemd/system/electd-*.d/old.conf; systemctl daemon-reload")
+
+
+def watchdogs_respect_the_silence():
+    """if all services stand still for less than the promised silence, the watchdogs end neither job nor address"""
+    with all_services("20s") as (leader, holders):
+        time.sleep(2)
+        epoch, lines, holder = page(leader).epoch, fleet.job_lines(leader), main_process(leader, ADDRESS)
+        leader.run("systemctl", "kill", "-s", "STOP", *NAMES, check=True)
+        # `electctl timing` promises more than 9 s, and each WatchdogSec= is shorter.
+        time.sleep(9)
+        leader.run("systemctl", "kill", "-s", "CONT", *NAMES)
+        time.sleep(2)
+        expect(all_ready() is leader and page(leader).epoch == epoch, "the leader has changed")
+        fleet.job_went_on(leader, lines)
+        expect(not holders.removals(leader) and main_process(leader, ADDRESS) == holder, "the address was dropped")
+
+
+def announcements_continue():
+    """a client that has learnt a wrong network card for the address is corrected, also long after a hand-over"""
+    with address():
+        time.sleep(6)
+        entry, wrong = ["10.88.0.100", "dev", "eth0"], "02:00:00:00:00:09"
+        fleet.client.run("ip", "neighbour", "replace", *entry, "lladdr", wrong, "nud", "stale", check=True)
+        eventually("a new entry", lambda: wrong not in fleet.client.run("ip", "neighbour", "show", *entry).stdout)
+
+
+CASES = [
+    one_program_file,
+    stopped_services_restart,
+    stopped_http_restarts,
+    released_command_lines,
+    watchdogs_respect_the_silence,
+    announcements_continue,
+]
