@@ -80,7 +80,8 @@ struct ReportedUnit: Finding {
         case .unfenced:
             "only its stop command undoes \(unit), and that can fail or be late when a lease is lost"
         case .mount:
-            "\(unit) stays mounted after a lost lease for as long as another program uses it"
+            "if \(unit) is a shared disk, it can be corrupted: after a lost lease this host may still write "
+                + "to it while the next leader has mounted it"
         case .alsoEnabled:
             "\(unit) is also enabled in \(words.first ?? ""), so without electd it starts on every host"
         case .notEnabled: "\(unit) is not enabled on this host, so electd does not start it here"
@@ -119,7 +120,7 @@ struct ReportedUnit: Finding {
             "if only the leader needs it, run 'systemctl edit electd-leader.target' and add Wants=\(unit) to [Unit]"
         case .repeats: "make the job safe to repeat, or use OnCalendar= without Persistent="
         case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
-        case .mount: "let only units of the leader use it, or let the storage fence this host"
+        case .mount: "use storage that shuts the old leader out; see LIMITS in electd-switch(8)"
         case .alsoEnabled, .trigger:
             "run 'systemctl disable \(unit)', then 'systemctl add-wants \(words.last ?? "") \(unit)'"
         case .notEnabled: "run 'systemctl enable \(unit)'"
