@@ -20,7 +20,7 @@ struct Companion: ~Copyable {
     private var supervisor: Supervisor
     private var units: UnitWatch
     private var lease: LeaseWatch
-    private var watchdog = Watchdog()
+    private let notifier = Notifier()
     private var seen = Observation()
     private var hold: Hold?
     /// When to claim the hold again after an error.
@@ -30,7 +30,6 @@ struct Companion: ~Copyable {
     private var generation = 0
     private var limits: [UnitReport.Line] = []
     private var report: UnitReport?
-    private var statusLine = ""
     /// How many turns in a row could not reach systemd.
     private var failedTurns = 0
     private var readiness: HostReadiness
@@ -58,7 +57,7 @@ struct Companion: ~Copyable {
     /// SIGTERM stops the units first; SIGUSR1 leaves them running.
     mutating func run() throws(SystemError) {
         try files.write(.pid, "\(getpid())\n")
-        watchdog.notifier.say("READY=1")
+        notifier.finishTurn()
         while true {
             while let signal = try signals.next() {
                 if signal == SIGUSR1 { return }
@@ -74,8 +73,8 @@ struct Companion: ~Copyable {
                 return
             }
             readiness.update(seen, isSystemdSilent: units.isMissed, at: .now())
-            if seen.isEnding { watchdog.notifier.say("EXTEND_TIMEOUT_USEC=10000000") }
-            watchdog.feed()
+            if seen.isEnding { notifier.say("EXTEND_TIMEOUT_USEC=10000000") }
+            notifier.finishTurn()
             if actions.isEmpty { wait() }
         }
     }
@@ -170,13 +169,12 @@ struct Companion: ~Copyable {
             try files.write(.status, lines: new.all(.missing).map { "\($0.unit) \($0.detail)" })
         }
         let target = seen.set.leader.target
-        let line =
+        notifier.status =
             seen.files.grants[.leader].map {
                 "This host leads under epoch \($0.epoch): \(target) is up"
             }
             ?? seen.files.listed.map { "Stopping \($0.joined(separator: " "))" }
             ?? "\(target) is down"
-        if line != statusLine, watchdog.notifier.say("STATUS=\(line)") { statusLine = line }
     }
 
     private mutating func wait() {
@@ -187,7 +185,7 @@ struct Companion: ~Copyable {
             // The daemon is away, and a restart takes only milliseconds. The message wakes the
             // service manager, which may otherwise restart the daemon a quarter of a second late.
             limit = min(limit, Self.pause.polling * 2)
-            watchdog.notifier.say("WATCHDOG=1")
+            notifier.say("WATCHDOG=1")
         }
         if let lease = seen.lease {
             let isOpen = seen.files.grants[.leader] != nil
@@ -196,11 +194,10 @@ struct Companion: ~Copyable {
             if !isOpen, lease.stopAt <= now { limit = Self.pause.polling }
             limit = min(limit, (isOpen || now < lease.stopAt ? lease.stopAt : lease.killAt) - now)
         }
-        var watched = [
+        let watched = [
             signals.descriptor.rawValue, units.descriptor, readiness.descriptor,
             hold?.descriptor?.rawValue,
         ]
-        .map { pollfd(fd: $0 ?? -1, events: Int16(POLLIN), revents: 0) }
-        _ = unsafe poll(&watched, nfds_t(watched.count), Int32(max(0, limit.millisecondsUp)))
+        waitForInput(at: watched, timeout: min(limit, notifier.due - .now()))
     }
 }

@@ -104,6 +104,7 @@ struct ElectdSwitch: ParsableCommand {
         do throws(SystemError) {
             var watch = try Guard(runtime: runtime, stopGuard: stopGuard)
             try watch.run()
+            return .success
         } catch {
             say(3, "\(error)")
             return .failure

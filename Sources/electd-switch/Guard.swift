@@ -1,30 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
+import Glibc
 import Jobs
 import Linux
+import SystemPackage
 import Systemd
 
 /// The loop around `GuardRules`: it kills the units of the leader shortly before the lease ends.
 struct Guard: ~Copyable {
     private let files: SwitchDirectory
+    private let runtime: String
     private var lease: LeaseWatch
     private var rules = GuardRules()
 
     init(runtime: String, stopGuard: Span?) throws(SystemError) {
         files = try SwitchDirectory(runtime: runtime)
+        self.runtime = runtime
         lease = LeaseWatch(runtime: runtime, stopGuard: stopGuard)
     }
 
-    mutating func run() throws(SystemError) -> Never {
-        var watchdog = Watchdog()
-        watchdog.notifier.say("READY=1")
+    /// Returns after SIGTERM and one last turn. The watchdog sends that signal too: after a pause of
+    /// the whole host it expires together with the lease, and a new guard would come too late.
+    mutating func run() throws(SystemError) {
+        let signals = try SignalSource([SIGTERM])
+        var timer = try BootTimer()
+        let notifier = Notifier()
+        let lists = DirectoryChanges(SwitchFile.directory(runtime: runtime))
+        // If a lease ends early, electd replaces its status files right after the page.
+        let answers = DirectoryChanges(runtime)
         while true {
+            let isEnding = try signals.next() != nil
+            let isWoken = [lists.clear(), answers.clear()] == [true, true]
             let hasUnits = files.has(.units)
             let times = lease.times()
-            try perform(rules.step(hasUnits: hasUnits, lease: times, at: .now()))
-            watchdog.feed()
-            sleep(for: rules.deadline - .now())
+            try perform(rules.step(hasUnits: hasUnits, lease: times, isWoken: isWoken, at: .now()))
+            if isEnding { return }
+            notifier.finishTurn()
+            timer.acknowledge()
+            try timer.arm(at: min(rules.deadline, notifier.due))
+            waitForInput(at: [
+                signals.descriptor.rawValue, timer.descriptor.rawValue, lists.descriptor,
+                hasUnits ? answers.descriptor : nil,
+            ])
         }
     }
 
@@ -57,18 +75,5 @@ struct Guard: ~Copyable {
         for unit in units { try? bus.stop(unit, alone: reachesVital) }
         // Requests that the service manager has not read are lost with the connection.
         return (try? bus.units(matching: [Side.leader.target])) != nil
-    }
-}
-
-/// Sends `WATCHDOG=1` no more often than needed, because all services share one short queue.
-struct Watchdog {
-    let notifier = Notifier()
-    private var dueAt = Instant.zero
-
-    mutating func feed() {
-        let now = Instant.now()
-        guard dueAt <= now, let interval = notifier.watchdogInterval, notifier.say("WATCHDOG=1")
-        else { return }
-        dueAt = now + interval / 4
     }
 }

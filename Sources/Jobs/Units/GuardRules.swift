@@ -19,7 +19,7 @@ package struct GuardRules {
         case stop([String])
     }
 
-    /// The pause between two looks at the lease, which may end early.
+    /// The pause between two looks at the lease, if nothing wakes the guard when it ends early.
     private static let interval = Span.milliseconds(20)
     /// The same while no unit may run.
     private static let idleInterval = Span.milliseconds(100)
@@ -32,13 +32,22 @@ package struct GuardRules {
 
     package init() {}
 
-    /// - Parameter hasUnits: whether the file `units` exists. It must be read before the lease,
-    ///   because the companion writes it after a lease has begun.
-    package mutating func step(hasUnits: Bool, lease: LeaseTimes?, at now: Instant) -> [Action] {
-        deadline = min(
-            lease?.killAt ?? .never,
-            now + (hasUnits ? Self.interval : Self.idleInterval)
-        )
+    /// - Parameters:
+    ///   - hasUnits: whether the file `units` exists. It must be read before the lease, because the
+    ///     companion writes it after a lease has begun.
+    ///   - isWoken: whether a step follows at once when that file appears, or the lease ends early.
+    package mutating func step(
+        hasUnits: Bool,
+        lease: LeaseTimes?,
+        isWoken: Bool = false,
+        at now: Instant
+    ) -> [Action] {
+        defer {
+            deadline = lease?.killAt ?? (hasUnits ? killAgainAt : .never)
+            if !isWoken {
+                deadline = min(deadline, now + (hasUnits ? Self.interval : Self.idleInterval))
+            }
+        }
         guard hasUnits, lease == nil else {
             (killAt, killAgainAt, hasStopped) = (lease?.killAt, .zero, false)
             return []

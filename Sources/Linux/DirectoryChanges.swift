@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Glibc
+
+/// Becomes readable when a file of a directory appears, is replaced or is removed (inotify(7)).
+package struct DirectoryChanges: ~Copyable {
+    package let descriptor = inotify_init1(Int32(IN_NONBLOCK | IN_CLOEXEC))
+    private let path: String
+
+    package init(_ path: String) { self.path = path }
+
+    deinit { close(descriptor) }
+
+    /// Forgets the changes so far, so call it before reading the directory. Returns false if the
+    /// kernel will not report the next ones, because of a limit or a missing directory.
+    package func clear() -> Bool {
+        // The name may lead to another directory now.
+        let events = UInt32(IN_CREATE | IN_MOVED_TO | IN_DELETE | IN_DELETE_SELF)
+        let isWatched = unsafe inotify_add_watch(descriptor, path, events) >= 0
+        var bytes = [UInt8](repeating: 0, count: 1024)
+        while unsafe read(descriptor, &bytes, bytes.count) > 0 {}
+        return isWatched
+    }
+}
