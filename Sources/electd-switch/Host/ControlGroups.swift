@@ -43,12 +43,27 @@ struct ControlGroups {
     func kill() -> [String] {
         var killed: Set<String> = []
         for (unit, path) in groups where isPopulated(path) {
+            // Killing umount(8) would keep the file system mounted, and writable.
+            if unit.isMount, case let all = processes(below: path),
+                all.contains(where: isUnmounting)
+            {
+                let others = all.filter { !isUnmounting($0) }
+                if !others.isEmpty { killed.insert(unit) }
+                send(SIGKILL, to: others)
+                continue
+            }
             killed.insert(unit)
             if overwrite("\(path)/cgroup.kill", with: "1") { continue }
             // Linux before 5.14 has no cgroup.kill. Repeat this, because processes may fork.
             for _ in 0..<20 { send(SIGKILL, to: processes(below: path)) }
         }
         return killed.sorted()
+    }
+
+    /// Helpers have names such as `umount.nfs`, and systemd's child is `(umount)` before its exec.
+    private func isUnmounting(_ process: pid_t) -> Bool {
+        let name = ProcessStatus(of: process)?.name ?? ""
+        return name.contains("umount") || name.hasPrefix("fusermount")
     }
 
     /// The kernel's own answer includes subgroups that cannot be listed. cgroup v1 has none.
