@@ -73,12 +73,15 @@ extension Node {
         let units = (undemoted.isEmpty ? text(of: .units) : undemoted).split(separator: "\n")
         let first = units.first.map { String($0) } ?? "electd-leader.target"
         let names = units.count > 1 ? "\(first) and \(units.count - 1) more" : first
-        let why =
+        var why =
             undemoted.isEmpty
             ? "\(names) did not stop on \(name) in \(jobs.holdLimit), so \(name) continues to lead: "
                 + "run 'systemctl status \(first)' there, or raise HoldLimit="
             : "the stop command of \(names) failed on \(name), so \(name) continues to lead: run "
                 + "'journalctl -u \(first)' there, or set Fence="
+        if let stuck = UnitReport(text: text(of: .report)).all(.stuck).first {
+            why = "\(stuck.unit) cannot end on \(name): \(stuck.detail); \(ProcessStatus.advice)"
+        }
         warn(why)
         step(.asked(.callOff(why)), at: .now())
     }

@@ -49,6 +49,8 @@ package struct UnitReport: Equatable, Sendable {
         /// A hand-over waits for it.
         case stopping
         case undemoted
+        /// It cannot end. The detail names its process that waits in the kernel.
+        case stuck
 
         // electd cannot keep the unit to one host.
         /// The host needs the unit. The detail is the chain of units from the target.

@@ -29,7 +29,7 @@ package struct ProcessStatus: Equatable, Sendable {
     package var waitingText: String { "process \(process) (\(name)) waits in the kernel" }
 
     package static let advice =
-        "no signal ends it: if its disk does not return, power this host off"
+        "no signal ends it: if its disk does not return, power the host off"
 
     /// The processes of a process group, or all.
     package static func all(inGroup group: Int32? = nil) -> [ProcessStatus] {

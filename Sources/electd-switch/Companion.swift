@@ -29,6 +29,7 @@ struct Companion: ~Copyable {
     /// The generation of the set for which gates, fence and limits were written.
     private var generation = 0
     private var limits: [UnitReport.Line] = []
+    private var stuck = StuckProcesses()
     private var report: UnitReport?
     /// How many turns in a row could not reach systemd.
     private var failedTurns = 0
@@ -162,7 +163,8 @@ struct Companion: ~Copyable {
     }
 
     private mutating func publish() throws(SystemError) {
-        let new = UnitReport(seen.states + limits)
+        stuck.update(seen, at: .now())
+        let new = UnitReport(seen.states + stuck.lines + limits)
         if new != report {
             report = new
             try files.write(.report, new.text)

@@ -54,7 +54,7 @@ def check_on_a_hung_disk():
             eventually("the host is ready", lambda: not reasons())
             with disk.hanging():
                 eventually("the process is named", lambda: "(touch) waits in the kernel" in reasons())
-                expect("power this host off" in reasons(), reasons())
+                expect("power the host off" in reasons(), reasons())
                 waiting = children(checker.pid)
                 time.sleep(1.5)
                 expect(len(waiting) == 1 and children(checker.pid) == waiting, children(checker.pid))

@@ -23,6 +23,7 @@ struct ReportedUnit: Finding {
         case .missing: "unit-not-running"
         case .stray, .inherited: "unit-stray"
         case .stopping: "unit-stopping"
+        case .stuck: "unit-stuck"
         case .undemoted: "unit-not-demoted"
         case .vital, .link: "unit-vital"
         case .ungated: "unit-no-gate"
@@ -43,7 +44,7 @@ struct ReportedUnit: Finding {
     var isFault: Bool {
         switch kind {
         case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
-            .badFence, .idleFence, .unordered, .link, .trigger:
+            .badFence, .idleFence, .unordered, .link, .trigger, .stuck:
             true
         case .running, .idle, .starting, .stopping, .outside, .repeats, .unfenced, .mount,
             .alsoEnabled, .notEnabled:
@@ -58,6 +59,7 @@ struct ReportedUnit: Finding {
         case .stray: "\(unit) must not run on this host, and has not stopped (\(detail))"
         case .inherited:
             "\(unit) belongs to the leader (\(detail)), and has run here since before the upgrade"
+        case .stuck: "\(unit) cannot end, because \(detail)"
         case .stopping: "the hand-over waits for \(unit), which \(detail)"
         case .undemoted:
             "the stop command of \(unit) has not succeeded, so this host may still act as the primary"
@@ -92,6 +94,7 @@ struct ReportedUnit: Finding {
         switch kind {
         case .running, .idle, .starting, .missing, .stopping, .stray:
             "run 'systemctl status \(unit)'"
+        case .stuck: ProcessStatus.advice
         case .inherited: "run 'systemctl stop \(unit)', or remove that dependency"
         case .undemoted:
             "demote the service by hand, run 'rm \(SwitchFile.undo.path())/\(unit).*', and set Fence="
@@ -146,7 +149,7 @@ extension UnitReport {
     /// The lines of `electctl status`.
     func page(_ paint: Paint) -> [String] {
         let running = all(.running).map(\.unit).joined(separator: " ")
-        let others = all(.starting, .missing, .stopping, .stray, .inherited, .undemoted)
+        let others = all(.starting, .missing, .stopping, .stray, .inherited, .undemoted, .stuck)
         return (running.isEmpty ? [] : ["Units    \(running)"])
             + others.compactMap { line in
                 ReportedUnit(line).map {

@@ -36,6 +36,12 @@ struct ControlGroups {
 
     var processes: [pid_t] { groups.flatMap { processes(below: $0.path) } }
 
+    /// The threads that wait in the kernel.
+    var waiting: [ProcessStatus] {
+        processes.flatMap { entries(of: "/proc/\($0)/task") }
+            .compactMap { pid_t($0).flatMap { ProcessStatus(of: $0) } }.filter(\.isWaiting)
+    }
+
     func terminate() { send(SIGTERM, to: processes) }
 
     /// Returns the units that had processes.

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Jobs
+import Linux
+
+/// Finds the processes that keep a unit from ending, because they wait in the kernel.
+struct StuckProcesses {
+    private(set) var lines: [UnitReport.Line] = []
+    private var waiting: [ProcessStatus] = []
+    private var lookAt = Instant.zero
+
+    /// A thread is stuck if it has not run between two looks.
+    private static let pause = Span.seconds(2)
+
+    mutating func update(_ seen: Observation, at now: Instant) {
+        let ending = seen.all(.leader).filter {
+            seen[$0].active == "deactivating" || seen[$0].isDown && seen[$0].hasProcesses
+        }
+        if ending.isEmpty { return (lines, waiting, lookAt) = ([], [], now + Self.pause / 2) }
+        guard lookAt <= now else { return }
+        let before = waiting
+        (lines, waiting, lookAt) = ([], [], now + Self.pause)
+        for unit in ending {
+            let threads = ControlGroups(of: [unit]).waiting
+            waiting += threads
+            if let stuck = threads.first(where: before.contains) {
+                lines.append(.init(.stuck, unit, stuck.waitingText))
+            }
+        }
+    }
+}
