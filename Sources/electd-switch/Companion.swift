@@ -84,7 +84,7 @@ struct Companion: ~Copyable {
     /// after all that may block.
     private mutating func observe() throws(SystemError) {
         seen.files = files.state
-        seen.isCurrent = units.update(seen.files)
+        seen.isCurrent = units.update(seen.files, patience: patience)
         (seen.set, seen.units) = (units.set, units.states)
         if seen.isCurrent, generation != units.generation { try adoptSet() }
         failedTurns = units.error == nil ? 0 : failedTurns + 1
@@ -97,6 +97,14 @@ struct Companion: ~Copyable {
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
         seen.lease = lease.times()
         seen.environments = lease.environments(seen.lease)
+    }
+
+    /// How long a call to systemd may take. A turn has several, and must miss neither the watchdog
+    /// nor the time to stop the units.
+    private var patience: Span {
+        let longest = min(.seconds(2), (notifier.watchdogInterval ?? .seconds(4)) / 2)
+        guard seen.files.listed != nil else { return longest }
+        return min(longest, ((seen.lease?.stopAt ?? .zero) - .now()) / 4)
     }
 
     private mutating func adoptSet() throws(SystemError) {

@@ -8,8 +8,8 @@ import Systemd
 /// Keeps the set of units and their states up to date. It asks systemd only after an event: for the
 /// definitions after a reload, and for all states with one call when a unit has changed.
 struct UnitWatch: ~Copyable {
-    /// The service manager usually replies within milliseconds. A longer wait could miss the end of
-    /// a lease.
+    /// The service manager usually replies within milliseconds. The limit of a call begins here, and
+    /// doubles after each failure as far as the caller has time.
     static let limit = Span.milliseconds(200)
     /// Long work is spread over turns of this length, for the same reason.
     private static let turn = Span.milliseconds(50)
@@ -42,6 +42,9 @@ struct UnitWatch: ~Copyable {
     private var readAt = Instant.zero
     private var probeAt = Instant.zero
     private var turnEnd = Instant.zero
+    private var limit = Self.limit
+    /// Feeds the watchdog between the calls of a slow turn.
+    private let notifier = Notifier()
 
     init(target: String, fence: [String]) {
         self.set = UnitSet([:], target: target)
@@ -74,8 +77,11 @@ struct UnitWatch: ~Copyable {
     }
 
     /// Returns whether `set` and `states` are current.
-    mutating func update(_ files: SwitchState) -> Bool {
-        turnEnd = .now() + Self.turn
+    ///
+    /// - Parameter patience: how long one call may take at most.
+    mutating func update(_ files: SwitchState, patience: Span = limit) -> Bool {
+        limit = max(Self.limit, min(error == nil ? limit : limit * 2, patience))
+        bus?.setLimit(limit)
         if files.grants != grants {
             (grants, details, lastStarts, areStatesStale) = (files.grants, [:], [:], true)
         }
@@ -91,7 +97,7 @@ struct UnitWatch: ~Copyable {
 
     private mutating func read(_ files: SwitchState) throws(BusError) -> Bool {
         if bus == nil {
-            bus = try UnitBus(limit: Self.limit)
+            bus = try UnitBus(limit: limit)
             forget()
         }
         if !hasWork, !set.leader.units.isEmpty, probeAt <= .now() {
@@ -104,8 +110,11 @@ struct UnitWatch: ~Copyable {
             return true
         }
         if grants[.leader] != nil, .now() < readAt + Self.pause { return false }
+        beginTurn()
         if isSetStale, try !readSet(files) { return false }
         try readStates()
+        // If the states alone took a whole turn, nothing else would ever be read.
+        beginTurn()
         // A reload or a job that came before these states may have changed the set.
         try readEvents()
         guard try readNewcomers(), !isSetStale, try readLastStarts(), try readDetails() else {
@@ -140,6 +149,13 @@ struct UnitWatch: ~Copyable {
         }
     }
 
+    private mutating func beginTurn() { turnEnd = .now() + Self.turn }
+
+    private func hasTime() -> Bool {
+        if limit > Self.limit { notifier.say("WATCHDOG=1") }
+        return .now() < turnEnd
+    }
+
     // The next functions return false if the turn has ended first.
 
     private mutating func readSet(_ files: SwitchState) throws(BusError) -> Bool {
@@ -147,7 +163,7 @@ struct UnitWatch: ~Copyable {
         var unread = configuredFence + listed.filter { !$0.isTemplate } + GateFiles().units
         while true {
             for unit in unread where facts[unit] == nil {
-                guard Instant.now() < turnEnd else { return false }
+                guard hasTime() else { return false }
                 try readFacts(of: unit)
             }
             let fence = configuredFence.map { realNames[$0] ?? $0 }
@@ -184,7 +200,7 @@ struct UnitWatch: ~Copyable {
         // A shutdown gives every unit a job, and starts none of ours.
         if states[Observation.shutdown]?.job == "start" { newcomers = [] }
         while let unit = newcomers.first {
-            guard Instant.now() < turnEnd else { return false }
+            guard hasTime() else { return false }
             if facts[unit] == nil {
                 try readFacts(of: unit)
                 if watched.isDisjoint(with: facts[unit]?.dependsOn ?? []) {
@@ -230,7 +246,7 @@ struct UnitWatch: ~Copyable {
         lastStarts = lastStarts.filter { states[$0]?.sub == $1.sub }
         for (unit, state) in states where set[unit].isPromotion {
             if lastStarts[unit] == nil {
-                guard Instant.now() < turnEnd else { return false }
+                guard hasTime() else { return false }
                 let values = try bus?.values(LastStart.properties, of: unit) ?? [:]
                 lastStarts[unit] = (state.sub, LastStart(values))
             }
@@ -249,7 +265,7 @@ struct UnitWatch: ~Copyable {
                     (state.triedAt, state.result) = (known.triedAt, known.result)
                     state.restarts = known.restarts
                 } else {
-                    guard Instant.now() < turnEnd else { return false }
+                    guard hasTime() else { return false }
                     try readDetails(of: unit, into: &state)
                 }
                 (states[unit], details[unit]) = (state, state)
