@@ -50,8 +50,8 @@ struct UnitFiles {
     }
 
     /// Whether an instance has a file or a drop-in of its own, and so may differ from the template.
-    static func hasSpecialInstance(of template: String, root: String = "") -> Bool {
-        unitDirectories.map { "\(root)\($0)/systemd/system" }.contains { directory in
+    static func hasSpecialInstance(of template: String) -> Bool {
+        unitDirectories.map { "\($0)/systemd/system" }.contains { directory in
             entries(of: directory).contains { name in
                 let unit = name.hasSuffix(".d") ? name.stem : name
                 guard unit != template, unit.template == template else { return false }
