@@ -2,12 +2,17 @@
 """What all services have in common: one program file, readiness, and a watchdog that does no harm."""
 
 import contextlib
+import os
+import signal
+import subprocess
+import threading
 import time
 
 from address_cases import UNIT as ADDRESS
 from address_cases import address, there_alone
 from fleet import expect, fleet, package, page
 from hosts import eventually
+from machine import Disk
 from ready_cases import all_ready, configured, everywhere
 
 NAMES = {
@@ -23,6 +28,7 @@ RELEASED = {
     "electd-check.service": "/bin/sh -c '/usr/bin/electctl check; exit'",
     "electd-address@.service": "/usr/bin/electctl hold-address --interface ${INTERFACE} %I",
 }
+SLOW_UMOUNT = "#!/usr/bin/perl\nsleep 4; exec '/usr/bin/umount.real', @ARGV;\n"
 
 
 def main_process(machine, unit):
@@ -135,6 +141,71 @@ def announcements_continue():
         eventually("a new entry", lambda: wrong not in fleet.client.run("ip", "neighbour", "show", *entry).stdout)
 
 
+def stuck_process_is_named():
+    """if a job waits for a disk that hangs, a refused transfer and the doctor name its process, and the host leads on"""
+    fleet.ready()
+    with configured("[Node]\nHoldLimit=6s\n") as leader, Disk(leader.directory / "hung") as disk:
+        unit = "/etc/systemd/system/writer.service"
+        text = "[Service]\nExecStart=sh -c 'while sleep 0.1; do touch /proc/$(cat /run/cwd)/cwd/file; done'\n"
+        # The machine reaches the disk through the working directory of a process that has entered it.
+        words = ["nsenter", "-t", str(leader.pid()), "-p", "-m", f"--wd={disk.path}", "sh", "-c"]
+        with subprocess.Popen([*words, "echo $$ >/run/cwd; exec cat"], stdin=subprocess.PIPE):
+            try:
+                leader.write(unit, f"{text}[Install]\nWantedBy=electd-leader.target\n")
+                everywhere("systemctl enable --now writer", [leader])
+                eventually("the job writes", (disk.path / "file").exists)
+                with disk.hanging():
+                    time.sleep(2)
+                    said = leader.run("electctl", "transfer").stderr
+                    expect("(touch) waits in the kernel" in said and "power the host off" in said, said)
+                    expect("unit-stuck" in leader.run("electctl", "doctor", "--json").stdout, "the doctor is silent")
+                    expect(fleet.agreed() is leader, "another host leads")
+            finally:
+                everywhere(f"systemctl disable --now writer; rm {unit}; systemctl daemon-reload", [leader])
+
+
+def unmount_is_spared():
+    """an unmount that is still at work when the lease ends is not killed"""
+    leader = fleet.ready()
+    epoch, unit = page(leader).epoch, "/etc/systemd/system/mnt.mount"
+    slow = "mv /usr/bin/umount /usr/bin/umount.real; mv /root/umount /usr/bin/umount"
+    leader.write("/root/umount", SLOW_UMOUNT, mode=0o755)
+    leader.write(unit, "[Mount]\nWhat=none\nWhere=/mnt\nType=tmpfs\n[Install]\nWantedBy=electd-leader.target\n")
+    try:
+        everywhere(f"{slow}; systemctl enable --now mnt.mount", [leader])
+        eventually("the mount is listed", lambda: "mnt.mount" in leader.run("cat", "/run/electd-switch/units").stdout)
+        leader.pull_out()
+        fleet.agreed(fleet.others(leader), above=epoch)
+        eventually("the unmount", lambda: " /mnt " not in leader.run("cat", "/proc/1/mounts").stdout, within=15)
+    finally:
+        leader.plug_in()
+        everywhere(f"mv /usr/bin/umount.real /usr/bin/umount; systemctl disable --now mnt.mount; rm {unit}", [leader])
+
+
+def slow_systemd():
+    """the job starts on a host whose systemd takes half a second for each answer"""
+    taker = fleet.others(fleet.ready())[0]
+    is_done = threading.Event()
+
+    def starve(process):
+        while not is_done.wait(0.01):
+            os.kill(process, signal.SIGSTOP)
+            time.sleep(0.5)
+            os.kill(process, signal.SIGCONT)
+
+    everywhere("systemctl stop electd-switch", [taker])
+    lines = fleet.job_lines(taker)
+    thread = threading.Thread(target=starve, args=[taker.pid()])
+    thread.start()
+    try:
+        everywhere("systemctl start electd-switch", [taker])
+        fleet.transfer(taker)
+        eventually("the job starts", lambda: time.sleep(0.1) or fleet.job_lines(taker) != lines, within=40)
+    finally:
+        is_done.set()
+        thread.join()
+
+
 CASES = [
     one_program_file,
     stopped_services_restart,
@@ -142,4 +213,7 @@ CASES = [
     released_command_lines,
     watchdogs_respect_the_silence,
     announcements_continue,
+    stuck_process_is_named,
+    unmount_is_spared,
+    slow_systemd,
 ]

@@ -6,6 +6,7 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Host"))
 
 import address_cases
 import cases
