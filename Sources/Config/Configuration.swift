@@ -45,6 +45,8 @@ public struct Configuration: Hashable, Sendable {
     public var heartbeat = Span.milliseconds(100)
     public var admission = Admission.open
     public var autoReplace = true
+    /// 1 to 31.
+    public var maxVoters: UInt8 = 7
     /// At most a day; zero means never.
     public var preemptAfter = Span.zero
     /// At most a minute. It has no effect if it is no longer than the lease.
@@ -96,6 +98,7 @@ public struct Configuration: Hashable, Sendable {
             case .heartbeat: heartbeat != old.heartbeat
             case .admission: admission != old.admission
             case .autoReplace: autoReplace != old.autoReplace
+            case .maxVoters: maxVoters != old.maxVoters
             case .preemptAfter: preemptAfter != old.preemptAfter
             case .restartGrace: restartGrace != old.restartGrace
             case .holdLimit: holdLimit != old.holdLimit
@@ -134,6 +137,7 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
     case heartbeat = "Election.Heartbeat"
     case admission = "Election.Admission"
     case autoReplace = "Election.AutoReplace"
+    case maxVoters = "Election.MaxVoters"
     case preemptAfter = "Election.PreemptAfter"
     case restartGrace = "Election.RestartGrace"
     case readyUnit = "Ready.Unit"
@@ -165,7 +169,8 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
             false
         case .clusterKey, .listen, .state, .runtime: true
         case .clusterName, .nodeName, .join, .address, .role, .priority, .label, .lease, .heartbeat,
-            .admission, .autoReplace, .preemptAfter, .restartGrace, .holdLimit, .stopGuard, .fence,
+            .admission, .autoReplace, .maxVoters, .preemptAfter, .restartGrace, .holdLimit,
+            .stopGuard, .fence,
             .moveAfter:
             false
         }
@@ -178,7 +183,7 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
             .readyUser, .readyStrict:
             false
         case .clusterName, .address, .role, .priority, .label, .lease, .heartbeat, .admission,
-            .autoReplace, .preemptAfter:
+            .autoReplace, .maxVoters, .preemptAfter:
             true
         case .clusterKey, .join, .nodeName, .listen, .restartGrace, .state, .runtime, .holdLimit,
             .stopGuard, .fence, .moveAfter:

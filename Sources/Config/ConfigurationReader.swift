@@ -117,6 +117,9 @@ struct ConfigurationReader {
         case .autoReplace:
             configuration.autoReplace =
                 isReset ? standard.autoReplace : try OperatorValue.boolean(value)
+        case .maxVoters:
+            configuration.maxVoters =
+                isReset ? standard.maxVoters : try OperatorValue.number(value, 1...31)
         case .preemptAfter:
             configuration.preemptAfter =
                 isReset

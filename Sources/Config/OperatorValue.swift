@@ -146,6 +146,9 @@ extension Configuration.Label {
                 "'\(key.prefix(80))' is not the key of a label: use at most 63 letters, digits, hyphens, "
                 + "dots and underscores"
         }
+        if key == ForgetAfter.label, ForgetAfter.time(value) == nil {
+            return "the label '\(key)' must be a time above 0, as in \(key)=10min"
+        }
         let isValue =
             key.utf8.count + 1 + value.utf8.count <= 256
             && !value.utf8.contains { $0 < 0x20 || $0 == 0x7F }

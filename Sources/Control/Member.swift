@@ -29,6 +29,8 @@ public struct Member: Hashable, Sendable, Decodable {
     /// The time of its last message on `CLOCK_BOOTTIME`, in nanoseconds; nil for none, and for this
     /// host.
     public var lastHeard: UInt64?
+    /// The role that this observer has asked for and gets when a vote is free; nil for none.
+    public var waitsFor: MemberRole?
 
     public init(
         name: String,
@@ -57,6 +59,7 @@ public struct Member: Hashable, Sendable, Decodable {
     private enum CodingKeys: String, CodingKey {
         case name, role, up, addresses, labels, priority, drained, leader, reachable
         case lastHeard = "last_heard_boottime_ns"
+        case waitsFor = "waits_for"
     }
 }
 
@@ -76,6 +79,7 @@ extension Member: JSONWritable {
         writer.field("leader", leader)
         writer.field("reachable", reachable)
         writer.field("last_heard_boottime_ns", moment: lastHeard)
+        if let waitsFor { writer.field("waits_for", waitsFor.rawValue) }
     }
 }
 

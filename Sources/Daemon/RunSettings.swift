@@ -48,6 +48,7 @@ extension Configuration {
         )
         settings.admission = admission
         settings.autoReplace = autoReplace
+        settings.maxVoters = maxVoters
         settings.preemptAfterMilliseconds = UInt32(clamping: preemptAfter.wholeMilliseconds)
         return settings
     }

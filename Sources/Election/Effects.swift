@@ -38,6 +38,7 @@ public struct Recovered: Sendable {
     public var versions = ProtocolVersion.supported
     /// A simulator changes this to run older releases.
     package var clocks = ClockBound.slewed
+    package var limits = Limits()
 
     public init(
         record: Record,

@@ -16,6 +16,12 @@ struct Peer: Hashable, Sendable {
     private(set) var repliedAt: Instant?
     /// Since when a canvass has been without an answer.
     private(set) var unansweredSince: Instant?
+    /// Since when it has answered no leader, as far as this host knows. A new leader counts on.
+    private(set) var silentSince: Instant?
+    /// When this host learned that it is down by the decree.
+    private(set) var downSince: Instant?
+    /// When its last run said that it stops; nil once a later run is heard.
+    private(set) var stoppedAt: Instant?
     private(set) var shownSlot: Slot = 0
     /// The newest slot that it holds on disk, and when it last reported one.
     private(set) var durableSlot: Slot = 0
@@ -26,7 +32,7 @@ struct Peer: Hashable, Sendable {
     private var pulledAt: Instant?
     /// By the leader's last heartbeat.
     private(set) var isHeardByLeader = false
-    /// By its last ack, or by the leader's last heartbeat.
+    /// By its last Hello or ack, or by the leader's last heartbeat.
     private(set) var isReady = true
     /// When it was last heard as the leader.
     private(set) var ledAt: Instant?
@@ -57,14 +63,24 @@ struct Peer: Hashable, Sendable {
         let before = copies.run
         let isCopy = copies.greeted(hello, session: session, quiet: quiet, at: now)
         // A new run may have lost its last decree (R5).
-        if before != nil, copies.run != before { shownSlot = 0 }
+        if before != nil, copies.run != before { (shownSlot, stoppedAt) = (0, nil) }
+        guard copies.run == hello.run else { return isCopy }
+        isReady = hello.isReady
+        if hello.isStopping {
+            (stoppedAt, repliedAt) = (stoppedAt ?? now, nil)
+            heartbeatHistory.stopped()
+        }
         return isCopy
     }
+
+    /// Whether this ack may come from a run that has stopped since. Only a later run can answer a
+    /// later heartbeat.
+    func isLate(_ ack: Ack) -> Bool { stoppedAt.map { ack.sentAt <= $0 } ?? false }
 
     mutating func acknowledged(_ ack: Ack, at now: Instant) {
         requests.roundTrip.sample(now - ack.sentAt)
         holds(ack.durableSlot, at: now)
-        isReady = ack.isReady
+        (isReady, stoppedAt) = (ack.isReady, nil)
     }
 
     mutating func answered(_ beat: UInt64, with ack: Ack, gap: Span, at now: Instant) {
@@ -74,9 +90,17 @@ struct Peer: Hashable, Sendable {
     }
 
     mutating func described(by entry: Heartbeat.TableEntry, at now: Instant) {
-        (isHeardByLeader, isReady) = (entry.isHeard, entry.isReady)
+        // A leader that has just started takes a member for ready until it has heard it.
+        (isHeardByLeader, isReady) = (entry.isHeard, entry.isReady && (entry.isHeard || isReady))
         copies.wrote(entry.writeNumber, at: now)
+        answersLeader(entry.isHeard, at: now)
     }
+
+    mutating func answersLeader(_ isHeard: Bool, at now: Instant) {
+        silentSince = isHeard ? nil : silentSince ?? now
+    }
+
+    mutating func listed(isUp: Bool, at now: Instant) { downSince = isUp ? nil : downSince ?? now }
 
     mutating func nominated() { failedHandovers += 1 }
 
@@ -89,12 +113,18 @@ struct Peer: Hashable, Sendable {
         durableAt = now
     }
 
-    mutating func replied(at now: Instant) { (repliedAt, unansweredSince) = (now, nil) }
+    func hasReported(within span: Span, at now: Instant) -> Bool {
+        stoppedAt == nil && durableAt.map { now - $0 <= span } ?? false
+    }
+
+    mutating func replied(at now: Instant) {
+        if stoppedAt == nil { (repliedAt, unansweredSince, silentSince) = (now, nil, nil) }
+    }
 
     /// Its lease has expired. If it has not answered the canvass either, its earlier replies no
     /// longer show that it is reachable.
     mutating func lostLeadership() {
-        if unansweredSince != nil { repliedAt = nil }
+        if unansweredSince != nil { (repliedAt, silentSince) = (nil, heardAt) }
     }
 
     /// Whether its messages still arrived after it had answered nothing for this long.
@@ -104,7 +134,7 @@ struct Peer: Hashable, Sendable {
     }
 
     func isHeard(within span: Span, at now: Instant) -> Bool {
-        heardAt.map { now - $0 <= span } ?? false
+        stoppedAt == nil && heardAt.map { now - $0 <= span } ?? false
     }
 
     /// Whether to send it this decree now. Most of its messages that show a lower slot were sent
@@ -139,6 +169,7 @@ struct Peer: Hashable, Sendable {
         (address, heartbeatHistory) = (ObservedAddress(), HeartbeatHistory())
         (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)
         (alsoHears, joinRefusal, contradictedAt) = ([], RepeatedNotice(), nil)
+        (silentSince, downSince, stoppedAt) = (nil, nil, nil)
         if heardAt != nil { heardAt = .never }
         if durableAt != nil { durableAt = .never }
     }

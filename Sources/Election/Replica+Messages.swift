@@ -158,13 +158,15 @@ extension Replica {
                 heard.insert(number, at: 0)
             }
         }
-        return Hello(
+        var hello = Hello(
             run: own.run,
             writeNumber: recordState.written,
             heard: Array(heard.prefix(ClusterState.memberLimit)),
             versions: own.versions,
             writeRun: peer(node)?.copies.writeRun
         )
+        hello.isReady = isReady
+        return hello
     }
 
     mutating func tell(_ event: Event, after: RecordID? = nil) {
@@ -203,9 +205,10 @@ extension Replica {
 
     // Peers.
 
-    /// How many nodes are remembered that are not members: 64, and the hosts on the initial list,
-    /// because before the first decree no host is a member.
-    private var strangersLimit: Int { 64 + (founding.list?.entries.count ?? 0) }
+    /// Before the first decree no host is a member, so there is room for all on the initial list.
+    private var strangersLimit: Int {
+        learner.decided == nil ? 64 + (founding.list?.entries.count ?? 0) : own.limits.strangers
+    }
 
     /// An index, because a peer is large and looked up often.
     func place(of node: NodeID) -> Int? {
@@ -221,7 +224,11 @@ extension Replica {
 
     mutating func withPeer<Result>(_ node: NodeID, _ change: (inout Peer) -> Result) -> Result {
         if let at = place(of: node) { return change(&peers[at]) }
-        let strangers = peers.indices.filter { !isMember(peers[$0].id) }
+        // A host that asks to join would lose the heartbeats that it has answered.
+        let strangers = peers.indices.filter { at in
+            let node = peers[at].id
+            return !isMember(node) && !maintenance.joiners.contains { $0.member.id == node }
+        }
         if strangers.count >= strangersLimit {
             let oldest = strangers.min {
                 (peers[$0].heardAt ?? .zero) < (peers[$1].heardAt ?? .zero)
@@ -249,15 +256,18 @@ extension Replica {
         learner.decided?.state.place(of: node) != nil
     }
 
-    /// All observers get a decree, or miss the leader, at the same moment, so their messages queue
-    /// up. Early repetitions would flood the voters.
-    mutating func meetMembers() {
+    mutating func meetMembers(at now: Instant) {
         guard let decided = learner.decided else { return }
         let observers = decided.state.members.count - decided.quorum.voters.count
         let isVoter = isVoter
         for member in decided.state.members where member.id != me {
+            // All observers get a decree, or miss the leader, at the same moment, so their messages
+            // queue up. Early repetitions would flood the voters.
             let wait = isVoter && member.role.votes ? .zero : RoundTrip.shortest * observers
-            withPeer(member.id) { $0.requests.pace(atLeast: wait) }
+            withPeer(member.id) { peer in
+                peer.requests.pace(atLeast: wait)
+                peer.listed(isUp: member.isUp, at: now)
+            }
         }
     }
 

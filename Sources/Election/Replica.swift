@@ -201,7 +201,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         }
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
         candidate.notePause(record.decided?.state.pause, at: now)
-        meetMembers()
+        meetMembers(at: now)
         tell(
             .started(
                 slot: learner.slot,
@@ -305,6 +305,7 @@ struct OwnHost: Hashable, Sendable {
     private(set) var run: UInt64 = 0
     private(set) var versions = ProtocolVersion.supported
     private(set) var clocks = ClockBound.slewed
+    private(set) var limits = Limits()
     /// The number of this run's first write. A node that reports this number or a later one has
     /// heard this run.
     private(set) var firstWrite: UInt64 = 0
@@ -319,7 +320,7 @@ struct OwnHost: Hashable, Sendable {
         )
         (clusterName, settings) = (recovered.clusterName, recovered.settings)
         (run, versions, clocks) = (recovered.run, recovered.versions, recovered.clocks)
-        firstWrite = recovered.record.id.number
+        (limits, firstWrite) = (recovered.limits, recovered.record.id.number)
         // The cluster has not agreed on a version yet.
         settings.protocolVersion = ProtocolVersion.spoken(
             agreed: settings.protocolVersion,

@@ -68,7 +68,7 @@ extension Replica {
         let lately = leads || follows ? lately : contactPause * 2
         func isReachable(_ node: NodeID) -> Bool {
             if node == me { return true }
-            guard let peer = peer(node) else { return false }
+            guard let peer = peer(node), peer.stoppedAt == nil else { return false }
             // Only a leader sends all members requests all the time.
             if leads { return peer.repliedAt.map { now - $0 <= lately } ?? false }
             if follows, heardLeader?.leader != node { return peer.isHeardByLeader }

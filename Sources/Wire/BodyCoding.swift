@@ -223,9 +223,7 @@ extension Ack {
                 field throws(FieldError) in try NodeID(field)
             },
             leaderAddress: try row.text(ifAny: Tag.leaderAddress, atMost: Member.addressLength),
-            isReady: try row.field(ifAny: Tag.ready)?.reading { field throws(FieldError) in
-                try field.flag()
-            } ?? true
+            isReady: try row.readiness()
         )
     }
 }
@@ -273,6 +271,8 @@ extension Hello {
         invariant(heard.count <= ClusterState.memberLimit, "heard of \(heard.count) nodes")
         for entry in heard { row.put(Tag.heard, number: entry.number, of: entry.node) }
         if let writeRun { row.put(Tag.writeRun, writeRun) }
+        if !isReady { row.put(Tag.ready, false) }
+        if isStopping { row.put(Tag.stopping, true) }
     }
 
     init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
@@ -295,6 +295,8 @@ extension Hello {
             versions: versions,
             writeRun: writeRun
         )
+        isReady = try row.readiness()
+        isStopping = try row.isSet(Tag.stopping)
     }
 }
 
@@ -372,6 +374,7 @@ private let sentenceLimit = 16_384
 extension Join {
     func encode(into row: inout FieldWriter) {
         row.put(Tag.member) { member.encode(into: &$0) }
+        if waited > .zero { row.put(Tag.milliseconds, UInt64(waited.millisecondsUp)) }
     }
 
     init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
@@ -381,6 +384,11 @@ extension Join {
             return try Member(field.fields, understood: &understood)
         }
         self.init(member: member, versions: versions)
+        let milliseconds = try row.field(ifAny: Tag.milliseconds)?.reading {
+            field throws(FieldError) in
+            try field.number(UInt64.self)
+        }
+        waited = .milliseconds(min(milliseconds ?? 0, UInt64(Self.longestWait.millisecondsUp)))
     }
 }
 
@@ -403,5 +411,13 @@ extension JoinAnswer {
         case .refused:
             self = .refused(try row.sentence(atMost: sentenceLimit))
         }
+    }
+}
+
+extension FieldCursor {
+    /// A host that sends no such field is ready.
+    fileprivate mutating func readiness() throws(WireError) -> Bool {
+        try field(ifAny: Tag.ready)?.reading { field throws(FieldError) in try field.flag() }
+            ?? true
     }
 }

@@ -205,7 +205,7 @@ enum Tag {
     static let release: UInt8 = 51, trip: UInt8 = 52, listed: UInt8 = 53
     static let leaderAddress: UInt8 = 54, unfit: UInt8 = 55, writeRun: UInt8 = 56
     static let applicant: UInt8 = 57, postponed: UInt8 = 58, futureVoter: UInt8 = 59
-    static let ready: UInt8 = 60, unready: UInt8 = 61
+    static let ready: UInt8 = 60, unready: UInt8 = 61, stopping: UInt8 = 62
     static let labelKey: UInt8 = 63, padding: UInt8 = 70
 }
 

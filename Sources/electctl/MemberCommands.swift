@@ -41,8 +41,9 @@ struct RemoveCommand: ParsableCommand {
         commandName: "remove",
         abstract: "Remove a member, or a host that was added and has not joined.",
         discussion: """
-            If the leader is removed, the same decree names its successor. electd on the removed host \
-            exits with status 77.
+            The same decree gives its vote to a member that waits, and names a successor if it leads. \
+            electd on the removed host exits with status 77. A passing host that does not run now \
+            joins again at its next start.
             """
     )
 

@@ -4,6 +4,7 @@ import ArgumentParser
 import Config
 import Control
 import ElectClient
+import ElectTypes
 import Linux
 
 struct StatusCommand: ParsableCommand {
@@ -43,7 +44,8 @@ extension Status {
             "Leader   \(leadership(at: now, paint))",
             "Quorum   \(majority(paint))",
             "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(text)",
-        ] + pause(at: now, paint) + keyChange(paint) + readiness(paint) + units.page(paint) + [""]
+        ] + pause(at: now, paint) + keyChange(paint) + readiness(paint) + repairs(paint)
+            + units.page(paint) + [""]
             + memberTable(at: now, paint)
     }
 
@@ -91,6 +93,10 @@ extension Status {
         unreadyReasons.map { "Ready    \(paint.bad("no")): \($0)" }
     }
 
+    private func repairs(_ paint: Paint) -> [String] {
+        downVoters.map { "Repair   \(paint.bad("\($0.name) is down")): \($0.step)" }
+    }
+
     static let ofPause =
         "no other member becomes leader automatically; see 'electctl resume --help'"
 
@@ -98,7 +104,8 @@ extension Status {
         if quorum.voters == 0 { return paint.bad("none: no voter is known yet") }
         let count =
             "\(quorum.reachable) of \(quorum.voters) voters reachable, \(quorum.needed) needed"
-        return quorum.reachable >= quorum.needed ? count : paint.bad("none: \(count)")
+        guard quorum.reachable >= quorum.needed else { return paint.bad("none: \(count)") }
+        return "\(count); \(counted(spare, "host")) may fail"
     }
 
     private func memberTable(at now: UInt64, _ paint: Paint) -> [String] {
@@ -127,11 +134,12 @@ extension Status {
             (member.up ? "up" : "down") + (member.drained ? ", drained" : "")
             + (unready.contains(member.name) ? ", not ready" : "")
         if member.name == selfName { return "\(agreed), this host" }
-        if member.reachable { return agreed }
+        // A member that went down often must answer for a while before it is up again.
+        if member.reachable { return member.up ? agreed : "\(agreed), answers again" }
         guard let lastHeard = member.lastHeard else { return "\(agreed), never heard" }
-        // A dead host has been silent for at least two seconds when it is declared down.
+        // A host that was heard this lately is deaf, or has stopped cleanly.
         if !member.up, Instant(now) - Instant(lastHeard) < .seconds(2) {
-            return "\(agreed), heard, does not answer"
+            return "\(agreed), heard \(brief(now, minus: lastHeard)) ago, does not answer"
         }
         return "\(agreed), silent for \(brief(now, minus: lastHeard))"
     }

@@ -71,6 +71,7 @@ struct ConfigurationTests {
             Heartbeat=4ms
             Admission=approve
             AutoReplace=no
+            MaxVoters=5
             PreemptAfter=30s
             RestartGrace=1min
             [Ready]
@@ -112,6 +113,7 @@ struct ConfigurationTests {
         #expect(configuration.stateDirectory == "/srv/electd")
         #expect(configuration.runtimeDirectory == "/run/user/1000/electd")
         #expect(configuration.admission == .approve && !configuration.autoReplace)
+        #expect(configuration.maxVoters == 5)
         #expect(configuration.preemptAfter == .seconds(30))
         #expect(configuration.restartGrace == .seconds(60))
         #expect(configuration.fence == ["a.service", "b@1.service", "c.service"])

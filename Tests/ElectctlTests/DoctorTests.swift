@@ -221,11 +221,29 @@ struct DoctorTests {
         #expect(long.findings[0].step.contains("'electctl set lease=1200ms'"))
     }
 
+    @Test("a label that the cluster does not have is remarked, and one that only it has is not")
+    func labels() {
+        var (status, file) = (FakeElectd.Samples.status(), Configuration())
+        (file.nodeName, file.clusterName) = (status.selfName, status.cluster)
+        status.members[0].labels = Labels([
+            .init(key: "web", value: "old"), .init(key: "rack", value: "7"),
+        ])
+        file.labels = [.init(key: "web", value: "old")]
+        #expect(examine(.success(file), status: status).findings.isEmpty)
+        file.labels[0].value = "new"
+        let steps = examine(.success(file), status: status).findings.map(\.step)
+        #expect(steps == ["if the file is right, run 'electctl set db1 label=web=new'"])
+    }
+
     @Test("without a leader, the reason and the advice are shown")
     func leader() {
         var status = FakeElectd.Samples.status()
         let good = examine(leaderOf: status, hasQuorum: true)
-        #expect(good.findings.isEmpty)
+        #expect(
+            good.findings.map(\.sentence) == [
+                "the voter db3 is down, and one more stop can end the cluster"
+            ]
+        )
         #expect(good.saw == "db2, epoch 418")
         status.answer = FakeElectd.Samples.answer(.unsure)
         status.text = "waiting for db3; next: start it, or see 'electctl doctor'"

@@ -35,8 +35,9 @@ struct StatusPageTests {
                 Cluster  prod-db
                 Host     db1, follower
                 Leader   db2, epoch 418, the lease has 412ms left
-                Quorum   2 of 3 voters reachable, 2 needed
+                Quorum   2 of 3 voters reachable, 2 needed; no host may fail
                 Since    2026-11-21T01:20:01Z (3min): db2 leads under epoch 418: the lease of db3 expired
+                Repair   db3 is down: start it, or if it is lost, run 'electctl join' on a new host
 
                   MEMBER  ROLE     STATE                     PRIORITY  ADDRESSES
                   db1     voter    up, this host                  100  10.0.0.1:7377
@@ -69,6 +70,17 @@ struct StatusPageTests {
         )
     }
 
+    @Test("a voter that is down is replaced by a member that waits for its role")
+    func repair() {
+        var (status, now) = status()
+        for (name, role) in [("db4", nil), ("db5", .voter), ("db6", MemberRole.witness)] {
+            var member = status.members[0]
+            (member.name, member.role, member.waitsFor) = (name, .observer, role)
+            status.members.append(member)
+        }
+        #expect(page(status, at: now).contains("run 'electctl replace db3 --by db6'"))
+    }
+
     @Test("a pause and a drained member are shown")
     func paused() {
         var (status, now) = status()
@@ -79,8 +91,8 @@ struct StatusPageTests {
             lines[5]
                 == "Paused   for another 1min 1s: no other member becomes leader automatically; see 'electctl resume --help'"
         )
-        #expect(lines[6] == "")
-        #expect(lines[8].hasPrefix("  db1     voter    up, drained, this host "))
+        #expect(lines[7] == "")
+        #expect(lines[9].hasPrefix("  db1     voter    up, drained, this host "))
         let later = status.page(at: now + 61 * second, Paint(isOn: false))
         #expect(!later.contains { $0.hasPrefix("Paused") })
     }
@@ -128,13 +140,13 @@ struct StatusPageTests {
         let folds = lines.flatMap { folded($0, width: 50) }
         #expect(folds.allSatisfy { $0.count <= 50 })
         #expect(
-            folds[4...6] == [
+            folds[5...7] == [
                 "Since    2026-11-21T01:20:01Z (3min): db3 silent",
                 "         for 41 s; next: start it, or mend the",
                 "         network to it",
             ]
         )
-        #expect(folds[0...3] == lines[0...3], "what fits is left as it is")
+        #expect(folds[0...2] == lines[0...2], "what fits is left as it is")
         let told = { (text: String) in text.split(separator: " ").joined(separator: " ") }
         #expect(told(folds.joined(separator: " ")) == told(lines.joined(separator: " ")))
         // Colour takes no column, and a label has to leave room for a text.

@@ -54,6 +54,7 @@ class Member:
     leader: bool
     reachable: bool
     last_heard_boottime_ns: int | None = None
+    waits_for: MemberRole | None = None
 
 
 @dataclasses.dataclass

@@ -31,6 +31,9 @@ echo "seeds: 1..300 with changing readiness"
 echo "seeds: 1..30 with narrow links"
 "$electsim" run --seeds 1..30 -j --profile narrow
 
+echo "seeds: 1..200 with hosts that come and go"
+"$electsim" run --seeds 1..200 -j --profile passing
+
 while read -r seed profile nodes what; do
     case $seed in '' | '#'*) continue ;; esac
     [ "$nodes" = - ] && nodes= || nodes="--nodes $nodes"

@@ -193,13 +193,14 @@ struct DecreeChange {
         }
         for member in new.members {
             if let was = old.member(named: member.id.name) {
-                compare(was, member)
+                compare(was, member, hasStopped: new.cause == .down && !new.askedBy.isEmpty)
             } else {
                 parts.append("\(member.id) joined as \(member.role)")
             }
         }
         for member in old.members where new.member(named: member.id.name) == nil {
-            parts.append("\(member.id) removed")
+            let isForgotten = new.cause == .removed && new.askedBy.isEmpty && member.isPassing
+            parts.append("\(member.id) \(isForgotten ? "forgotten" : "removed")")
         }
         compare(old.settings, new.settings)
         for host in new.announced where !old.announced.contains(host) {
@@ -218,11 +219,14 @@ struct DecreeChange {
         }
     }
 
-    private mutating func compare(_ old: Election.Member, _ new: Election.Member) {
+    private mutating func compare(_ old: Election.Member, _ new: Election.Member, hasStopped: Bool)
+    {
         let name = new.id.name
         if old.id.key != new.id.key { parts.append("\(name) has a new identity") }
         if old.role != new.role { parts.append("\(name) \(old.role) to \(new.role)") }
-        if old.isUp != new.isUp { parts.append("\(name) \(new.isUp ? "up" : "down")") }
+        if old.isUp != new.isUp {
+            parts.append("\(name) \(new.isUp ? "up" : hasStopped ? "stopped" : "down")")
+        }
         if old.isDrained != new.isDrained {
             parts.append("\(name) \(new.isDrained ? "drained" : "undrained")")
         }

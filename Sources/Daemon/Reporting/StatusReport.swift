@@ -117,7 +117,7 @@ struct StatusReport {
             decree: decree,
             clusterID: decree.cluster.description,
             members: decree.state.members.map { member in
-                Control.Member(
+                var entry = Control.Member(
                     name: member.id.name,
                     role: member.role.onSocket,
                     up: member.isUp,
@@ -128,6 +128,8 @@ struct StatusReport {
                     leader: member.id == decree.leader,
                     reachable: false
                 )
+                if let asked = member.asked, asked.votes { entry.waitsFor = asked.onSocket }
+                return entry
             }
         )
         known = new
@@ -336,7 +338,7 @@ extension Cause {
         case .removed: "a host was removed"
         case .replaced: "a host replaced another one, or its own lost identity"
         case .promoted: "an observer became a voter"
-        case .down: "a member has not been heard for long"
+        case .down: "a member has stopped, or has not been heard for long"
         case .up: "a member is heard again"
         case .address: "a member's address changed"
         case .settings: "a setting, a member's entry or a pause was changed"

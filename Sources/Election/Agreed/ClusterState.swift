@@ -103,7 +103,8 @@ public struct ClusterState: Hashable, Sendable {
     /// In the order in which they joined. No name and no key occurs twice (R2, identity).
     public var members: [Member]
     public var cause: Cause
-    /// The member on which the change was asked for; empty if the leader made it by itself.
+    /// The member on which the change was asked for; empty if the leader made it by itself. With
+    /// the cause `down`, it is the first of the members that have stopped cleanly.
     public var askedBy: String
     /// The last command that was carried out.
     public var lastRequest: RequestID?

@@ -18,8 +18,10 @@ public final class Decree: Chained {
     public let quorum: Quorum
 
     public static let lengthLimit = 65_000
-    /// The limit for the first decree and for changes. The rest is room for what a later decree
-    /// must add, such as the name of another leader.
+    /// The limit for a leader's changes. The rest is for the name of the next leader.
+    static let changeLimit = 64_900
+    /// The limit for the first decree, and for new members, labels, addresses and announcements.
+    /// The rest is for changes that must always be possible, such as a hand-over or a pause.
     public static let roomLimit = 64_000
 
     private init(state: ClusterState, bytes: [UInt8], id: DecreeID, isUnderstood: Bool) {

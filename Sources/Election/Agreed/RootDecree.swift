@@ -33,6 +33,11 @@ public enum RootError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
+extension ClusterState {
+    /// Whether a recovery began this cluster, which no other step gives so high an epoch.
+    var isRecovered: Bool { epoch >> 32 > 0 }
+}
+
 extension Record {
     /// The first decree of a new cluster.
     ///
@@ -76,7 +81,7 @@ extension Record {
             // Its old identity belongs to the old cluster. It is down until a new
             // one takes its place.
             var other = member
-            (other.asked, other.role) = (other.role, other.role.votes ? .observer : other.role)
+            (other.asked, other.role) = (member.asked ?? member.role, .observer)
             (other.isUp, other.isDrained) = (false, false)
             return other
         }

@@ -50,6 +50,12 @@ struct HeartbeatHistory: Hashable, Sendable {
     /// A multiple of `DownAfter`. After so long a time up, earlier falls no longer count.
     private static var longestHold: Int { 32 }
 
+    /// A clean stop shows that the host is not flapping.
+    mutating func stopped() {
+        begin()
+        falls = 0
+    }
+
     mutating func begin() {
         (answeredAt, heardAt, streak, lastBeat) = (nil, nil, 0, 0)
     }

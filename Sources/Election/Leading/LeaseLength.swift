@@ -76,16 +76,20 @@ struct LeaseNeeds {
 // A leader returns to the lease that was set (R15), so that one bad hour does not slow down
 // every later failover.
 extension Replica {
-    /// - Parameter byAll: Whether every voter must answer in time, not only a majority.
+    /// - Parameter byAll: Whether every voter that is up must answer in time, not only a majority.
     func leaseNeeds(byAll: Bool = false) -> LeaseNeeds {
         let (trip, syncs) = (voterTrip(byAll: byAll), recordState.syncTime * 2)
         return LeaseNeeds(trip: trip, syncs: syncs, total: own.clocks.grant(counting: trip + syncs))
     }
 
     private func voterTrip(byAll: Bool = false) -> Span {
-        guard let quorum = learner.decided?.quorum else { return .zero }
-        let trips = quorum.voters.map { peer($0)?.roundTrip.worst ?? .zero }.sorted()
-        return byAll ? trips.last ?? .zero : trips[quorum.needed - 1]
+        guard let decided = learner.decided else { return .zero }
+        func trip(_ node: NodeID) -> Span { peer(node)?.roundTrip.worst ?? .zero }
+        guard byAll else {
+            return decided.quorum.voters.map(trip).sorted()[decided.quorum.needed - 1]
+        }
+        return decided.state.members.filter { $0.role.votes && $0.isUp }.map { trip($0.id) }.max()
+            ?? .zero
     }
 
     /// The length of the grants that an Accept asks for.

@@ -5,8 +5,7 @@ import Paxos
 /// Decides when a leader makes a change without a command. It begins again with each epoch.
 struct Maintenance: Hashable, Sendable {
     private(set) var epoch: UInt64 = 0
-    /// When this host last began to lead. The silence of a member is counted from then at the
-    /// earliest.
+    /// When this host last began to lead.
     private(set) var since = Instant.zero
     /// When to look for changes before the next heartbeat.
     private(set) var due = Instant.never
@@ -100,13 +99,14 @@ struct Maintenance: Hashable, Sendable {
 
     /// Notes a request to join. A host with a new name is admitted at once, as an observer.
     mutating func note(_ join: Join, replacing old: NodeID?, at now: Instant) {
-        var member = join.member
-        let since = joiners.first { $0.member.id == member.id }?.since ?? now
+        let member = join.newMember
+        let since = min(
+            joiners.first { $0.member.id == member.id }?.since ?? now,
+            now - join.waited
+        )
         joiners.removeAll {
             $0.member.id.name == member.id.name || $0.member.id.key == member.id.key
         }
-        if old == nil, member.role.votes { (member.asked, member.role) = (member.role, .observer) }
-        (member.isUp, member.isDrained, member.learnedAddress) = (true, false, nil)
         joiners.append(
             Joiner(member: member, versions: join.versions, since: since, askedAt: now, place: old)
         )

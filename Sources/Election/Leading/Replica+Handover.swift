@@ -178,7 +178,16 @@ extension Replica {
         if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
     }
 
+    /// Tells the voters, once: if that is lost, the leader notices the silence.
     mutating func stopped() {
+        var last = Hello(
+            run: own.run,
+            writeNumber: recordState.written,
+            heard: [],
+            versions: own.versions
+        )
+        (last.isReady, last.isStopping) = (isReady, true)
+        for node in electorate where node != me && isMember(me) { send(to: node, .hello(last)) }
         halt()
         tell(.stopped)
     }

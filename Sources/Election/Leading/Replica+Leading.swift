@@ -148,8 +148,8 @@ extension Replica {
             // next slot, if it may lead (R21).
             release(to: decree.leader, at: now)
         }
-        // A host that is not in the first decree never was a member. It asks to join.
-        if before != nil, decree.state.member(me) == nil { depart(at: now) }
+        // A host that is not in the first decree, or that was forgotten, asks to join.
+        if joining.wasMember, decree.state.member(me) == nil { depart(at: now) }
     }
 
     // Heartbeats.
@@ -161,6 +161,9 @@ extension Replica {
         }
         if leader.noteAsked() { giveTime(at: now) }
         var heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
+        for (member, entry) in zip(decided.state.members, heartbeat.table) where !entry.isHeard {
+            withPeer(member.id) { $0.answersLeader(false, at: now) }
+        }
         let future = futureVoters
         for member in decided.state.members where !future.contains(member.id) {
             heartbeat.decree = member.role.votes ? decree(missedBy: member.id) : nil
@@ -217,7 +220,7 @@ extension Replica {
 
     mutating func handleAck(_ ack: Ack, from node: NodeID, at now: Instant) {
         guard leader.holds(ack.ballot), ack.sentAt <= now else { return }
-        if node != me {
+        if node != me, !(peer(node)?.isLate(ack) ?? false) {
             withPeer(node) { $0.acknowledged(ack, at: now) }
             noteWrite(ack.writeNumber, of: node, at: now)
             noteAnswer(ack, of: node, at: now)

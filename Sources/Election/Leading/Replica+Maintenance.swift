@@ -14,6 +14,8 @@ extension Replica {
     }
 
     mutating func noteAnswer(_ ack: Ack, of node: NodeID, at now: Instant) {
+        // Its greeting was forgotten while it was one of many strangers.
+        if spoken(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
         guard let beat = maintenance.number(sentAt: ack.sentAt) else {
             if now - ack.sentAt <= lately { withPeer(node) { $0.heartbeatHistory.heard(at: now) } }
             return
@@ -36,15 +38,17 @@ extension Replica {
         }
         dropJoiners(at: now)
         guard let state = maintained(decided, at: now) else { return nil }
-        return Decree(ifAny: state, within: Decree.roomLimit, digest: Hash.self)
+        return Decree(ifAny: state, within: Decree.changeLimit, digest: Hash.self)
     }
 
+    /// A change that is not possible now is left out, so that it keeps no later one waiting.
     private mutating func maintained(_ decided: Decree, at now: Instant) -> ClusterState? {
         var state = nextState(after: decided)
         if changeView(&state, at: now) { return state }
         if let state = newMembers(state, after: decided, at: now) { return state }
+        if let state = forgetMember(state, after: decided, at: now) { return state }
         let isChanged =
-            moveMembers(&state, at: now) || endPause(&state, at: now)
+            moveMembers(&state, after: decided, at: now) || endPause(&state, at: now)
             || adaptLease(&state, after: decided, at: now)
             || preempt(&state, after: decided, at: now)
         return isChanged ? state : nil
@@ -52,7 +56,7 @@ extension Replica {
 
     // Each of these returns whether it has changed the state.
 
-    /// Marks members as down after a long silence, and as up when they are back.
+    /// Marks members as down after a clean stop or a long silence, and as up when they are back.
     private mutating func changeView(_ state: inout ClusterState, at now: Instant) -> Bool {
         var changed: [Int] = []
         for at in state.members.indices where state.members[at].id != me {
@@ -60,11 +64,14 @@ extension Replica {
             if isUp ? isMissed(node, at: now) : isBack(node, at: now) { changed.append(at) }
         }
         guard maintenance.batchView(hasChanged: !changed.isEmpty, at: now) else { return false }
-        state.cause = .up
-        for at in changed {
-            state.members[at].isUp.toggle()
-            if !state.members[at].isUp { state.cause = .down }
-        }
+        let fallen = changed.filter { state.members[$0].isUp }
+        let stopped = fallen.filter { peer(state.members[$0].id)?.stoppedAt != nil }
+        // Members that are silent get a later decree than those that have stopped, because a decree
+        // has only one cause.
+        for at in changed where !state.members[at].isUp { state.members[at].isUp = true }
+        for at in stopped.isEmpty ? fallen : stopped { state.members[at].isUp = false }
+        state.cause = fallen.isEmpty ? .up : .down
+        state.askedBy = stopped.first.map { state.members[$0].id.name } ?? ""
         return true
     }
 
@@ -82,7 +89,7 @@ extension Replica {
             withPeer(member.id) { peer in
                 if member.isUp {
                     peer.heartbeatHistory.rose(at: now)
-                } else {
+                } else if decree.state.askedBy.isEmpty {
                     peer.heartbeatHistory.fell(downAfter, at: now)
                 }
             }
@@ -90,10 +97,13 @@ extension Replica {
     }
 
     private func isMissed(_ node: NodeID, at now: Instant) -> Bool {
+        guard let peer = peer(node) else { return false }
+        if peer.stoppedAt != nil { return true }
+        // The silence may have begun under an earlier leader, but this one listens for a lease.
+        let seen = peer.heartbeatHistory.seenAt ?? min(peer.silentSince ?? now, maintenance.since)
         // A member that has just joined has had no time to reply.
-        let seen =
-            peer(node).map { $0.heartbeatHistory.seenAt ?? $0.heartbeatHistory.upSince } ?? .zero
-        return now - max(seen, maintenance.since) >= settings.downAfter
+        return now - max(seen, peer.heartbeatHistory.upSince) >= settings.downAfter
+            && now - maintenance.since >= settings.lease
     }
 
     private func isBack(_ node: NodeID, at now: Instant) -> Bool {

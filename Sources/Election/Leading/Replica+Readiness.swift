@@ -39,7 +39,7 @@ extension Replica {
     func readySuccessors(by decided: Decree, at now: Instant) -> [Peer] {
         Succession.successors(of: decided).compactMap { peer($0) }.filter { peer in
             peer.isReady && peer.heartbeatHistory.answeredAt != nil
-                && peer.durableSlot >= decided.slot && isHeard(peer.id, at: now)
+                && health(of: peer, slot: decided.slot, at: now).isLive
         }
     }
 

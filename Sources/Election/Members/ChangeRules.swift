@@ -22,9 +22,7 @@ struct HostHealth: Hashable, Sendable {
     var versions: ClosedRange<UInt8>?
     var isReady = true
 
-    /// Whether it can take over leadership now (R18).
-    var canTakeOver: Bool { isHeard && isUpToDate }
-
+    /// Only such a host may take over leadership (R18), or count for new voters.
     var isLive: Bool { isUpToDate && isReportNew }
 
     /// A host must answer this many heartbeats in a row before the leader promotes it, or gives it the
@@ -53,14 +51,19 @@ struct ChangeRules {
     let hosts: [HostHealth]
     var joiners: [Joiner] = []
     var needs = LeaseNeeds()
+    var limits = Limits()
 
     func health(of node: NodeID) -> HostHealth {
         hosts.first { $0.id == node } ?? HostHealth(id: node)
     }
 
+    func isFit(_ node: NodeID) -> Bool {
+        health(of: node).isFit(for: decided.state.settings.protocolVersion)
+    }
+
     /// The first of these hosts that can take over, and a ready one if there is any.
     private func best(of nodes: [NodeID]) -> NodeID? {
-        let able = nodes.filter { health(of: $0).canTakeOver }
+        let able = nodes.filter { health(of: $0).isLive }
         return able.first { health(of: $0).isReady } ?? able.first
     }
 
@@ -92,6 +95,7 @@ struct ChangeRules {
         var state = next
         try nameSuccessor(in: &state)
         if let objection = state.objection { throw Refused(objection) }
+        guard fits(state) else { throw Refused("the decree would be too long; use fewer labels") }
         try demandVersion(of: state)
         try demandQuorum(for: state, force: force)
         if !force { try demandSuccessor(for: state) }
@@ -115,7 +119,7 @@ struct ChangeRules {
                 )
             }
             let health = health(of: member.id)
-            guard member.isUp, health.canTakeOver else {
+            guard member.isUp, health.isLive else {
                 throw Refused(
                     "\(name) is not heard or lags; wait until it is back",
                     isTemporary: health.isHeard
@@ -166,6 +170,7 @@ struct ChangeRules {
         state.cause = .settings
     }
 
+    /// The vote of the member goes to one that waits for the same role.
     private func remove(_ state: inout ClusterState, _ name: String) throws(Refused) {
         if state.member(named: name) == nil, state.announced.contains(where: { $0.name == name }) {
             state.announced.removeAll { $0.name == name }
@@ -176,7 +181,10 @@ struct ChangeRules {
         if state.voters == [state.members[at].id] {
             throw Refused("\(name) is the only voter; make another member a voter first")
         }
-        state.members.remove(at: at)
+        let role = state.members.remove(at: at).role
+        if let heir = state.heirs(to: role).first(where: { isFit(state.members[$0].id) }) {
+            state.promote(heir)
+        }
         state.cause = .removed
     }
 
@@ -208,15 +216,14 @@ struct ChangeRules {
                     + "name of the member that should take the place"
             )
         }
-        guard health(of: joiner.member.id).isFit(for: decided.state.settings.protocolVersion)
-        else {
+        guard isFit(joiner.member.id) else {
             throw Refused(
                 "the new \(old) has not answered \(HostHealth.probation) heartbeats in a row yet; "
                     + "try again in a moment",
                 isTemporary: true
             )
         }
-        joiner.takePlace(in: &state)
+        joiner.takePlace(in: &state, where: fits)
     }
 
     private func set(
@@ -361,22 +368,32 @@ struct ChangeRules {
             ? "2 voters would be left and both are needed: one failure stops the cluster"
             : "this change would leave \(answer) of \(count) voters reachable, and a majority is "
                 + "\(needed): one failure stops the cluster"
-        throw Refused("\(left); add a voter first, or use --force", isTemporary: mayCome > needed)
+        // A member that waits may be fit for the vacated vote in a moment.
+        let awaitsHeir = decided.state.members.contains { old in
+            state.member(old.id) == nil && !state.heirs(to: old.role).isEmpty
+        }
+        throw Refused(
+            "\(left); add a voter first, or use --force",
+            isTemporary: mayCome > needed || awaitsHeir
+        )
     }
 
     func hasQuorum(_ state: ClusterState) -> Bool {
         (try? demandQuorum(for: state, force: true)) != nil
     }
 
-    /// Of three or more voters, at least two must be able to lead. If the only one failed, there
-    /// would be no leader, and only a leader can undrain the others.
+    /// If the voters that may not lead are a majority, two others must be up. If the only one
+    /// failed, that majority would have no leader, and only a leader can undrain them.
     private func demandSuccessor(for state: ClusterState) throws(Refused) {
-        let voters = state.members.filter { $0.role == .voter }
-        let mayLead = voters.filter(\.mayLead)
-        guard state.voters.count > 2, mayLead.count == 1, let only = mayLead.first,
-            decided.state.members.count(where: \.mayLead) > 1
+        let unable = state.members.filter { $0.role.votes && !$0.mayLead }
+        let able = state.members.filter { $0.mayLead && $0.isUp }
+        let before = decided.state.members.filter(\.mayLead)
+        // To remove a member that is down takes no candidate away.
+        let losesOne = before.contains { !(state.member($0.id)?.mayLead ?? !$0.isUp) }
+        guard able.count == 1, let only = able.first, before.count > 1, losesOne,
+            unable.count >= Quorum(of: state.voters).needed
         else { return }
-        let others = voters.filter { !$0.mayLead }.map { "\($0.id)" }.joined(separator: ", ")
+        let others = unable.filter { $0.role == .voter }.map { "\($0.id)" }.joined(separator: ", ")
         throw Refused(
             "only \(only.id) could lead then, and if it fails, no host can undrain \(others) or raise "
                 + "their priority; let one of them lead first, or use --force"
@@ -398,24 +415,6 @@ struct ChangeRules {
 
     // Changes without a command. Each function returns nil if there is nothing to change.
 
-    /// Gives a vote to observers that asked for it, so that the number of voters is odd.
-    func promoting(_ next: ClusterState) -> ClusterState? {
-        let settings = decided.state.settings
-        let fit = next.members.indices.filter { at in
-            let member = next.members[at]
-            return member.wantsVote
-                && health(of: member.id).isFit(for: settings.protocolVersion)
-        }
-        guard let wanted = next.promotionSize(settings), fit.count >= wanted else { return nil }
-        var state = next
-        for at in fit.prefix(wanted) {
-            state.members[at].role = state.members[at].asked ?? .observer
-            state.members[at].asked = nil
-        }
-        state.cause = .promoted
-        return hasQuorum(state) ? state : nil
-    }
-
     /// Admits the hosts with new names as observers. They ask for the role that was
     /// announced for them.
     func admitting(_ next: ClusterState) -> ClusterState? {
@@ -434,7 +433,7 @@ struct ChangeRules {
             }
             new.members.append(member)
             new.askedBy = names.first ?? name
-            guard Self.fits(new) else { continue }
+            guard fits(new) else { continue }
             state = new
             names.append(name)
         }
@@ -444,31 +443,16 @@ struct ChangeRules {
     }
 
     func replacing(_ next: ClusterState, where mayTake: (Joiner) -> Bool) -> ClusterState? {
-        let version = decided.state.settings.protocolVersion
         for joiner in joiners where joiner.place != nil && mayTake(joiner) {
-            guard health(of: joiner.member.id).isFit(for: version) else { continue }
+            guard isFit(joiner.member.id) else { continue }
             var state = next
-            joiner.takePlace(in: &state)
-            if Self.fits(state), hasQuorum(state) { return state }
+            joiner.takePlace(in: &state, where: fits)
+            if fits(state), hasQuorum(state) { return state }
         }
         return nil
     }
 
     /// Each joining host is checked alone, because one that does not fit would otherwise
     /// keep out all others.
-    static func fits(_ state: ClusterState) -> Bool { state.encoded.count <= Decree.roomLimit }
-}
-
-extension ClusterState {
-    /// How many new voters make the next odd number; nil if that would be too many.
-    fileprivate func promotionSize(_ settings: Settings) -> Int? {
-        let size = voters.count.isMultiple(of: 2) ? 1 : 2
-        return voters.count + size <= Int(settings.maxVoters) ? size : nil
-    }
-
-    /// Whether observers will become voters as soon as they have answered enough heartbeats.
-    package var expectsPromotion: Bool {
-        guard settings.autoPromote, let size = promotionSize(settings) else { return false }
-        return members.count(where: \.wantsVote) >= size
-    }
+    func fits(_ state: ClusterState) -> Bool { limits.hasRoom(for: state, after: decided.state) }
 }

@@ -45,7 +45,9 @@ extension Replica {
     /// address when another member is heard from there, or when it was heard from its own addresses
     /// for a while. Only members that are heard now count: a former leader may have recorded a
     /// newer address of the others.
-    mutating func moveMembers(_ state: inout ClusterState, at now: Instant) -> Bool {
+    mutating func moveMembers(_ state: inout ClusterState, after decided: Decree, at now: Instant)
+        -> Bool
+    {
         let before = state.members
         for at in state.members.indices {
             let member = state.members[at]
@@ -63,6 +65,7 @@ extension Replica {
                 !isTaken(address, from: member.id, in: state, at: now)
             else { continue }
             state.members[at].learnedAddress = address
+            if !own.limits.hasRoom(for: state, after: decided.state) { state.members[at] = member }
         }
         if state.members == before { return false }
         state.cause = .address

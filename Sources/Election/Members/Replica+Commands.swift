@@ -58,8 +58,9 @@ extension Replica {
         if let known = queue.answer(to: ask.id) {
             return send(to: node, .answer(known), after: recordState.after(.decided))
         }
-        guard carriesOut(at: now) else { return reply(to: order, .noLeader) }
-        take(order, at: now)
+        if carriesOut(at: now) { return take(order, at: now) }
+        // A leader that has just restarted takes the next copy, as soon as it has a ballot.
+        if leaseEnd(at: now) == nil { reply(to: order, .noLeader) }
     }
 
     mutating func handleAnswer(_ answer: AskAnswer, from node: NodeID, at now: Instant) {
@@ -98,7 +99,8 @@ extension Replica {
         if order.isStop { return }
         if order.from == me { return tell(.answered(order.id, outcome), after: after) }
         let answer = AskAnswer(id: order.id, outcome: outcome)
-        queue.remember(answer)
+        // This host may lead again when the same command is repeated.
+        if outcome != .noLeader { queue.remember(answer) }
         send(to: order.from, .answer(answer), after: after)
     }
 
@@ -130,7 +132,7 @@ extension Replica {
                 state.askedBy = order.from.name
                 state.lastRequest = order.id
                 guard
-                    let decree = Decree(ifAny: state, within: Decree.roomLimit, digest: Hash.self)
+                    let decree = Decree(ifAny: state, within: Decree.changeLimit, digest: Hash.self)
                 else { throw Refused("the decree would be too long; use fewer labels") }
                 queue.begin(order)
                 return decree
@@ -162,24 +164,24 @@ extension Replica {
     }
 
     func rules(after decided: Decree, at now: Instant) -> ChangeRules {
-        var own = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
-        own.versions = self.own.versions
-        own.isReady = isReady
+        var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
+        (host.versions, host.isReady) = (own.versions, isReady)
         return ChangeRules(
             leader: me,
             decided: decided,
-            hosts: [own] + peers.map { health(of: $0, slot: decided.slot, at: now) },
+            hosts: [host] + peers.map { health(of: $0, slot: decided.slot, at: now) },
             joiners: maintenance.joiners,
-            needs: leaseNeeds(byAll: true)
+            needs: leaseNeeds(byAll: true),
+            limits: own.limits
         )
     }
 
-    private func health(of peer: Peer, slot: Slot, at now: Instant) -> HostHealth {
+    func health(of peer: Peer, slot: Slot, at now: Instant) -> HostHealth {
         HostHealth(
             id: peer.id,
             isHeard: peer.isHeard(within: lately, at: now),
             isUpToDate: peer.durableSlot >= slot,
-            isReportNew: peer.durableAt.map { now - $0 <= settings.heartbeat * 2 } ?? false,
+            isReportNew: peer.hasReported(within: settings.heartbeat * 2, at: now),
             streak: peer.heartbeatHistory.streak,
             versions: peer.versions,
             isReady: peer.isReady

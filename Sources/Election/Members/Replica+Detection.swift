@@ -25,6 +25,10 @@ extension Replica {
         } else if let older {
             tell(older)
         }
+        if hello.isStopping {
+            stopResending(.hello, to: node)
+            return maintenance.hurry(at: now)
+        }
         if isAnswer {
             stopResending(.hello, to: node)
         } else if !isHalted {

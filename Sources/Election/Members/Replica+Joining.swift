@@ -6,7 +6,8 @@ import Paxos
 // admitted at once, as an observer, unless the cluster admits only announced hosts. A host with the
 // name of a live member is refused. A member that is down keeps its place for five minutes, because
 // its disk may be missing for only one boot. Then the new identity takes the place, if it has
-// answered ten heartbeats in a row. An operator can skip the five minutes.
+// answered ten heartbeats in a row. An operator can skip the five minutes. The new identity counts
+// them, so a change of the leader does not.
 //
 //      n3 (old)   down ─────── its place is kept ─────────────┤ removed
 //      n3 (new)        join ─ refused, join ─ refused, … 5 min ┤ takes the place, role and priority
@@ -19,20 +20,37 @@ struct Joiner: Hashable, Sendable {
     /// The old identity whose place it will take; nil for a new name.
     var place: NodeID?
 
-    /// The role, priority and labels of the old identity stay.
-    func takePlace(in state: inout ClusterState) {
+    /// The role and the priority of the old identity stay. So do its labels, unless the new one has
+    /// the same keys, or needs the room. If the new labels alone do not fit, the old ones stay.
+    func takePlace(in state: inout ClusterState, where fits: (ClusterState) -> Bool) {
         guard let at = state.members.firstIndex(where: { $0.id == place }) else { return }
+        let old = state.members[at].labels
         state.members[at].id = member.id
         if !member.addresses.isEmpty { state.members[at].addresses = member.addresses }
         (state.members[at].isUp, state.members[at].learnedAddress) = (true, nil)
         if !state.members[at].wantsVote { state.members[at].asked = nil }
         state.cause = .replaced
         state.askedBy = member.id.name
+        // Only the host itself says whether it stays.
+        let keys = member.labels.map(\.key) + [ForgetAfter.label]
+        var labels = member.labels + old.filter { !keys.contains($0.key) }
+        while labels.count >= member.labels.count {
+            state.members[at].labels = labels
+            if labels.count <= Member.labelLimit, fits(state) { return }
+            guard labels.popLast() != nil else { break }
+        }
+        state.members[at].labels = old
     }
 }
 
-extension Member {
-    var wantsVote: Bool { (asked?.votes ?? false) && !role.votes && isUp }
+extension Join {
+    /// A host begins as an observer that asks for its role.
+    var newMember: Member {
+        var new = member
+        if member.role.votes { (new.asked, new.role) = (member.role, .observer) }
+        (new.isUp, new.isDrained, new.learnedAddress) = (true, false, nil)
+        return new
+    }
 }
 
 /// A host that waits until an operator admits it.
@@ -93,9 +111,6 @@ struct RepeatedNotice: Hashable, Sendable {
 }
 
 extension Replica {
-    private static var placeKept: Span { .milliseconds(300_000) }
-    private static var joinersLimit: Int { 32 }
-
     // The host that asks.
 
     var isJoining: Bool {
@@ -110,7 +125,10 @@ extension Replica {
         guard let decided = learner.decided else { return }
         let asked = joining.ask(by: decided, interval: contactPause, at: now)
         stopResending(.join)
-        let join = Join(member: own.member, versions: own.versions)
+        var join = Join(member: own.member, versions: own.versions)
+        if let old = decided.state.member(named: me.name), let since = peer(old.id)?.downSince {
+            join.waited = min(now - since, Join.longestWait)
+        }
         ask(asked, .join, .join(join), at: now)
     }
 
@@ -152,7 +170,9 @@ extension Replica {
         let old = decided.state.member(named: node.name)
         maintenance.note(join, replacing: old?.id, at: now)
         guard let old else { return }
-        if replacesByItself, !keepsPlace(old) { return send(to: node, .joinAnswer(.watched)) }
+        if replacesByItself, !keepsPlace(old, in: decided.state) {
+            return send(to: node, .joinAnswer(.watched))
+        }
         maintenance.noteApplicant(node, at: now)
         let command = "run 'electctl replace \(node) --by \(node)'"
         refuseJoin(
@@ -166,9 +186,11 @@ extension Replica {
         )
     }
 
-    /// A member that waits for a role does not keep its place. After `electctl recover`, all old
-    /// identities are such members, and none of them can return.
-    private func keepsPlace(_ member: Member) -> Bool { member.asked == nil }
+    /// The disk of a passing member is not expected back. The old identities that `electctl recover`
+    /// has kept cannot return; they wait for a role, as other members of that cluster may.
+    private func keepsPlace(_ member: Member, in state: ClusterState) -> Bool {
+        !member.isPassing && !(state.isRecovered && member.asked != nil)
+    }
 
     private func isUnannounced(_ name: String, in state: ClusterState) -> Bool {
         settings.admission == .approve && state.member(named: name) == nil
@@ -199,17 +221,17 @@ extension Replica {
             return
                 "the cluster has \(state.members.count) members, and no more fit; remove one first"
         }
-        // A host that asks again takes no second place.
-        let others = maintenance.joiners.count { $0.member.id.name != name }
-        guard others < Self.joinersLimit else {
+        // A host that asks again takes no second place, and one that waits for its old place none.
+        let others = maintenance.joiners.count { $0.place == nil && $0.member.id.name != name }
+        guard others < own.limits.newNames else {
             return
                 "\(others) hosts want to join already; wait until \(name) asks again, or stop the "
                 + "hosts that should not join"
         }
         var next = state
-        next.members.append(join.member)
+        next.members.append(join.newMember)
         next.askedBy = name
-        guard ChangeRules.fits(next) else {
+        guard own.limits.hasRoom(for: next, after: state) else {
             return "the decree would be too long with \(name) in it; use fewer labels and addresses"
         }
         return nil
@@ -265,11 +287,11 @@ extension Replica {
         if replacesByItself {
             let state = rules.replacing(next) { joiner in
                 guard let old = joiner.place.flatMap(next.member) else { return false }
-                let isDue = !keepsPlace(old) || now - joiner.since >= Self.placeKept
+                let isDue = !keepsPlace(old, in: next) || now - joiner.since >= own.limits.placeKept
                 return isDue && isAbsent(old, at: now)
             }
             if let state { return state }
         }
-        return settings.autoPromote ? rules.promoting(next) : nil
+        return rules.promoting(next)
     }
 }

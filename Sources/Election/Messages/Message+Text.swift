@@ -11,7 +11,7 @@ extension Message: CustomStringConvertible {
 extension Message.Body: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .hello(let hello): "hello: write=\(hello.writeNumber)"
+        case .hello(let hello): hello.isStopping ? "stopping" : "hello: write=\(hello.writeNumber)"
         case .canvass: "canvass"
         case .canvassReply(let reply): "canvass answered: \(reply.text)"
         case .prepare(let request):

@@ -77,6 +77,10 @@ public struct Hello: Hashable, Sendable {
     /// The run of the receiver that reported its number in `heard`; nil if the sender does not know
     /// the run, or has release 0.1.0.
     public var writeRun: UInt64?
+    /// Whether the sender can do the leader's work. So a new member is never ready by default.
+    public var isReady = true
+    /// Whether this is the last message of a run that stops cleanly. It gets no reply.
+    public var isStopping = false
 
     public init(
         run: UInt64,
@@ -398,6 +402,10 @@ public struct Join: Hashable, Sendable {
     /// The role is the one that the sender asks for.
     public var member: Member
     public var versions: ClosedRange<UInt8>
+    /// For how long the sender has known that the member with its name is down.
+    public var waited = Span.zero
+
+    public static let longestWait = Span.milliseconds(3_600_000)
 
     public init(member: Member, versions: ClosedRange<UInt8>) {
         self.member = member

@@ -38,7 +38,7 @@ extension Replica {
         if !isExpected, let event = foundedBefore(decree, by: node) { tell(event) }
         decide(decree, at: now)
         if case .canvassing = phase { abandonBallots() }
-        if decree.state.member(me) != nil {
+        if isMember(me) || !joining.wasMember {
             if phase == .departing {
                 abandonBallots()
                 finishLeaving(at: now)
@@ -85,8 +85,9 @@ extension Replica {
             invariant(decree.epoch >= ours.epoch, "epoch \(decree.epoch) after \(ours.epoch)")
         }
         if learner.decided?.leader == me, decree.leader != me { publishing.mayCease(.succeeded) }
-        let before = learner.decided?.state
+        let (before, isForgotten) = (learner.decided?.state, isForgotten(by: decree))
         guard learner.learn(decree) else { return }
+        if isForgotten { joining = Joining() }
         noteLease(decree.state.settings, after: before?.settings)
         if let before { leader.joins.note(decree.state, after: before, at: now) }
         if let old = before?.leader, decree.state.cause == .expired, let at = place(of: old) {
@@ -101,7 +102,7 @@ extension Replica {
         candidate.notePause(decree.state.pause, at: now)
         stopResending(.join)
         joining.restart(isMember: isMember(me))
-        meetMembers()
+        meetMembers(at: now)
         for at in peers.indices {
             // The members will report again whether this host has moved.
             peers[at].address.hearsThisHost(from: nil)

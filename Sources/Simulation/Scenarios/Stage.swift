@@ -18,6 +18,7 @@ final class Stage {
     var holding: [Rule] = []
     var cuts: [Rule] = []
     var settings = Settings()
+    var limits = Limits()
     var lines: [String] = []
     /// The kinds of messages that the lines and the diagram leave out.
     var hiddenKinds = usual
@@ -97,7 +98,7 @@ final class Stage {
             run: host.run,
             inherited: inherited
         )
-        recovered.versions = host.versions
+        (recovered.versions, recovered.limits) = (host.versions, limits)
         step(host, .started(recovered))
         greetAll(host)
     }

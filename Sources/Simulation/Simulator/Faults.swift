@@ -37,12 +37,14 @@ package enum Fault: Int, CaseIterable, Sendable {
     case readiness
     case overtake
     case midRound
+    case turnover
+    case upkeep
 
     /// All faults except copied disks and older images, which the protocol does not survive (R23,
-    /// copies and old images), and replayed datagrams, which only real sessions reject. Readiness has
-    /// a profile of its own.
+    /// copies and old images), and replayed datagrams, which only real sessions reject. Readiness and
+    /// turnover have profiles of their own.
     static let survivable = allCases.filter {
-        ![.replay, .clone, .rollback, .readiness].contains($0)
+        ![.replay, .clone, .rollback, .readiness, .turnover, .upkeep].contains($0)
     }
 
     var sentence: String {
@@ -78,6 +80,8 @@ package enum Fault: Int, CaseIterable, Sendable {
         case .move: "addresses change"
         case .recovery: "majorities are lost or seem to be, and survivors are recovered"
         case .upgrade: "hosts support different protocol versions, and are upgraded"
+        case .turnover: "hosts leave for good, and new ones come"
+        case .upkeep: "operators drain, remove, pause, and fill the decree"
         case .readiness: "hosts become unready, and ready again"
         }
     }
@@ -95,6 +99,7 @@ package enum Profile: String, CaseIterable, Sendable {
     case far
     case ready
     case narrow
+    case passing
 
     var isSealed: Bool { self == .session || self == .clones || self == .narrow }
 
@@ -113,6 +118,13 @@ package enum Profile: String, CaseIterable, Sendable {
         case .far: Fault.survivable.filter { _ in dice.chance(ppm: 150_000) }
         case .ready where dice.one(in: 4): [.readiness]
         case .ready: Fault.survivable.filter { _ in dice.chance(ppm: 250_000) } + [.readiness]
+        case .passing:
+            [
+                .loss, .duplication, .delay, .cut, .crash, .power, .pause, .slowSync, .transfer,
+                .stop,
+            ]
+            .filter { _ in dice.one(in: 5) }
+                + [.move, .readiness, .upkeep].filter { _ in dice.one(in: 2) } + [.turnover]
         case .narrow:
             [.loss, .cut, .crash, .power, .pause, .transfer, .stop].filter { _ in dice.one(in: 4) }
         }

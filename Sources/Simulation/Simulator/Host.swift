@@ -98,6 +98,8 @@ final class Process {
     var reports = NodeTable<Report>()
     /// The last value that it has proposed as its own.
     var made: DecreeID?
+    /// The end of its list of members, as last checked.
+    var membersUntil = Instant.zero
     /// The end of the lease that the previous process has left.
     var inherited: Instant?
     /// The real sessions; nil with sketched ones.

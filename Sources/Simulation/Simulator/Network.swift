@@ -317,9 +317,10 @@ extension World {
         isWritten(hosts[other].place, of: other, in: hosts[host].record?.decided)
     }
 
-    /// A member that runs alone is exempt, because a host learns its own address from others.
+    /// A member that runs alone is exempt, because a host learns its own address from others. So
+    /// is a full decree.
     var addressesAreWritten: Bool {
-        guard plan.has(.move) else { return true }
+        guard plan.has(.move), hasRoom(for: 16) else { return true }
         return hosts.allSatisfy { host in
             let own = cluster(of: host.index)
             guard let newest = histories[own].newest else { return true }

@@ -16,6 +16,7 @@ package struct Plan: Sendable {
     /// The faults that may happen; nil for all.
     let only: Selection?
     let settings: Settings
+    private(set) var limits = Limits()
     let delay: ClosedRange<Int64>
     let sync: ClosedRange<Int64>
     let links: [NarrowLink]
@@ -63,7 +64,8 @@ package struct Plan: Sendable {
         // and the network is fast.
         let isTight = faults.contains(.drift) && dice.one(in: 2)
         let lease =
-            isTight || profile == .narrow ? 500 : dice.choose([20, 50, 100, 500, 500]) ?? 500
+            isTight || [.narrow, .passing].contains(profile)
+            ? 500 : dice.choose([20, 50, 100, 500, 500]) ?? 500
         let rho = isTight ? 50_000 : dice.choose([100, 1000, 1000, 10_000]) ?? 1000
         var settings = Settings(
             leaseMilliseconds: UInt32(lease),
@@ -72,6 +74,7 @@ package struct Plan: Sendable {
         )
         // The default of two seconds is longer than many runs.
         settings.downAfterMilliseconds = UInt32(lease * (1 + dice.below(6)))
+        if profile == .passing { settings.maxVoters = wide.choose([3, 5, 5, 7]) ?? 5 }
         self.settings = settings
         var slowest = isTight ? 400_000 : Int64(lease) * 1_000_000 / 20
         if profile == .far { slowest = Int64(lease) * 1_000_000 * dice.pick(1...3) }
@@ -85,7 +88,12 @@ package struct Plan: Sendable {
             faults.contains(.duplication) ? Int(dice.pickLog(1000...300_000)) : 0
         let usual = Int64(lease) * 1_000_000 * dice.pick(20...60)
         self.safety = safety.map { Int64($0) * 1_000_000 } ?? usual
-        spares = faults.contains(.membership) ? dice.below(3) + 1 : 0
+        if profile == .passing {
+            spares = max(1, 5 + dice.below(4) - founders)
+            limits = Limits(hosts: founders + spares, lease: settings.lease, &wide)
+        } else {
+            spares = faults.contains(.membership) ? dice.below(3) + 1 : 0
+        }
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
         var odd = Dice(seed: seed, 2)
         ordinary = (0..<founders).map { at in

@@ -42,7 +42,9 @@ extension World {
         if let wrong = histories[cluster].accepted(node, ballot, slot, id) {
             violate(wrong.property, wrong.detail)
         }
-        if histories[cluster].highest > known { votersSpeakTheVersion(in: cluster) }
+        guard histories[cluster].highest > known else { return }
+        votersSpeakTheVersion(in: cluster)
+        checkChange(in: cluster)
     }
 
     mutating func chosenNeverChanges(_ decree: Decree, _ how: String, by host: Int) {
@@ -174,7 +176,7 @@ extension World {
         switch event {
         case .otherCluster where histories.count > 1: break
         // A founder that has heard nothing since may have been removed, or a recovery left it out.
-        case .foundedBefore where plan.has(.membership) || histories.count > 1: break
+        case .foundedBefore where plan.spares > 0 || histories.count > 1: break
         case .olderImage, .olderImageOf, .copied, .otherCluster, .chosenTwice, .contradiction,
             .listsDiffer,
             .foundedBefore:
@@ -182,7 +184,9 @@ extension World {
         case .notBlank where !hasLostDisks:
             violate("noFalseAlarm", "\(hosts[host].node): \(event)")
         case .standing(let ballot): ballotsAreNew(ballot)
-        case .removed: goesNotTooEarly(host)
+        case .removed:
+            goesNotTooEarly(host)
+            forgottenHostsStay(host)
         default: break
         }
     }
@@ -397,9 +401,9 @@ extension World {
             let before = histories[cluster(of: value)].chosen(value.slot - 1)
         else { return }
         process.made = value.id
-        guard value.quorum != before.quorum, !histories[cluster(of: value)].knows(value.id) else {
-            return
-        }
+        guard !histories[cluster(of: value)].knows(value.id) else { return }
+        successorsAreLive(host, proposing: value, after: before)
+        guard value.quorum != before.quorum else { return }
         let (now, node) = (local(host), hosts[host].node)
         let lately = before.state.settings.heartbeat * 2
         let isAnswered = value.quorum.isMet { voter in

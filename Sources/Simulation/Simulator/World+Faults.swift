@@ -8,7 +8,8 @@ extension Fault {
     var isTimed: Bool {
         switch self {
         case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,
-            .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness:
+            .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .turnover,
+            .upkeep:
             true
         case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
             .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound:
@@ -22,6 +23,7 @@ extension World {
         let often: ClosedRange<Int64> =
             switch fault {
             case .readiness: plan.lease / 20...plan.lease * 4
+            case .turnover, .upkeep: plan.lease / 4...plan.lease * 6
             case .blackout: plan.lease * 4...plan.lease * 32
             case .wipe, .recovery: plan.lease * 6...plan.lease * 40
             default: plan.lease / 2...plan.lease * 12
@@ -61,6 +63,8 @@ extension World {
             default: rollOut()
             }
         case .membership: operate()
+        case .turnover: turnOver(host)
+        case .upkeep: maintain()
         default: break
         }
     }
@@ -80,7 +84,7 @@ extension World {
         queue.plan(.boot(host: host), at: now + away)
     }
 
-    private mutating func stop(_ host: Int) {
+    mutating func stop(_ host: Int) {
         guard let process = hosts[host].process, process.isStarted, !process.isPaused,
             !process.isStopping
         else { return }

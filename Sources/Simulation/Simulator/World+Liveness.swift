@@ -29,7 +29,7 @@ extension World {
 
     /// In half of the worlds a minority of the voters stays down: a majority must be enough.
     private mutating func leaveSomeOut() {
-        guard !plan.has(.membership), !hasLostDisks, !plan.has(.recovery), faultDice.one(in: 2),
+        guard plan.spares == 0, !hasLostDisks, !plan.has(.recovery), faultDice.one(in: 2),
             let decree = history.newest
         else { return }
         let voters = decree.quorum.voters.count
@@ -58,7 +58,11 @@ extension World {
         // The others find a moved host by its next messages. Both ends suspect a session once a
         // second, and the canvass is repeated half a second later.
         let search: Int64 = plan.has(.move) ? 1_500_000_000 : 0
-        let once = lease * 4 + grace + trip * 7 + sync * 8 + stagger
+        // If the other candidates have left for good, an unready one still lets them go first, by up
+        // to a lease each, and again after it has repeated its canvass.
+        let yielding =
+            plan.has(.readiness) && plan.has(.turnover) ? lease * Int64(plan.hosts) * 2 : 0
+        let once = lease * 4 + yielding + grace + trip * 7 + sync * 8 + stagger
         // Several attempts fail before the leader asks for a longer lease.
         let attempts: Int64 = plan.profile == .far ? 6 : 1
         // A promise, an Accept and the decree may each cross a narrow link.
@@ -149,6 +153,7 @@ extension World {
         if !agree, !addressesAreWritten, isElectable, now < (calmSince ?? 0) + 30_000_000_000 {
             return queue.plan(.settled, at: now + plan.lease)
         }
+        if waitsForMembers() { return queue.plan(.settled, at: now + plan.lease) }
         if beginDecreeTrial() {
             return queue.plan(.settled, at: now + plan.lease * 4 + plan.transferTime * 2)
         }
@@ -167,7 +172,7 @@ extension World {
             return livingCopiesAreFound()
         }
         guard agreedAt == nil else { return }
-        guard isElectable else {
+        guard isElectable || plan.has(.turnover) else {
             isOver = true
             return
         }
@@ -256,8 +261,9 @@ extension World {
         violate("removedHostsLeave", "\(node) was removed and does not exit")
     }
 
+    /// A host that was forgotten asks to join again, which `hostsGetIn` checks.
     var remainingHost: NodeID? {
-        for host in hosts where host.process != nil {
+        for host in hosts where host.process != nil && !plan.has(.turnover) {
             let node = host.node
             guard let record = host.record,
                 record.promised > .zero || record.decided?.state.member(node) != nil

@@ -74,12 +74,14 @@ extension World {
 
     private mutating func requestID() -> RequestID { RequestID(faultDice.next()) }
 
-    mutating func order(_ command: Command, force: Bool = false) {
-        order(.command(Ask(id: requestID(), command: command, force: force)))
+    mutating func order(_ command: Command, force: Bool = false, on host: Int? = nil) {
+        let ask = Ask(id: requestID(), command: command, force: force)
+        if !force { members.unforced.insert(ask.id) }
+        order(.command(ask), on: host)
     }
 
-    private mutating func order(_ request: Request) {
-        let host = victim()
+    private mutating func order(_ request: Request, on host: Int? = nil) {
+        let host = host ?? victim()
         guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
             return
         }

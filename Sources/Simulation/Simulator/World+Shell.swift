@@ -40,6 +40,7 @@ extension World {
         if hosts[host].process != nil {
             if !process.replica.holdsEvents { watchHasNoGap(host) }
             toldHostsLetGo(host)
+            currentListsAreFresh(host)
             setTimer(host)
             endForRestart(host)
             passReadiness(host)
@@ -87,6 +88,7 @@ extension World {
                 + "slot=\(page.decree?.slot ?? 0) until \(page.validUntil.nanoseconds)"
         )
         traceWriter?.claim(host, page, in: self)
+        notePublished(page.decree)
         checkPage(host)
         if plan.has(.move) { lookElsewhere(host, than: before) }
         if plan.isSealed { reach(host) }
@@ -213,7 +215,7 @@ extension World {
             run: run,
             inherited: inherited
         )
-        recovered.versions = hosts[host].versions
+        (recovered.versions, recovered.limits) = (hosts[host].versions, plan.limits)
         if hosts[host].countsByDrift {
             recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }

@@ -38,6 +38,7 @@ struct World {
     var traceWriter: TLATraceWriter?
     /// The founded cluster, then those that recoveries began.
     var histories = [GlobalHistory()]
+    var members = MemberRecords()
     var violation: Violation?
     var situations: Set<Situation> = []
     /// Whether a disk was copied or restored. Then only the properties in `CopyChecks` hold.
@@ -83,6 +84,7 @@ struct World {
         case wake(host: Int, run: UInt64)
         case boot(host: Int)
         case follow(host: Int)
+        case replacement(host: Int, isRebuilt: Bool)
         case retry(session: Int, tries: Int)
         case look
         case job(host: Int)
@@ -144,6 +146,7 @@ struct World {
                 )
             )
             startClock(of: at)
+            if plan.has(.turnover) { drawEntry(of: at) }
         }
         if plan.has(.upgrade) { install() }
         if plan.profile == .slewed {
@@ -202,6 +205,7 @@ struct World {
         case .wake(let host, let run): wake(host, run)
         case .boot(let host): boot(host)
         case .follow(let host): follow(host)
+        case .replacement(let host, let isRebuilt): replace(host, isRebuilt: isRebuilt)
         case .retry(let session, let tries): retry(session, tries)
         case .look: look()
         case .job(let host): tendJob(host)

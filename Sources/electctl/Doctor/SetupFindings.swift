@@ -10,6 +10,7 @@ enum ConfigurationFinding: Finding, Equatable {
     case renamed(file: String, running: String)
     case hidden(path: String)
     case otherCluster(file: String, running: String)
+    case label(Configuration.Label, agreed: String?, member: String)
 
     var word: String {
         switch self {
@@ -17,13 +18,23 @@ enum ConfigurationFinding: Finding, Equatable {
         case .renamed: "configuration-renamed"
         case .hidden: "configuration-hidden"
         case .otherCluster: "configuration-cluster"
+        case .label: "configuration-label"
         }
     }
 
-    var isFault: Bool { if case .hidden = self { false } else { true } }
+    /// `electctl set` may have changed a label on purpose.
+    var isFault: Bool {
+        switch self {
+        case .hidden, .label: false
+        case .wrong, .renamed, .otherCluster: true
+        }
+    }
 
     var sentence: String {
         switch self {
+        case .label(let label, let agreed, _):
+            "Label= has \(label.key)=\(label.value), but the cluster has "
+                + (agreed.map { "\(label.key)=\($0)" } ?? "no such label")
         case .wrong(let sentence): sentence
         case .renamed(let file, let running):
             "Name= in [Node] is \(file), but this host is \(running) in its cluster"
@@ -35,6 +46,8 @@ enum ConfigurationFinding: Finding, Equatable {
 
     var step: String {
         switch self {
+        case .label(let label, _, let member):
+            "if the file is right, run 'electctl set \(member) label=\(label.key)=\(label.value)'"
         case .wrong: "correct it, run 'electd --check-config', then 'systemctl reload electd'"
         case .renamed: "restore the old name, or electd will not start again"
         case .hidden: "run 'electctl doctor' as root to check it"
@@ -65,6 +78,11 @@ func examine(
         }
         if let status, !status.clusterID.isEmpty, status.cluster != file.clusterName {
             findings.append(.otherCluster(file: file.clusterName, running: status.cluster))
+        }
+        if let own = status?.members.first(where: { $0.name == status?.selfName }) {
+            findings += file.labels.filter { own.labels[$0.key] != $0.value }.map {
+                .label($0, agreed: own.labels[$0.key], member: own.name)
+            }
         }
         let saw = "\(file.nodeName), \(file.role.rawValue) of \(file.clusterName)"
         return Examination("configuration", saw: saw, findings)
@@ -200,7 +218,7 @@ struct LeaderFinding: Finding, Equatable {
 func examine(leaderOf status: Status, hasQuorum: Bool) -> Examination {
     let epoch = status.answer.epoch
     if status.answer.role != .unsure, let leader = status.answer.leader {
-        return Examination("leader", saw: "\(leader), epoch \(epoch)")
+        return Examination("leader", saw: "\(leader), epoch \(epoch)", status.downVoters)
     }
     let saw = epoch == 0 ? "none, and no decree yet" : "none, epoch \(epoch) at least"
     // The text ends with the next step, which has its own line here.

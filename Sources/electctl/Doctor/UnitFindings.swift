@@ -2,6 +2,7 @@
 
 import Config
 import Control
+import ElectTypes
 import Glibc
 import Linux
 

@@ -4,6 +4,7 @@ import ArgumentParser
 import Config
 import Control
 import ElectClient
+import ElectTypes
 import Glibc
 import Jobs
 import Linux

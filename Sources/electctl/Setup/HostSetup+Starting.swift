@@ -33,6 +33,7 @@ extension HostSetup {
             if let status, let state, status.answer.role != .unsure, state.member != nil,
                 isLate || status.isSettled(state)
             {
+                for remark in status.remarks(state) { standardError(remark) }
                 return status.outcome
             }
             let reason = state?.namesake ?? Self.reason(status, members)
@@ -119,10 +120,17 @@ extension Status {
             && quorum.reachable >= members.count { $0.up && $0.role != .observer }
     }
 
+    /// Why this host has no vote although it asked for one, and how to repair the cluster.
+    fileprivate func remarks(_ state: HostState) -> [String] {
+        let repairs = downVoters.map { "\($0.sentence): \($0.step)" }
+        guard let limit = state.cluster?.settings.maxVoters, quorum.voters >= Int(limit),
+            state.member?.wantsVote ?? false
+        else { return repairs }
+        return ["\(selfName) waits for a vote, because max-voters is \(limit)"] + repairs
+    }
+
     /// The role of this host, and how many hosts may fail, whichever they are.
     var outcome: String {
-        let leaders = members.count { $0.role == .voter && $0.up && $0.priority > 0 && !$0.drained }
-        let spare = min(quorum.reachable - quorum.needed, leaders - 1)
         let role = members.first { $0.name == selfName }?.role ?? .observer
         let place =
             "\(selfName) is \(role == .observer ? "an" : "a") \(role.rawValue) of \(cluster)"

@@ -93,6 +93,7 @@ struct HostSetup: ~Copyable {
 
     private mutating func applyOptions() throws(Failure) {
         if let name = options.name { try want(.nodeName, name, has: configuration.nodeName) }
+        if let time = options.forgetAfter { try wantToPass(after: time) }
         guard let addresses = options.address else { return }
         if let member = state?.member {
             if addresses.allSatisfy({ member.allAddresses.contains("\($0)") }) { return }
@@ -106,6 +107,24 @@ struct HostSetup: ~Copyable {
         if configuration.places[.listen] == nil, ports != [Endpoint.defaultPort] {
             additions += ports.map { (.listen, "0.0.0.0:\($0) [::]:\($0)") }
         }
+    }
+
+    private mutating func wantToPass(after time: Span) throws(Failure) {
+        let label = "\(ForgetAfter.label)=\(time.timeSpan.filter { $0 != " " })"
+        if let member = state?.member, member.forgetAfter != time {
+            throw Failure(
+                .refused,
+                "\(name) is a member already; run 'electctl set \(name) label=\(label)'"
+            )
+        }
+        guard let own = configuration.labels.first(where: { $0.key == ForgetAfter.label }) else {
+            return additions.append((.label, label))
+        }
+        if ForgetAfter.time(own.value) == time { return }
+        throw Failure(
+            .refused,
+            "the configuration has Label=\(own.key)=\(own.value), not \(time.timeSpan); change or remove that first"
+        )
     }
 
     /// Adds a setting unless the configuration has it. Another value there is refused.

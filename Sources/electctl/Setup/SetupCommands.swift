@@ -20,6 +20,14 @@ struct SetupOptions: ParsableArguments {
     var address: [Endpoint]?
     @Option(
         help: ArgumentHelp(
+            "This host is passing: the cluster forgets it when it has been down for this time.",
+            valueName: "time"
+        ),
+        transform: timeToForget
+    )
+    var forgetAfter: Span?
+    @Option(
+        help: ArgumentHelp(
             "Stop waiting after this time, with status 124; 0 is never. Default: 30s.",
             valueName: "time"
         ),
@@ -69,6 +77,8 @@ struct CreateCommand: ParsableCommand {
         if configuration.places[.lease] == nil, configuration.places[.heartbeat] == nil {
             host.additions += [(.lease, "2s"), (.heartbeat, "200ms")]
         }
+        // Hosts that join later then cannot outvote the first three.
+        if configuration.places[.maxVoters] == nil { host.additions.append((.maxVoters, "5")) }
         if let founders, founders.names == [host.name], options.address == nil { return }
         let addresses = try host.statedAddresses ?? [onlyAddress(of: host)]
         do { try HostState.setAsideUnfinished(at: configuration.stateDirectory) } catch {
@@ -105,6 +115,7 @@ struct JoinCommand: ParsableCommand {
     )
 
     @Flag(help: "Vote, but never lead.") var witness = false
+    @Flag(help: "Never vote, and never lead.") var observer = false
     @Option(
         help: ArgumentHelp("Read the token from this file.", valueName: "file"),
         completion: .file()
@@ -123,6 +134,12 @@ struct JoinCommand: ParsableCommand {
         )
     }
 
+    private var role: Election.Role? { witness ? .witness : observer ? .observer : nil }
+
+    func validate() throws {
+        if witness, observer { throw ValidationError("give --witness or --observer, not both") }
+    }
+
     func run() throws {
         let source = try tokenSource()
         defer { Self.discardInput(of: source) }
@@ -133,7 +150,7 @@ struct JoinCommand: ParsableCommand {
             let known = host.configuration.join
             let new = token.addresses.filter { !known.contains(where: $0.isSame) }
             if !new.isEmpty { host.additions.append((.join, new.text)) }
-            if witness { try host.want(.role, "witness", has: host.configuration.role.rawValue) }
+            if let role { try host.want(.role, "\(role)", has: host.configuration.role.rawValue) }
             // If no single address fits, the members record where the datagrams come from.
             let peers = token.addresses.compactMap { SocketAddress(numericHost: $0.host, port: 0) }
             let near = host.localAddresses { peers.contains(where: $0.isInNetwork) }
@@ -162,10 +179,10 @@ struct JoinCommand: ParsableCommand {
                 "this host has another cluster key than the token; if the token is right, \(step)"
             )
         }
-        if witness, let member = host.state?.member, member.asked ?? member.role != .witness {
+        if let role, let member = host.state?.member, member.asked ?? member.role != role {
             throw Failure(
                 .refused,
-                "\(host.name) is a member already; run 'electctl set \(host.name) role=witness'"
+                "\(host.name) is a member already; run 'electctl set \(host.name) role=\(role)'"
             )
         }
     }
@@ -249,6 +266,12 @@ extension Token {
 
 @Sendable private func valid(_ name: String) throws -> String {
     do { return try OperatorValue.name(name) } catch { throw ValidationError(error.description) }
+}
+
+@Sendable private func timeToForget(_ text: String) throws -> Span {
+    let time = try timeSpan(text)
+    guard time > .zero else { throw ValidationError("write a time above 0, as in 10min") }
+    return time
 }
 
 @Sendable private func reachable(_ text: String) throws -> [Endpoint] {

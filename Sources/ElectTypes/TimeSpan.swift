@@ -3,8 +3,6 @@
 // Times in the format of systemd.time(7): `500ms`, `2s`, `1min 30s`. Numbers with units are added
 // up, and a number without a unit counts seconds. The printed form can be read again.
 
-public import ElectTypes
-
 public enum TimeSpanError: Error, Hashable, Sendable, CustomStringConvertible {
     case notANumber(String)
     case unknownUnit(String)
@@ -37,7 +35,7 @@ private let units: [(names: [String], nanoseconds: Int64)] = [
 
 extension Span {
     public init(timeSpan text: String) throws(TimeSpanError) {
-        var rest = trimmed(text[...])
+        var rest = text.drop(while: \.isWhitespace)
         if rest.isEmpty { throw .notANumber(text) }
         var total: Int64 = 0
         while !rest.isEmpty {
@@ -49,7 +47,7 @@ extension Span {
                 if fraction.isEmpty { throw .notANumber(text) }
             }
             if whole.isEmpty { throw .notANumber(text) }
-            rest = trimmed(rest)
+            rest = rest.drop(while: \.isWhitespace)
             let name = take(&rest) { $0.isLetter }
             guard let unit = units.first(where: { $0.names.contains(name) }) else {
                 throw .unknownUnit(text)
@@ -64,7 +62,7 @@ extension Span {
             )
             if productOverflowed || sumOverflowed || allOverflowed { throw .tooLong(text) }
             total = all
-            rest = trimmed(rest)
+            rest = rest.drop(while: \.isWhitespace)
         }
         self.init(nanoseconds: total)
     }

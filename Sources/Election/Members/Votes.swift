@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+// Which members get and lose a vote without a command (R21).
+//
+// electd cannot tell a host that is down for a while from one that is gone, so each host says
+// whether it stays. A permanent host never loses its vote automatically. A passing host is
+// forgotten when it stays down, and never raises the votes that three or more voters need.
+//
+//      observer ── asks for a vote ──▶ waits ── promoted, or a vote is vacated ──▶ voter
+//          └──────────── passing, and down for its time: forgotten ◀─────────────────┘
+
+extension Member {
+    /// How long it may be down before it is forgotten; nil for a permanent host.
+    public var forgetAfter: Span? {
+        labels.first { $0.key == ForgetAfter.label }.flatMap { ForgetAfter.time($0.value) }
+    }
+
+    package var isPassing: Bool { forgetAfter != nil }
+
+    package var wantsVote: Bool { (asked?.votes ?? false) && !role.votes && isUp }
+}
+
+extension ClusterState {
+    /// The places of the members that wait for a vote, the permanent ones first.
+    var waiting: [Int] {
+        let all = members.indices.filter { members[$0].wantsVote }
+        return all.filter { !members[$0].isPassing } + all.filter { members[$0].isPassing }
+    }
+
+    /// The members that make the next odd number of voters; empty if there are too few.
+    fileprivate func promotion(where isFit: (Member) -> Bool) -> [Int] {
+        let count = voters.count
+        let size = count.isMultiple(of: 2) ? 1 : 2
+        guard settings.autoPromote, count + size <= Int(settings.maxVoters) else { return [] }
+        let takesPassing = count < 3 || size == 1
+        let able = waiting.filter { (takesPassing || !members[$0].isPassing) && isFit(members[$0]) }
+        return able.count >= size ? Array(able.prefix(size)) : []
+    }
+
+    /// Whether observers will become voters as soon as they have answered enough heartbeats.
+    package var expectsPromotion: Bool { !promotion { _ in true }.isEmpty }
+
+    mutating func promote(_ at: Int) {
+        (members[at].role, members[at].asked) = (members[at].asked ?? .observer, nil)
+    }
+
+    /// The members that could take a vote of this role, which is vacant in this state.
+    func heirs(to role: Role) -> [Int] {
+        guard settings.autoPromote, voters.count < Int(settings.maxVoters) else { return [] }
+        return waiting.filter { members[$0].asked == role }
+    }
+}
+
+// Each function returns nil if there is nothing to change.
+extension ChangeRules {
+    /// Gives a vote to observers that asked for it, so that the number of voters is odd.
+    func promoting(_ next: ClusterState) -> ClusterState? {
+        let promoted = next.promotion { isFit($0.id) }
+        guard !promoted.isEmpty else { return nil }
+        var state = next
+        for at in promoted { state.promote(at) }
+        state.cause = .promoted
+        return hasQuorum(state) ? state : nil
+    }
+
+    /// Removes the first of these members that `remove` would without force, unless fewer than
+    /// three voters would be left.
+    func forgetting(oneOf due: [Member], _ next: ClusterState) -> ClusterState? {
+        for member in due {
+            guard let state = try? change(next, by: .remove(name: member.id.name), force: false)
+            else { continue }
+            if !member.role.votes || state.voters.count >= 3 { return state }
+        }
+        return nil
+    }
+}
+
+extension Replica {
+    /// Removes a passing member that has been down for its time. Nothing is forgotten while an
+    /// operator is at work, or if the host could not return by itself.
+    func forgetMember(_ next: ClusterState, after decided: Decree, at now: Instant) -> ClusterState?
+    {
+        guard next.pause == nil, next.settings.admission == .open else { return nil }
+        let due = next.members.filter { member in
+            guard !member.isUp, !member.isDrained, let time = member.forgetAfter,
+                let since = peer(member.id)?.downSince
+            else { return false }
+            return now - since >= time
+        }
+        return due.isEmpty ? nil : rules(after: decided, at: now).forgetting(oneOf: due, next)
+    }
+
+    /// Whether this decree shows that this passing host was removed in its absence. Then it asks to
+    /// join again, with the same identity and all its promises.
+    func isForgotten(by decree: Decree) -> Bool {
+        // A founder may have missed even the first decree.
+        let entry = learner.decided.map { $0.state.member(me) } ?? own.member
+        guard decree.state.member(me) == nil, entry?.isPassing ?? false else { return false }
+        let isCommanded = decree.slot == learner.slot + 1 && !decree.state.askedBy.isEmpty
+        return !isCommanded || publishing.announced.standing == .unsure
+    }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// The properties of the list of members.
+
+struct MemberRecords {
+    /// The commands that were given without force.
+    var unforced: Set<RequestID> = []
+    /// For each slot from 1, when a host first published it or a later one.
+    var publishedAt: [Moment] = []
+}
+
+// Each decree, in every world.
+extension World {
+    mutating func checkChange(in cluster: Int) {
+        guard let new = histories[cluster].newest, let old = histories[cluster].chosen(new.slot - 1)
+        else { return }
+        if new.state.lastRequest == old.state.lastRequest {
+            permanentVotesStay(old, new)
+            passingHostsRaiseNoMajority(old, new)
+        } else if new.state.lastRequest.map(members.unforced.contains) ?? false {
+            majoritiesCanLead(old, new)
+        }
+    }
+
+    /// No automatic step removes or demotes a permanent host, or leaves fewer than three voters
+    /// where there were three.
+    private mutating func permanentVotesStay(_ old: Decree, _ new: Decree) {
+        for member in old.state.members where !member.isPassing {
+            let role = new.state.member(named: member.id.name)?.role
+            if role == member.role || (role != nil && !member.role.votes) { continue }
+            violate("permanentVotesStay", "\(member.id) loses its role in slot \(new.slot)")
+        }
+        let count = new.quorum.voters.count
+        if count < min(3, old.quorum.voters.count) {
+            violate("permanentVotesStay", "slot \(new.slot) leaves \(count) voters")
+        }
+    }
+
+    private mutating func passingHostsRaiseNoMajority(_ old: Decree, _ new: Decree) {
+        guard old.quorum.voters.count >= 3, new.quorum.needed > old.quorum.needed else { return }
+        for member in new.state.members where member.role.votes && !old.quorum.contains(member.id) {
+            guard member.isPassing else { continue }
+            violate(
+                "votesReachTheLiving",
+                "with the passing \(member.id), slot \(new.slot) needs \(new.quorum.needed) votes"
+            )
+        }
+    }
+
+    /// No command without force lets one failure leave a majority that is up and cannot lead.
+    private mutating func majoritiesCanLead(_ old: Decree, _ new: Decree) {
+        func candidates(_ decree: Decree) -> Int {
+            decree.state.members.count { $0.mayLead && $0.isUp }
+        }
+        let isOutvoted = new.quorum.isMet { voter in
+            new.state.member(voter).map { $0.isUp && !$0.mayLead } ?? false
+        }
+        guard candidates(old) > 1, candidates(new) == 1, isOutvoted else { return }
+        violate("majoritiesCanLead", "by slot \(new.slot), only \(new.leader) is up and may lead")
+    }
+
+    /// A leader names only a successor that has reported the newest decree within two heartbeats.
+    mutating func successorsAreLive(_ host: Int, proposing new: Decree, after old: Decree) {
+        guard old.leader == hosts[host].node, new.leader != old.leader else { return }
+        if let report = hosts[host].process?.reports[new.leader], report.slot >= old.slot,
+            local(host) - report.at <= old.state.settings.heartbeat * 2
+        {
+            return
+        }
+        violate("successorsAreLive", "\(old.leader) names \(new.leader), which may be dead")
+    }
+
+    /// A host that the cluster has forgotten does not exit.
+    mutating func forgottenHostsStay(_ host: Int) {
+        let node = hosts[host].node
+        guard let last = history.chosen.last(where: { $0.state.member(node) != nil }),
+            let next = history.chosen(last.slot + 1)?.state, next.cause == .removed,
+            next.askedBy.isEmpty
+        else { return }
+        violate("hostsGetIn", "\(node) was forgotten in slot \(next.slot), and exits")
+    }
+}
+
+// The published list.
+extension World {
+    mutating func notePublished(_ decree: Decree?) {
+        while members.publishedAt.count < decree?.slot ?? 0 { members.publishedAt.append(now) }
+    }
+
+    /// A current list was the newest at most one lease ago, plus the network's delay. Some faults
+    /// delay a heartbeat without a limit.
+    mutating func currentListsAreFresh(_ host: Int) {
+        guard let process = hosts[host].process, let decree = hosts[host].page.decree else {
+            return
+        }
+        let until = process.inspect { $0.membersUntil }
+        guard until != process.membersUntil else { return }
+        process.membersUntil = until
+        guard histories.count == 1, plan.links.isEmpty, until > local(host),
+            ![Fault.delay, .overtake, .pause, .halfPause, .replay].contains(where: plan.has)
+        else { return }
+        let outdatedAt = members.publishedAt.dropFirst(Int(decree.slot)).first ?? now
+        let age = now - outdatedAt + (until - local(host)).nanoseconds
+        let lease = history.chosen.dropFirst(Int(decree.slot) - 1).map(\.state.settings.lease).max()
+        // A clock may be a tenth fast or slow.
+        guard age > (lease ?? .zero).nanoseconds * 5 / 4 + plan.delay.upperBound else { return }
+        violate(
+            "currentListsAreFresh",
+            "\(hosts[host].node) takes slot \(decree.slot) for current until "
+                + "\(Span(nanoseconds: age)) after a newer one was published"
+        )
+    }
+}
+
+// The end of a world of the profile `passing`.
+extension World {
+    /// Returns whether the members still change, and may.
+    mutating func waitsForMembers() -> Bool {
+        guard plan.has(.turnover), let wrong = unfinishedChange else { return false }
+        if now > (agreedAt ?? 0) + 30_000_000_000 + plan.lease * 40 {
+            violate(wrong.property, wrong.detail + "; " + activities)
+        }
+        return true
+    }
+
+    private var unfinishedChange: GlobalHistory.Wrong? {
+        guard agree, let leader, let state = history.newest?.state else {
+            return .init("leaderComesToRest", "the hosts do not agree")
+        }
+        for member in state.members {
+            if let wrong = unfinishedChange(of: member, in: state) { return wrong }
+        }
+        if state.expectsPromotion { return .init("leaderComesToRest", "a promotion is due") }
+        if state.pause != nil { return .init("leaderComesToRest", "the pause has no end") }
+        for host in hosts where host.process != nil && state.member(host.node) == nil {
+            var writer = FieldWriter()
+            host.member.encode(into: &writer)
+            let needed = writer.bytes.count + host.node.name.utf8.count + 10
+            guard state.member(named: host.node.name) != nil || hasRoom(for: needed),
+                finds(host.index, leader)
+            else { continue }
+            return .init("hostsGetIn", "\(host.node) is not a member")
+        }
+        return nil
+    }
+
+    private func unfinishedChange(of member: Member, in state: ClusterState) -> GlobalHistory.Wrong?
+    {
+        let host = hosts.first { $0.node == member.id && $0.process != nil }
+        guard member.isUp == (host != nil) else {
+            return .init("leaderComesToRest", "\(member.id) is \(member.isUp ? "up" : "down")")
+        }
+        if let host, host.process?.membersUntil ?? .zero <= local(host.index) {
+            return .init("leaderComesToRest", "the list of \(member.id) is not current")
+        }
+        guard !member.isUp, member.isPassing, !member.isDrained else { return nil }
+        if !member.role.votes || state.voters.count > 3 {
+            return .init("leaderComesToRest", "\(member.id) is not forgotten")
+        }
+        guard state.voters.count == 3,
+            let heir = state.members.first(where: { $0.isUp && $0.asked == member.role })
+        else { return nil }
+        return .init(
+            "votesReachTheLiving",
+            "\(member.id) is down, and \(heir.id) waits for its vote"
+        )
+    }
+
+    func hasRoom(for bytes: Int) -> Bool {
+        (history.newest?.bytes.count ?? 0) + bytes <= plan.limits.room
+    }
+}

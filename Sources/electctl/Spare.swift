@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+
+/// A voter that is down, for `status`, `join` and `doctor`.
+struct DownVoter: Finding, Equatable {
+    let name: String
+    /// The member that could take its vote.
+    let heir: String?
+    /// Whether the cluster has no voter to spare.
+    let isCritical: Bool
+
+    var word: String { "voter-down" }
+
+    /// `WayFinding.silent` is the fault.
+    var isFault: Bool { false }
+
+    var sentence: String {
+        "the voter \(name) is down" + (isCritical ? ", and one more stop can end the cluster" : "")
+    }
+
+    var step: String {
+        let command =
+            heir.map { "'electctl replace \(name) --by \($0)'" } ?? "'electctl join' on a new host"
+        return "start it, or if it is lost, run \(command)"
+    }
+}
+
+extension Status {
+    /// How many hosts may fail, whichever they are: a majority and a leader must remain.
+    var spare: Int {
+        let leaders = members.count {
+            $0.role == .voter && $0.up && $0.reachable && $0.priority > 0 && !$0.drained
+        }
+        return max(0, min(quorum.reachable - quorum.needed, leaders - 1))
+    }
+
+    /// Empty without a leader, because no command can help then.
+    var downVoters: [DownVoter] {
+        guard answer.role != .unsure else { return [] }
+        var waiting = members.filter { $0.up && $0.waitsFor != nil }
+        return members.filter { $0.role != .observer && !$0.up }.map { voter in
+            let at = waiting.firstIndex { $0.waitsFor == voter.role }
+            let heir = at.map { waiting.remove(at: $0).name }
+            return DownVoter(name: voter.name, heir: heir, isCritical: spare == 0)
+        }
+    }
+}

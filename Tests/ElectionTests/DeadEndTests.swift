@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+import Testing
+
+@testable import Election
+@testable import Scenarios
+
+/// An item that blocks a queue, a rule that counts a dead host, a wait that each new leader restarts.
+@Suite("no dead end") struct DeadEndTests {
+    private let stage = Stage()
+
+    /// Starts the hosts with room for the members and nothing else.
+    private func fill() {
+        stage.run("ask n1 set n1 label=\(String(repeating: "v", count: 200))", "advance 100ms")
+        stage.limits.room = stage.newest?.encoded.count ?? 0
+        stage.run("restart", "advance 2s")
+    }
+
+    @Test("an address that does not fit keeps no hand-over waiting")
+    func addressWithoutRoom() {
+        stage.run("founded n1 n2 n3")
+        fill()
+        stage.run("located n1 n3 10.0.0.33:7377", "unready n1", "advance 1s")
+        #expect(stage.leader == "n2" && stage.member("n3")?.learnedAddress == nil)
+    }
+
+    @Test("a full decree takes every change but new members, labels, addresses and announcements")
+    func fullDecree() {
+        stage.run("founded n1 n2-with-a-long-name n3")
+        fill()
+        stage.run("crash n1", "advance 4s")
+        #expect(stage.leader == "n2-with-a-long-name" && stage.member("n1")?.isUp == false)
+        stage.run("ask n3 pause 60s", "advance 1s", "ask n3 transfer n3", "advance 1s")
+        #expect(stage.newest?.pause != nil && stage.leader == "n3")
+        stage.run("ask n3 set n3 label=v", "advance 100ms", "ask n3 add n4", "advance 100ms")
+        #expect(stage.lines.count { $0.contains("the decree would be too long") } == 2)
+    }
+
+    @Test("a voter that has just died is not named as the leader")
+    func deadSuccessor() {
+        stage.run("founded n1 n2 n3 n4 n5", "advance 1s", "crash n2", "advance 500ms")
+        stage.run("ask n1 drain n1", "advance 100ms")
+        #expect(stage.leader == "n3")
+    }
+
+    @Test("`drain` counts no candidate that is down")
+    func deadCandidate() {
+        stage.run("founded n1 n2 n3 n4:witness n5:witness", "crash n3", "advance 3s")
+        stage.run("ask n1 drain n2", "advance 100ms")
+        #expect(stage.tells("only n1 could lead then") && stage.member("n2")?.isDrained == false)
+    }
+
+    @Test("rebuilt hosts get their places although they are many, and keep no new one out")
+    func manyRebuilt() {
+        (stage.limits.strangers, stage.limits.newNames) = (2, 2)
+        stage.limits.placeKept = .milliseconds(10_000)
+        let rebuilt = ["n4", "n5", "n6", "n7"]
+        stage.run("founded n1 n2 n3 " + rebuilt.map { "\($0):observer" }.joined(separator: " "))
+        stage.run("wipe n4 n5 n6 n7", "start n4 n5 n6 n7", "advance 6s")
+        stage.join("n8:observer")
+        #expect(stage.member("n8") != nil)
+        stage.run("advance 10s")
+        for name in rebuilt { #expect(stage.member(name)?.id == stage[name].member.id) }
+    }
+
+    @Test("a new leader does not restart the time for which a place is kept")
+    func placeKept() {
+        stage.limits.placeKept = .milliseconds(10_000)
+        stage.run("founded n1 n2 n3", "wipe n3", "start n3", "advance 10s")
+        #expect(stage.member("n3")?.id != stage["n3"].member.id)
+        stage.run("ask n1 transfer n2", "advance 5s")
+        #expect(stage.member("n3")?.id == stage["n3"].member.id)
+    }
+
+    @Test("a voter that is down does not keep the lease long")
+    func deadVoterTrip() {
+        stage.run("founded n1 n2 n3 lease=10s", "advance 5s", "pause n3", "advance 8s", "resume n3")
+        stage.run("advance 10ms", "crash n3", "ask n1 set lease=2s heartbeat=200ms", "advance 50s")
+        #expect(stage.tells("is too short for what was measured"))
+        stage.run("ask n1 set lease=2s heartbeat=200ms", "advance 1s")
+        #expect(stage.newest?.settings.leaseMilliseconds == 2000)
+    }
+
+    @Test("a recovery keeps the request for a vote, and no place for an old identity")
+    func recovery() throws {
+        stage.run("founded n1 n2 n3")
+        stage.join("n4")
+        stage.run("crash")
+        let record = stage["n1"].record
+        let root = try record.root(
+            keeping: ["n2", "n4"],
+            after: #require(record.decided),
+            random: 1
+        )
+        stage["n1"].record = record.recovered(by: Decree(root, digest: StoryDigest.self))
+        stage.run("wipe n2 n4", "start n1 n2 n4", "advance 10s")
+        #expect(stage.voters == ["n1", "n2", "n4"])
+    }
+
+    @Test("a command is carried out if it reaches a leader that is restarting")
+    func commandAtRestart() {
+        stage.run("founded n1 n2 n3", "leave n1 3s", "advance 100ms", "ask n2 drain n3")
+        stage.run("hold *>n1 promise", "start n1", "advance 200ms", "unhold", "advance 1s")
+        #expect(stage.member("n3")?.isDrained == true)
+    }
+
+    @Test("a host that had no lease carries out the same command when it leads again")
+    func commandAgain() {
+        stage.run("founded n1 n2 n3", "cut *>n1 ack", "advance 420ms", "ask n2 drain n3")
+        stage.run("advance 10ms", "heal", "advance 3s")
+        #expect(stage.leader == "n1" && stage.member("n3")?.isDrained == false)
+        stage.requests -= 1
+        stage.run("ask n2 drain n3", "advance 100ms")
+        #expect(stage.member("n3")?.isDrained == true)
+    }
+}
+
+@Suite("the list that a host publishes") struct CurrentListTests {
+    private let stage = Stage()
+
+    private func view(_ name: String) throws -> View {
+        try #require(stage[name].replica).view(at: stage[name].clock(stage.now))
+    }
+
+    private func left(_ name: String) throws -> Span {
+        try view(name).membersUntil - stage[name].clock(stage.now)
+    }
+
+    @Test(
+        "a list is current only while its slot is the leader's, on a leader too",
+        arguments: ["n1", "n3"]
+    )
+    func slowDisk(host: String) throws {
+        stage.run("founded n1 n2 n3 n4 n5", "advance 1s")
+        #expect(try left(host) > .zero)
+        stage.run("disk \(host) slow", "ask n1 drain n5", "advance 600ms")
+        #expect(try left(host) <= .zero && stage.standing(host) != .unsure)
+        stage.run("disk \(host) good", "advance 5ms")
+        #expect(try left(host) > .zero)
+    }
+
+    @Test("the grace of a restart keeps a list current for one lease")
+    func grace() throws {
+        stage.run("founded n1 n2 n3", "leave n1 3s", "advance 600ms")
+        #expect(try left("n2") <= .zero && stage.standing("n2") == .follower)
+    }
+
+    @Test("right after a failover no host counts the dead leader, and it is down in time")
+    func deadLeader() throws {
+        stage.run("founded n1 n2 n3", "ask n1 transfer n2", "advance 100ms", "ask n2 transfer n1")
+        stage.run("advance 100ms", "crash n1")
+        stage.run(until: stage.commonLeader == "n2")
+        #expect(try view("n2").reachable == 2 && view("n3").reachable == 2)
+        stage.run("advance 1800ms")
+        #expect(stage.member("n1")?.isUp == false)
+    }
+
+    @Test(
+        "a host that is not ready never counts as ready: not at its join, nor at a leader's restart"
+    )
+    func unready() {
+        stage.run(
+            "founded n1 n2 n3",
+            "spare n4:observer",
+            "hold n4>* hello",
+            "start n4",
+            "unready n4"
+        )
+        stage.run("drop n4>* hello", "unhold", "regreet n4")
+        func countsAsReady(on names: String...) -> Bool {
+            names.contains { name in
+                stage[name].page.decree?.state.member(named: "n4") != nil
+                    && stage[name].replica?.unreadyMembers.isEmpty == true
+            }
+        }
+        let end = stage.now + .milliseconds(1000)
+        stage.run(until: countsAsReady(on: "n1", "n2") || stage.now > end)
+        #expect(stage.member("n4") != nil && !countsAsReady(on: "n1", "n2"))
+        stage.run("cut n4>*", "restart n1", "advance 500ms")
+        #expect(!countsAsReady(on: "n2"))
+    }
+}

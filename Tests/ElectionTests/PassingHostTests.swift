@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+import Testing
+
+@testable import Election
+@testable import Scenarios
+
+extension Stage {
+    /// The newest state that any host has learned.
+    var newest: ClusterState? { decrees.values.max { $0.slot < $1.slot }?.state }
+    var voters: [String] { newest?.voters.map(\.name) ?? [] }
+
+    func member(_ name: String) -> Member? { newest?.member(named: name) }
+
+    func join(_ entries: String...) {
+        for entry in entries {
+            run("spare \(entry)", "start \(entry.prefix { $0 != ":" })", "advance 100ms")
+        }
+        run("advance 2s")
+    }
+
+    /// Moves the leadership between n1 and n2 once a second.
+    func takeTurns(seconds: Int) {
+        for _ in 0..<seconds {
+            run(leader == "n1" ? "ask n1 transfer n2" : "ask n2 transfer n1", "advance 1s")
+        }
+    }
+}
+
+/// A member is down after 2 s, and a passing one is forgotten 5 s later.
+@Suite("hosts that come and go") struct PassingHostTests {
+    private let stage = Stage()
+
+    @Test("passing hosts make three voters and an odd number, and never a larger majority")
+    func promotion() {
+        stage.run("founded n1")
+        stage.join("n2:passing", "n3:passing", "n4:passing", "n5:passing", "n6")
+        #expect(stage.voters == ["n1", "n2", "n3"])
+        stage.run("ask n1 set n4 role=voter", "advance 2s")
+        #expect(stage.voters == ["n1", "n2", "n3", "n4", "n6"], "the permanent host comes first")
+        stage.run("ask n1 remove n6", "advance 100ms")
+        #expect(stage.voters == ["n1", "n2", "n3", "n4", "n5"])
+    }
+
+    @Test("a vacated vote goes to a member that waits for that role, in the same decree")
+    func vacatedVote() {
+        stage.run("founded n1 n2 n3", "ask n1 set max-voters=3")
+        stage.join("n4:observer", "n5:witness", "n6")
+        stage.run("ask n1 remove n3", "advance 20ms")
+        #expect(stage.voters == ["n1", "n2", "n6"] && stage.newest?.cause == .removed)
+    }
+
+    @Test("a vacated vote stays vacant without auto-promote, or above max-voters")
+    func vacantVote() {
+        stage.run("founded n1 n2 n3 n4 n5", "ask n1 set auto-promote=no")
+        stage.join("n6")
+        stage.run("ask n1 remove n5", "advance 1s", "ask n1 set max-voters=3 auto-promote=yes")
+        stage.run("advance 1s", "ask n1 remove n4", "advance 1s")
+        #expect(stage.voters == ["n1", "n2", "n3"])
+    }
+
+    @Test("three passing voters are replaced one by one under new names, without a command")
+    func turnover() {
+        stage.run("founded n1:passing n2:passing n3:passing")
+        for (old, new) in [(1, 4), (2, 5), (3, 6)] {
+            stage.join("n\(new):passing")
+            stage.run("crash n\(old)", "advance 9s")
+        }
+        #expect(stage.newest?.members.map(\.id.name) == ["n4", "n5", "n6"])
+        #expect(stage.voters.count == 3 && stage.commonLeader != nil)
+    }
+
+    @Test("a permanent voter keeps its vote, and a passing one if only two would be left")
+    func kept() {
+        stage.run("founded n1 n2 n3 n4:passing n5", "crash n4 n5", "advance 30s")
+        #expect(stage.voters == ["n1", "n2", "n3", "n5"])
+        let small = Stage("founded n1 n2 n3:passing", "crash n3", "advance 30s")
+        #expect(small.voters == ["n1", "n2", "n3"])
+    }
+
+    @Test(
+        "no member is forgotten in a pause, if it is drained, or if hosts must be approved",
+        arguments: [
+            ("pause 60s", "resume"), ("drain n4", "undrain n4"),
+            ("set admission=approve", "set admission=open"),
+        ]
+    )
+    func atWork(begin: String, end: String) {
+        stage.run(
+            "founded n1 n2 n3 n4:observer:passing",
+            "ask n1 \(begin)",
+            "crash n4",
+            "advance 20s"
+        )
+        #expect(stage.member("n4")?.isUp == false)
+        stage.run("ask n1 \(end)", "advance 1s")
+        #expect(stage.member("n4") == nil)
+    }
+
+    @Test("a new leader continues the count until a member is down, and until it is forgotten")
+    func countContinues() {
+        stage.run("founded n1 n2 n3 n4:observer:passing", "crash n4")
+        stage.takeTurns(seconds: 5)
+        #expect(stage.member("n4")?.isUp == false)
+        stage.takeTurns(seconds: 6)
+        #expect(stage.member("n4") == nil)
+    }
+
+    @Test("a host is not forgotten early, and joins again with its key and its promises")
+    func returns() {
+        stage.run("founded n1 n2 n3 n4 n5:passing", "crash n5", "advance 6s")
+        let before = stage["n5"].record
+        #expect(stage.member("n5") != nil)
+        stage.run("advance 2s")
+        #expect(stage.member("n5") == nil)
+        stage.run("start n5", "advance 3s")
+        #expect(stage.member("n5")?.id == before.node && stage.voters.count == 5)
+        #expect(stage["n5"].record.promised >= before.promised && before.promised > .zero)
+    }
+
+    @Test("a host that runs, cut off, is forgotten and returns")
+    func cutOff() {
+        stage.run("founded n1 n2 n3 n4:observer:passing", "cut n4>*", "advance 8s")
+        #expect(stage.member("n4") == nil)
+        stage.run("heal", "advance 2s")
+        #expect(stage.member("n4")?.isUp == true)
+    }
+
+    @Test("`remove` is final for a passing host only while it runs")
+    func removed() {
+        stage.run("founded n1 n2 n3 n4:observer:passing n5:observer:passing")
+        stage.run(
+            "ask n1 remove n4",
+            "advance 100ms",
+            "crash n5",
+            "ask n1 remove n5",
+            "advance 100ms"
+        )
+        stage.run("start n5", "advance 2s")
+        #expect(stage.tells("n4 removed from the cluster") && stage.member("n4") == nil)
+        #expect(stage.member("n5")?.isUp == true)
+    }
+
+    @Test("a clean stop is known at once, and is no flap")
+    func cleanStop() throws {
+        stage.run("founded n1 n2 n3")
+        for _ in 0..<4 {
+            stage.run("stop n3", "advance 20ms")
+            #expect(
+                try #require(stage["n1"].replica).view(at: stage["n1"].clock(stage.now)).reachable
+                    == 2
+            )
+            stage.run("advance 130ms")
+            #expect(stage.member("n3")?.isUp == false && stage.newest?.askedBy == "n3")
+            stage.run("start n3", "advance 400ms")
+            #expect(stage.member("n3")?.isUp == true)
+        }
+    }
+
+    @Test("a late ack of a run that has stopped does not bring its member up")
+    func lateAck() {
+        stage.run("founded n1 n2 n3", "hold n3>n1 ack", "advance 200ms", "stop n3", "advance 10ms")
+        stage.run("deliver n3>n1 ack", "advance 500ms")
+        #expect(stage.member("n3")?.isUp == false)
+    }
+
+    @Test("a leader that stops is marked as down by its successor")
+    func leaderStops() {
+        stage.run("founded n1 n2 n3", "stop n1", "advance 300ms")
+        #expect(stage.leader == "n2" && stage.member("n1")?.isUp == false)
+    }
+
+    @Test(
+        "a rebuilt passing host gets its place at once, with its own labels and the other old ones"
+    )
+    func rebuilt() {
+        stage.run("founded n1 n2 n3", "spare n4:observer:passing")
+        stage["n4"].member.labels += [
+            Label(key: "web", value: "old"), Label(key: "rack", value: "7"),
+        ]
+        stage.run("start n4", "advance 1s", "wipe n4")
+        stage["n4"].member.labels = [Label(key: "web", value: "new")]
+        stage.run("start n4", "advance 6s")
+        #expect(stage.newest?.cause == .replaced)
+        #expect(stage.member("n4")?.labels.map(\.text) == ["web=new", "rack=7"])
+    }
+}
