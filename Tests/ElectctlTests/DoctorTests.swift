@@ -222,9 +222,9 @@ struct DoctorTests {
     }
 
     @Test("a label that the cluster does not have is remarked, and one that only it has is not")
-    func labels() {
-        var (status, file) = (FakeElectd.Samples.status(), Configuration())
-        (file.nodeName, file.clusterName) = (status.selfName, status.cluster)
+    func labels() throws {
+        var status = FakeElectd.Samples.status()
+        var file = try Configuration(text: "[Cluster]\nName=prod-db", hostName: "db1")
         status.members[0].labels = Labels([
             .init(key: "web", value: "old"), .init(key: "rack", value: "7"),
         ])

@@ -16,7 +16,12 @@ extension ProcessTests {
 
         @Test("a cluster grows from one host to three and five, and shrinks back to one")
         func growAndShrink() throws {
-            let cluster = try Cluster(["n1", "n2", "n3", "n4", "n5"], founders: 1)
+            // The test counts epochs, so no pause of a loaded machine may outlast the lease.
+            let cluster = try Cluster(
+                ["n1", "n2", "n3", "n4", "n5"],
+                founders: 1,
+                election: "Lease=2s\nHeartbeat=100ms"
+            )
             let first = try cluster.startAll()
             let n1 = try cluster["n1"]
             let reader = LeaseWatch(cluster.hosts.map(\.page))
