@@ -131,9 +131,31 @@ def readiness_among_old_hosts():
                 raise Failed("a host cannot read the messages of the other release")
 
 
+def passing_host_among_old_hosts():
+    """hosts of both releases lead in turn while a passing one stops and returns"""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+        unpack("176cabd3", pathlib.Path(name))
+        with Cluster(name, election="Lease=2s") as cluster:
+            old, new, passing = cluster.hosts
+            new.programs = passing.programs = pathlib.Path(PROGRAMS)
+            cluster.start()
+            does(new, "set", passing.name, "label=electd.forget-after=1s")
+            for leader in (old, new):
+                eventually("the transfer", lambda: new.electctl("transfer", "--to", leader.name)[0] == 0)
+                epoch = cluster.agreed().page().epoch
+                passing.send(signal.SIGTERM)
+                passing.ended()
+                eventually("it is down", lambda: not old.status()["members"][2]["up"])
+                passing.start()
+                eventually("it is up", lambda: old.status()["members"][2]["up"])
+                expect(cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal)
+            expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
+
+
 CASES = [
     back_to_each_earlier_release,
     voters_of_an_earlier_release,
     commands_during_an_upgrade,
     readiness_among_old_hosts,
+    passing_host_among_old_hosts,
 ]

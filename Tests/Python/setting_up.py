@@ -107,6 +107,24 @@ def three_commands_make_a_cluster():
         assert run(first, "join", token).stderr.endswith("n1 is a voter of prod: 1 of 3 hosts may fail\n")
 
 
+def a_passing_observer_comes_and_goes():
+    """a passing observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
+    with new_hosts() as (first, second, _):
+        token = set_up(first, "create prod").stdout
+        assert "MaxVoters=5" in first.configuration.read_text()
+        run(second, "join --observer --witness", token, 2)
+        said = set_up(second, "join --observer --forget-after 1s", token).stderr
+        assert "n2 is an observer" in said, said
+        assert "waits_for" not in first.status()["members"][1]
+        refused(second, "join --forget-after 1h", token, "label=electd.forget-after=1h")
+        second.send(signal.SIGTERM)
+        second.ended()
+        eventually("n2 is forgotten", lambda: "n2 forgotten" in first.electctl("history")[1])
+        assert "n2 stopped" in first.electctl("history")[1]
+        start(second)
+        eventually("n2 is back", lambda: [member["up"] for member in first.status()["members"]] == [True, True])
+
+
 def nothing_is_overwritten():
     """another cluster, name, role or address is refused, and so is founding again after a lost disk"""
     with new_hosts() as (first, second, third):
@@ -223,6 +241,7 @@ def join_is_killed_at_every_step():
 
 CASES = [
     three_commands_make_a_cluster,
+    a_passing_observer_comes_and_goes,
     nothing_is_overwritten,
     a_floating_address_is_not_the_hosts,
     token_is_pasted,
