@@ -137,7 +137,7 @@ struct WorldOptions: ParsableArguments {
         help: """
             calm: no faults; swarm: a random part of the faults; storm: all of them; session: over \
             real sessions; clones: copied disks must be noticed; slewed: clocks that are slewed; \
-            ready: readiness changes; far: \
+            ready: readiness changes; passing: hosts come and go; far: \
             slow disks and far hosts; canary: hosts forget promises, so seeds must fail.
             """
     )
