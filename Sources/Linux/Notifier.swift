@@ -83,6 +83,15 @@ public final class Notifier {
         return limit != nil
     }
 
+    /// Reports readiness for a service that exits at once, and waits up to two seconds for the
+    /// manager. It cannot assign a message to a service after the sender has exited.
+    public func finishOnlyTurn() {
+        finishTurn()
+        // When the manager has taken this second message, it has handled the first.
+        guard say("STATUS=nothing to do") else { return }
+        for _ in 0..<200 where manager?.hasUnreadMessages == true { sleep(for: .milliseconds(10)) }
+    }
+
     /// The next turn reports that the service is ready again.
     public func sayReloading(at monotonicMicroseconds: UInt64) {
         say("RELOADING=1", "MONOTONIC_USEC=\(monotonicMicroseconds)")
@@ -117,6 +126,11 @@ private struct ManagerSocket {
         let kind = SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
         descriptor = socket(AF_UNIX, Int32(kind), 0)
         if descriptor < 0 { return nil }
+    }
+
+    var hasUnreadMessages: Bool {
+        var count: Int32 = 0
+        return unsafe ioctl(descriptor, UInt(TIOCOUTQ), &count) == 0 && count > 0
     }
 
     func send(_ text: String) -> Bool {

@@ -31,7 +31,7 @@ package struct Checker {
     package func run(_ configuration: Configuration) throws(Failure) {
         let settings = configuration.ready
         guard !settings.checks.isEmpty else {
-            notifier.finishTurn()
+            notifier.finishOnlyTurn()
             return log("nothing to check: [Ready] has no Unit=, Link= or Command=")
         }
         let user = try Self.user(by: settings)
