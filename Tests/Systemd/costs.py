@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the installation of README's "Use it", with one `Unit=` check, on three machines. Needs root, and `make deb`.
+"""Measures the installation of README's "Use it", with one `Unit=` check. Needs root, and `make deb`.
 
     python3 Tests/Systemd/costs.py [SECONDS [PACKAGE...]]
 

@@ -99,15 +99,15 @@ def on_its_own_kernel(machine):
 
 def trial():
     first, *others = fleet.machines
-    fleet.ready().run("electctl", "set", "lease=10s", "heartbeat=1s", check=True)
+    if fleet.ready() is first:
+        fleet.transfer(others[0])
+    first.run("electctl", "set", "lease=10s", "heartbeat=1s", check=True)
     for machine in fleet.machines:
         machine.write(ticks.PROGRAM, ticks.SCRIPT)
         job = ticks.unit("ticking", "WantedBy=electd-leader.target", stop=600 if machine is first else 0)
         machine.write("/etc/systemd/system/ticking.service", job)
         machine.run("systemctl", "disable", "--now", "job", check=True)
-        machine.run("systemctl", "enable", *(["--now"] if machine is not first else []), "ticking", check=True)
-    if fleet.agreed() is first:
-        fleet.transfer(others[0])
+        machine.run("systemctl", "enable", "--now", "ticking", check=True)
 
     with on_its_own_kernel(first) as (guest, disk):
 
@@ -133,7 +133,7 @@ def trial():
         disk.send_signal(signal.SIGCONT)
         time.sleep(5)
         ended, began = (guest.last_tick - cut) / 1e9, (successor.begin - cut) / 1e9
-        print(f"after the cut, the job ran in the guest until {ended:.2f} s, and on {successor.host} from {began:.2f} s")
+        print(f"after the cut, the first job ran until {ended:.2f} s, and the next from {began:.2f} s")
         expect(ended > 3, "the job has stopped before its lease did, so the trial shows nothing")
         expect(ended < began, "the job has run on two hosts")
 

@@ -2,11 +2,8 @@
 """What all services have in common: one program file, readiness, and a watchdog that does no harm."""
 
 import contextlib
-import os
-import signal
-import subprocess
-import threading
 import time
+from subprocess import DEVNULL, PIPE, Popen
 
 from address_cases import UNIT as ADDRESS
 from address_cases import address, there_alone
@@ -29,6 +26,20 @@ RELEASED = {
     "electd-address@.service": "/usr/bin/electctl hold-address --interface ${INTERFACE} %I",
 }
 SLOW_UMOUNT = "#!/usr/bin/perl\nsleep 4; exec '/usr/bin/umount.real', @ARGV;\n"
+# Stands in front of the socket of systemd, and delays its answers.
+SLOW_SOCKET = r"""
+use IO::Socket::UNIX;
+rename '/run/systemd/private', '/run/systemd/fast';
+my $listener = IO::Socket::UNIX->new(Local => '/run/systemd/private', Listen => 9);
+while (my $client = $listener->accept) {
+    next if fork;
+    my $manager = IO::Socket::UNIX->new('/run/systemd/fast');
+    my ($from, $to, $delay) = fork() ? ($client, $manager, 0) : ($manager, $client, 0.3);
+    while (sysread $from, my $bytes, 1 << 20) { select undef, undef, undef, $delay; syswrite $to, $bytes }
+    shutdown $to, 2;
+    exit;
+}
+"""
 
 
 def main_process(machine, unit):
@@ -142,14 +153,14 @@ def announcements_continue():
 
 
 def stuck_process_is_named():
-    """if a job waits for a disk that hangs, a refused transfer and the doctor name its process, and the host leads on"""
+    """if a job waits for a hung disk, a refused transfer and the doctor name its process, and the host leads on"""
     fleet.ready()
     with configured("[Node]\nHoldLimit=6s\n") as leader, Disk(leader.directory / "hung") as disk:
         unit = "/etc/systemd/system/writer.service"
         text = "[Service]\nExecStart=sh -c 'while sleep 0.1; do touch /proc/$(cat /run/cwd)/cwd/file; done'\n"
         # The machine reaches the disk through the working directory of a process that has entered it.
         words = ["nsenter", "-t", str(leader.pid()), "-p", "-m", f"--wd={disk.path}", "sh", "-c"]
-        with subprocess.Popen([*words, "echo $$ >/run/cwd; exec cat"], stdin=subprocess.PIPE):
+        with Popen([*words, "echo $$ >/run/cwd; exec cat"], stdin=PIPE, stderr=DEVNULL):
             try:
                 leader.write(unit, f"{text}[Install]\nWantedBy=electd-leader.target\n")
                 everywhere("systemctl enable --now writer", [leader])
@@ -183,27 +194,17 @@ def unmount_is_spared():
 
 
 def slow_systemd():
-    """the job starts on a host whose systemd takes half a second for each answer"""
+    """the job starts on a host whose systemd takes a third of a second for each answer"""
     taker = fleet.others(fleet.ready())[0]
-    is_done = threading.Event()
-
-    def starve(process):
-        while not is_done.wait(0.01):
-            os.kill(process, signal.SIGSTOP)
-            time.sleep(0.5)
-            os.kill(process, signal.SIGCONT)
-
-    everywhere("systemctl stop electd-switch", [taker])
     lines = fleet.job_lines(taker)
-    thread = threading.Thread(target=starve, args=[taker.pid()])
-    thread.start()
+    taker.write("/root/slow", SLOW_SOCKET)
+    everywhere("systemd-run -q -u slow perl /root/slow; until [ -S /run/systemd/fast ]; do :; done; sleep 1", [taker])
     try:
-        everywhere("systemctl start electd-switch", [taker])
+        everywhere("systemctl restart electd-switch", [taker])
         fleet.transfer(taker)
-        eventually("the job starts", lambda: time.sleep(0.1) or fleet.job_lines(taker) != lines, within=40)
+        eventually("the job starts", lambda: time.sleep(0.1) or fleet.job_lines(taker) != lines, within=120)
     finally:
-        is_done.set()
-        thread.join()
+        everywhere("mv /run/systemd/fast /run/systemd/private; systemctl stop slow", [taker])
 
 
 CASES = [
