@@ -91,8 +91,8 @@ struct ElectdHTTP: AsyncParsableCommand {
         while true {
             notifier.finishTurn()
             guard notifier.due != .never else { return }
-            let pause = notifier.due - Instant.now()
-            try await loop.scheduleTask(in: .nanoseconds(pause.nanoseconds)) {}.futureResult.get()
+            let pause = notifier.due.nanoseconds - Instant.now().nanoseconds
+            try await loop.scheduleTask(in: .nanoseconds(pause)) {}.futureResult.get()
         }
     }
 
