@@ -16,9 +16,10 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
-from fleet import fleet
+from fleet import fleet, status
+from hosts import eventually
 from network_watch import Answers
-from ready_cases import all_ready, everywhere
+from ready_cases import everywhere
 from setup_cases import follow_readme, fresh_hosts, serves
 
 KEEPALIVED = """vrrp_script check {
@@ -60,8 +61,19 @@ def sent():
     return [sum(int(table.split("eth0:")[1].split()[column]) for table in tables) for column in (8, 9)]
 
 
+def leading():
+    """Waits until all hosts are up and ready, and returns the leader."""
+
+    def look():
+        found = {machine: status(machine) for machine in fleet.machines}
+        if all(one["role"] != "unsure" and not one.get("unready") for one in found.values()):
+            return next((machine for machine, one in found.items() if one["role"] == "leader"), None)
+
+    return eventually("a leader", look)
+
+
 def idle(span):
-    leader = all_ready()
+    leader = leading()
     hosts = {"leader": leader, "follower": fleet.others(leader)[0]}
     time.sleep(10)
     before, traffic = {role: usage(machine) for role, machine in hosts.items()}, sent()
@@ -78,7 +90,7 @@ def idle(span):
 
 def gap(is_cut):
     """For how long a client gets no answer from the address, at a hand-over or after a cut cable."""
-    leader = all_ready()
+    leader = leading()
     with Answers(fleet.client, "10.0.0.100") as answers:
         time.sleep(1)
         since = time.time()
