@@ -122,7 +122,7 @@ final class Node {
 
     func takeAddresses() {
         for failure in network.takeAnswers(at: .now()) { warn(failure) }
-        guard let bytes = network.takeAnswersToStore() else { return }
+        guard let bytes = network.book.takeFile() else { return }
         let path = state.directory.path
         // A sync would delay the next record, and a lost file costs only a lookup.
         writer.doAside { () throws(SystemError) in
@@ -149,7 +149,11 @@ final class Node {
                         + "'electctl status' names no host without the new one"
                 )
             case .lost(let error) where error.subject.contains(AddressBook.fileName):
-                warn("\(error): cannot store the addresses of names; a restart needs a name server")
+                if network.book.loseFile(at: now) {
+                    warn(
+                        "\(error): cannot store the addresses of names; a restart needs a name server"
+                    )
+                }
             case .lost(let error):
                 if reporter.history.lose() {
                     warn("\(error): cannot write the history; everything else keeps running")
@@ -167,6 +171,7 @@ final class Node {
                 noteAddress(of: node, source, at: now)
                 checkName(of: node, at: source, at: now)
                 receive(bytes, from: node, over: session, at: now)
+            case .arriving(let session): step(.arriving(NodeID(session.peer)), at: now)
             case .established(let session, let source):
                 checkName(of: NodeID(session.peer), at: source, at: now)
                 connected(session.peer, at: now)

@@ -10,6 +10,8 @@ public enum Input: Sendable {
     /// The session has authenticated the node (R2, identity). `session` is the time when
     /// its handshake began.
     case received(Message, from: NodeID, session: Instant)
+    /// A part of a long message of this node has arrived.
+    case arriving(NodeID)
     case stored(RecordID)
     /// A write or a sync has failed. It is never repeated: this run ends (R4).
     case storageFailed
@@ -136,6 +138,8 @@ public struct Envelope: Hashable, Sendable {
     public var attempt: Int
     /// Whether the receiver has been silent for long.
     public var isInDoubt = false
+    /// Whether this copy must not be held back, although the receiver is silent or has had others.
+    public var isUrgent = false
     public var message: Message
 
     public init(to: NodeID, number: UInt64, attempt: Int = 0, message: Message) {

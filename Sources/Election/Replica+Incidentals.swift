@@ -30,5 +30,7 @@ extension Replica {
 }
 
 extension Envelope {
-    mutating func forgetIncidentals() { (number, attempt, isInDoubt) = (0, 0, false) }
+    mutating func forgetIncidentals() {
+        (number, attempt, isInDoubt, isUrgent) = (0, 0, false, false)
+    }
 }

@@ -20,6 +20,7 @@ extension Replica {
             return
         }
         let (newest, quiet) = (learner.slot, quietOfCopies)
+        let hasMissedDecree = message.slot < newest && hasMissedHeartbeats(node, at: now)
         withPeer(node) { peer in
             peer.copies.heard(over: session, quiet: quiet, at: now)
             peer.heard(showing: message.slot, newest: newest, at: now)
@@ -34,8 +35,17 @@ extension Replica {
         }
         if message.body.isAnswer { withPeer(node) { $0.replied(at: now) } }
         // This comes after the message, because a Decided may just have closed the gap.
+        if hasMissedDecree, let decided = learner.decided, decided.isLong {
+            ask(node, .decided, .decided(decided), isUrgent: true, at: now)
+        }
         if message.slot < learner.slot { offerDecree(to: node, at: now) }
         if message.slot > learner.slot { pull(from: node, at: now) }
+    }
+
+    /// Whether a voter has been away. Its grant may be needed soon, and it gives none before it has
+    /// the newest decree.
+    private func hasMissedHeartbeats(_ node: NodeID, at now: Instant) -> Bool {
+        heartbeats && isElector(node) && !isHeard(node, within: settings.heartbeat * 2, at: now)
     }
 
     /// Sends the newest decree to a node that lags, even if it is not a member. If the node has
@@ -43,6 +53,7 @@ extension Replica {
     mutating func offerDecree(to node: NodeID, at now: Instant) {
         let interval = settings.heartbeat
         guard let decided = learner.decided, !isAsking(node, .decided),
+            !(decided.isLong && isServedByLeader(node, at: now)),
             withPeer(node, { $0.wants(decided.slot, within: interval, at: now) })
         else { return }
         let isBehind = (peer(node)?.shownSlot ?? 0) < decided.slot
@@ -51,6 +62,13 @@ extension Replica {
         } else {
             send(to: node, .decided(decided))
         }
+    }
+
+    /// Whether the node gets the decree from the leader. Long copies from all followers would crowd
+    /// out its heartbeats (hazard 12).
+    private func isServedByLeader(_ node: NodeID, at now: Instant) -> Bool {
+        guard let heard = heardLeader(at: now), heard.leader != node else { return false }
+        return heard.slot == learner.slot && peer(node)?.isHeardByLeader ?? false
     }
 
     /// Asks a node for its newer decree. Any message that shows this host's slot would do. This one
@@ -122,10 +140,12 @@ extension Replica {
         _ kind: Wanted.Kind,
         _ body: Message.Body,
         after: RecordID? = nil,
+        isUrgent: Bool = false,
         at now: Instant
     ) {
         if node == me { return send(to: me, body, after: after) }
-        let envelope = envelope(to: node, body, isInDoubt: isSilent(node, at: now))
+        var envelope = envelope(to: node, body, isInDoubt: isSilent(node, at: now))
+        envelope.isUrgent = isUrgent
         outgoing.post(envelope, from: me, after: after, &recordState)
         let sync = recordState.syncTime
         withPeer(node) { $0.requests.ask(kind, envelope, after: after, sync: sync, at: now) }

@@ -54,6 +54,7 @@ struct Retransmission: Hashable, Sendable {
         var late: [Envelope] = []
         for at in wanted.indices where wanted[at].due <= now {
             wanted[at].envelope.attempt += 1
+            wanted[at].envelope.isUrgent = false
             wanted[at].due = now + timeout(of: wanted[at].kind, sync)
             late.append(wanted[at].envelope)
         }

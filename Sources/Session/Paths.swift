@@ -6,12 +6,11 @@ import ElectTypes
 ///
 /// An address is *silent* if it has been sent datagrams for a lease, at least two seconds, and none
 /// has come from it. A silent address may still receive, so it gets three messages a lease, at least
-/// one a second. There are three exceptions:
+/// one a second. There are two exceptions:
 ///
 /// - The peer has just stopped answering at its other addresses. The silent network may be back.
-/// - The peer answers elsewhere, and has never sent from this address. Behind a NAT, it may still be
-///   the only one at which the peer receives.
-/// - The peer answers elsewhere, and asks again at once. The last reply has not arrived.
+/// - The peer answers elsewhere, and asks again at once. The last reply has not arrived: behind a
+///   NAT, the silent address may be the only one at which the peer receives.
 ///
 /// Handshakes are not limited here, so a peer that returns is found within half a second.
 struct Paths: Sendable {
@@ -57,14 +56,12 @@ struct Paths: Sendable {
         let pause = lease > .zero ? min(lease / 3, Self.longestPause) : Self.longestPause
         // Regular heartbeats are usually a tenth of the lease apart, or more.
         let isRepeated = now - chosenAt < lease / 12
-        let waited = unansweredSince.map { now - $0 }
+        let isException = unansweredSince.map { now - $0 <= patience } ?? isRepeated
         (unansweredSince, chosenAt) = (unansweredSince ?? now, now)
         var chosen: [SocketAddress] = []
         for at in paths.indices {
             let since = paths[at].unansweredSince ?? now
             paths[at].unansweredSince = since
-            let isException =
-                waited.map { $0 <= patience } ?? (isRepeated || !paths[at].hasAnswered)
             guard now - since <= patience || isException || now - paths[at].usedAt >= pause
             else { continue }
             paths[at].usedAt = now

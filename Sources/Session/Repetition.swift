@@ -12,7 +12,8 @@ import Paxos
 //     repetition 1    | | | | | | | |                 a fragment every 2 ms
 //     repetition 2    |   |   |   |   |   |   |   |   every 4 ms, and so on up to 64 ms
 //
-// While a repetition is under way, requests for another one are ignored.
+// While a repetition is under way, requests for another one are ignored. An outage slows the repetitions
+// too. Only the owner can recognize one, and may then have one more copy sent at once.
 
 /// A message of many fragments that was sent to a peer lately.
 struct LongMessage: Sendable {
@@ -22,6 +23,7 @@ struct LongMessage: Sendable {
     let number: UInt64
     private(set) var askedAt: Instant
     private var repetitions = 0
+    private var wasHurried = false
     /// The next fragment, and how many are left of this repetition.
     private var place = 0
     private var left = 0
@@ -55,6 +57,12 @@ struct LongMessage: Sendable {
         guard !isUnderWay else { return }
         // Each repetition begins one fragment later, in case a link drops every second datagram.
         (place, left, due) = (place + 1, count, now)
+    }
+
+    /// Returns whether a whole copy may leave at once. A narrow link gets only one such copy.
+    mutating func hurry() -> Bool {
+        defer { wasHurried = true }
+        return !wasHurried
     }
 
     /// Returns the next fragment.

@@ -124,32 +124,38 @@ public struct Sessions: Sendable {
     ///   - number: the number of an earlier attempt to send the same bytes, so that the peer can
     ///     complete it. It can be used for several peers.
     ///   - endpoint: the only address for the first copy, even if it is silent.
+    ///   - isUrgent: whether silent addresses get it too. A long message that was sent before
+    ///     leaves at once, the first time that it is urgent again.
     public mutating func seal(
         _ message: [UInt8],
         number: UInt64? = nil,
         to peer: PublicKey,
         only endpoint: SocketAddress? = nil,
+        isUrgent: Bool = false,
         at now: Instant
     ) -> Sealed {
         precondition(
             (1...Self.messageBytesMax).contains(message.count),
             "a message of \(message.count) bytes"
         )
-        let number = number ?? takeNumber()
+        var number = number ?? takeNumber()
         guard let known = position(of: peer), !peers[known].sessions.isEmpty else {
             return Sealed(number: number, outgoing: [])
         }
-        let isWhole = message.count <= Self.wholeBytesMax
         if let at = recognize(message, number: number, to: peer, at: now) {
-            longMessages[at].ask(at: now)
-            let number = longMessages[at].number
-            return Sealed(number: number, outgoing: continueRepetitions(at: now))
+            number = longMessages[at].number
+            guard isUrgent, longMessages[at].hurry() else {
+                longMessages[at].ask(at: now)
+                return Sealed(number: number, outgoing: continueRepetitions(at: now))
+            }
         }
+        let isWhole = message.count <= Self.wholeBytesMax
         let parts = isWhole ? [message] : Fragment.split(message, number: number)
         let kind = isWhole ? DatagramKind.whole : .fragment
+        let targets = endpoint.map { [$0] } ?? (isUrgent ? peers[known].targets : nil)
         return Sealed(
             number: number,
-            outgoing: seal(parts, as: kind, to: peer, only: endpoint, at: now)
+            outgoing: seal(parts, as: kind, to: peer, targets: targets, at: now)
         )
     }
 
@@ -157,11 +163,11 @@ public struct Sessions: Sendable {
         _ plaintexts: [[UInt8]],
         as kind: DatagramKind,
         to peer: PublicKey,
-        only endpoint: SocketAddress? = nil,
+        targets: [SocketAddress]? = nil,
         at now: Instant
     ) -> [Outgoing] {
         guard let known = position(of: peer), !peers[known].sessions.isEmpty else { return [] }
-        let targets = endpoint.map { [$0] } ?? peers[known].paths.choose(lease: lease, at: now)
+        let targets = targets ?? peers[known].paths.choose(lease: lease, at: now)
         guard !targets.isEmpty else { return [] }
         let replyOn = peers[known].replyOn.take().flatMap { place(ofSession: $0)?.session }
         let chosen = replyOn ?? peers[known].sessions.count - 1
@@ -263,6 +269,9 @@ public struct EstablishedSession: Sendable, Hashable {
 public enum SessionEvent: Sendable, Hashable {
     /// A decrypted message. It may arrive twice, if the peer did not receive the reply.
     case message([UInt8], over: EstablishedSession, from: SocketAddress)
+
+    /// A fragment of a message that is not complete yet.
+    case arriving(over: EstablishedSession)
 
     /// The owner must send its Hello *at once*, in either role: the peer may not know the session
     /// before it receives a datagram.

@@ -232,6 +232,9 @@ struct AddressBookTests {
         _ = next.answer(question.id, .success([address(3)]), at: now)
         #expect(next.addresses(of: "db1:7377") == [address(3)])
         #expect(next.takeFile() == Array("db1:7377 10.0.0.3\n".utf8))
+        let warnings = [next.loseFile(at: now), next.loseFile(at: now)]
+        #expect(warnings == [true, false])
+        #expect(next.takeFile() != nil, "a failed write is repeated")
     }
 
     @Test("damaged lines of the stored answers are ignored, and so is a line that was cut short")

@@ -3,6 +3,7 @@
 import Control
 import Election
 import Paxos
+import State
 import Testing
 import Wire
 
@@ -37,6 +38,27 @@ struct PeerMeasurementsTests {
         }
         #expect(rounds == [1000, 1250, 1500, 1750, 2000, 2250])
         #expect(soundings.deadline == nil)
+    }
+
+    @Test(
+        "of the addresses of a name, one that has died is named, and one that never worked is not"
+    )
+    func addressesOfAName() throws {
+        let addresses = (1...3).map { SocketAddress(ipv4: (10, 0, $0, 2), port: 7377) }
+        let member = Election.Member(id: Samples.db2, addresses: ["db2:7377"])
+        var probes = AddressProbes()
+        probes.begin([member]) { _ in addresses }
+        for sent in probes.probes(at: at(1)) where sent.address == addresses[0] {
+            let read = try Message.decode(sent.bytes, spoken: 1...1, digest: SHA256Digest.self)
+            guard case .probe(let probe) = read else { continue }
+            let reply = ProbeReply(sentAt: probe.sentAt, clock: .zero, release: "", trips: [])
+            _ = probes.take(reply, from: member.id)
+        }
+        let both = probes.results(for: member) { $0 != addresses[2] }
+        #expect(both.map(\.address) == ["10.0.1.2:7377", "10.0.2.2:7377"])
+        #expect(both.map(\.answers) == [true, false])
+        let one = probes.results(for: member) { $0 == addresses[0] }
+        #expect(one.map(\.address) == ["db2:7377"] && one.map(\.answers) == [true])
     }
 
     @Test("a host that was asked to measure does so for a while and asks no other host")

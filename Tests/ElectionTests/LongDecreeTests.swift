@@ -50,6 +50,29 @@ import Testing
         return Decree(state, digest: ToyDigest.self)
     }
 
+    @Test("a voter that returns without the decree gets an urgent copy, and then ordinary ones")
+    func returns() {
+        let away = ThreeVoters.n3
+        var leader = ThreeVoters.candidate(Self.decree(ofBytes: 20_000, cluster: nil)) {
+            node,
+            body in
+            node == away ? nil : ThreeVoters.willing(node, body)
+        }
+        leader.pass(.seconds(3))
+        #expect(leader.answer.standing == .leader)
+        let before = leader.sent.count
+        for _ in 0..<3 {
+            let refusal = Refusal(ballot: .zero, promised: .zero, freeIn: .zero, reason: .behind)
+            leader.hear(.refuse(refusal), slot: 5, from: away)
+            leader.pass(.milliseconds(100))
+        }
+        let copies = leader.sent[before...].filter {
+            if case .decided = $0.message.body { $0.to == away } else { false }
+        }
+        #expect(copies.count > 1)
+        #expect(copies.map(\.isUrgent) == copies.indices.map { $0 == 0 })
+    }
+
     @Test("a candidate whose own decree is too long takes a ballot, and does not lead")
     func candidate() {
         let decree = Self.decree(ofBytes: Decree.lengthLimit - 5, cluster: nil)

@@ -326,6 +326,20 @@ def firewalls_forget(setting: Setting) -> None:
             time.sleep(lease_of(cluster.hosts[0]) / 1000)
 
 
+def mute_member(setting: Setting) -> None:
+    """a member that receives but cannot send learns each decree, and follows the leader"""
+    with hosts(setting, 3) as (network, cluster):
+        leader, mute = lead_from_first(cluster), cluster.hosts[2]
+        if not setting.is_control:
+            network.filter(2, "output", "udp sport 7377 drop")
+            wait_for(leader, "it is down", lambda members: not members[2]["up"])
+        for priority in range(90, 95):
+            ask(leader, "set", mute.name, f"priority={priority}")
+            slot = leader.status()["decree"]
+            eventually("it has the decree", lambda slot=slot: mute.status()["decree"] >= slot, within=5)
+        cluster.agreed()
+
+
 def foreign_address(setting: Setting) -> None:
     """with ip_nonlocal_bind, the doctor does not take an address behind a NAT for one of this host"""
     with hosts(setting, 1) as (network, cluster):
@@ -349,6 +363,7 @@ TRIALS: list[Callable[[Setting], None]] = [
     busy_uplink,
     small_mtu_is_named,
     firewalls_forget,
+    mute_member,
     foreign_address,
 ]
 

@@ -75,6 +75,16 @@ struct RepetitionTests {
         #expect(network.recorded.count == before + 60)
     }
 
+    @Test("an urgent repetition leaves at once, but only one")
+    mutating func urgent() {
+        let (beta, now) = (network.hosts[1].key, network.now)
+        let copies = (0..<3).map { _ in
+            network.hosts[0].sessions.seal(message, to: beta, isUrgent: true, at: now)
+        }
+        #expect(copies.map(\.outgoing.count) == [20, 20, 1])
+        #expect(Set(copies.map(\.number)).count == 1)
+    }
+
     @Test("repetitions to several peers share the pace")
     func shared() {
         var network = SessionNetwork("alpha", "beta", "gamma")

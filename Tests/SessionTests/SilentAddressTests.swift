@@ -80,9 +80,19 @@ struct SilentAddressTests {
         #expect(counts == [2, 1])
     }
 
-    @Test("an address that only receives, as behind a NAT, gets everything")
+    @Test("a network that is dead from the start gets one message a second too")
     mutating func neverSource() {
-        #expect(beat(100, alive: [first]) == [100, 100])
+        _ = beat(21, alive: [first])
+        #expect(beat(100, alive: [first]) == [100, 10])
+    }
+
+    @Test("an urgent message also goes to silent addresses")
+    mutating func urgent() {
+        _ = beat(35, alive: [])
+        let (beta, now) = (network.hosts[1].key, network.now)
+        #expect(network.hosts[0].sessions.seal([1], to: beta, at: now).outgoing.isEmpty)
+        let sealed = network.hosts[0].sessions.seal([1], to: beta, isUrgent: true, at: now)
+        #expect(sealed.outgoing.map(\.endpoint) == [first, second])
     }
 
     @Test("an old message without an answer does not delay the next election")

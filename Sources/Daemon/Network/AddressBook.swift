@@ -34,6 +34,8 @@ struct AddressBook {
     private var entries: [Entry] = []
     /// The answers of the file, by name.
     private var stored: [String: [SocketAddress]] = [:]
+    private var isFileLost = false
+    private var quietUntil = Instant.zero
     private var nextID: UInt64 = 1
     /// When to call `search`; nil if there has never been a name.
     private(set) var searchAt: Instant?
@@ -66,14 +68,23 @@ struct AddressBook {
         let answers = entries.filter(\.isName).map { entry in
             (text: entry.text, found: entry.found.filter { $0.scope == 0 })
         }
-        guard answers.contains(where: { Set($0.found) != Set(stored[$0.text] ?? []) }) else {
-            return nil
-        }
+        guard isFileLost || answers.contains(where: { Set($0.found) != Set(stored[$0.text] ?? []) })
+        else { return nil }
+        isFileLost = false
         stored = Dictionary(uniqueKeysWithValues: answers.map { ($0.text, $0.found) })
         let lines = answers.filter { !$0.found.isEmpty }.map { answer in
             ([answer.text] + answer.found.map(\.host)).joined(separator: " ") + "\n"
         }
         return Array(lines.joined().utf8)
+    }
+
+    /// The file could not be written, so the next answer tries again. Returns whether to warn: names
+    /// of silent hosts are looked up each second.
+    mutating func loseFile(at now: Instant) -> Bool {
+        isFileLost = true
+        guard quietUntil <= now else { return false }
+        quietUntil = now + .seconds(3600)
+        return true
     }
 
     /// Returns a message for each invalid address.

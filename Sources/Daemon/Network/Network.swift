@@ -24,7 +24,7 @@ struct Network: ~Copyable {
     private(set) var sessions: Sessions
     private var sockets: Sockets
     private let resolver: Resolver
-    private(set) var book: AddressBook
+    var book: AddressBook
     private var contacts: [Contact] = []
     /// The known nodes at each address. Hundreds of dead ones cause an error at each heartbeat.
     private var members: [SocketAddress: [NodeID]] = [:]
@@ -145,6 +145,7 @@ struct Network: ~Copyable {
             bytes,
             number: firstNumber &+ envelope.number,
             to: key,
+            isUrgent: envelope.isUrgent,
             at: now
         )
         send(sealed.outgoing, at: now)
@@ -233,9 +234,6 @@ struct Network: ~Copyable {
         }
         return failures
     }
-
-    /// The new contents of the file with the last answers; nil if they have not changed.
-    mutating func takeAnswersToStore() -> [UInt8]? { book.takeFile() }
 
     var listening: [String] { sockets.listening.map(\.description) }
 

@@ -24,6 +24,9 @@ public final class Decree: Chained {
     /// The rest is for changes that must always be possible, such as a hand-over or a pause.
     public static let roomLimit = 64_000
 
+    /// Whether it takes more datagrams than every link can queue. Its repetitions are then paced.
+    var isLong: Bool { bytes.count >= 1900 }
+
     private init(state: ClusterState, bytes: [UInt8], id: DecreeID, isUnderstood: Bool) {
         self.state = state
         self.bytes = bytes

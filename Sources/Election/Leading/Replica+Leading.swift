@@ -32,7 +32,15 @@ extension Replica {
     }
 
     /// Starts the time in which the newest ballot must get a lease (R17).
-    mutating func giveTime(at now: Instant) { leader.giveTime(until: now + patience) }
+    mutating func giveTime(at now: Instant) {
+        leader.giveTime(until: now + patience + transferTime)
+    }
+
+    /// The time in which the open proposal crosses the narrowest link twice (hazard 12).
+    private var transferTime: Span {
+        guard let decree = leader.proposal?.accept.value, decree.isLong else { return .zero }
+        return .milliseconds(128) * (decree.bytes.count / 1000)
+    }
 
     mutating func useBallot(at now: Instant) {
         if let decided = learner.decided { leader.dropOldBallots(by: decided, at: now) }
@@ -134,7 +142,8 @@ extension Replica {
         let stored = before?.leader != me && decree.leader == me ? recordState.after(.decided) : nil
         for member in decree.state.members + removed where member.id != me {
             let after = member.role.votes ? nil : stored
-            ask(member.id, .decided, .decided(decree), after: after, at: now)
+            // A member that receives but cannot send never asks for the decree.
+            ask(member.id, .decided, .decided(decree), after: after, isUrgent: true, at: now)
         }
         if let before { countMaintenance(decree, after: before, at: now) }
         settleOrder(decree, at: now)

@@ -98,7 +98,14 @@ extension Replica {
         guard case .canvassing(var canvassing) = phase, canvassing.slot == voter.slot else {
             return
         }
-        if learner.decided == nil { checkFounder(reply.blank, node) }
+        if learner.decided == nil {
+            checkFounder(reply.blank, node)
+            // All founders are needed, and this one waits for another candidate (hazard 12).
+            if reply.freeIn > successionStep * 2 {
+                candidate.wait(until: now + min(reply.freeIn, RoundTrip.longest * 2))
+                return abandonBallots()
+            }
+        }
         canvassing.note(reply, of: node, at: now)
         phase = .canvassing(canvassing)
     }
