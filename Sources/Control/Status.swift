@@ -35,6 +35,8 @@ public struct Status: Hashable, Sendable, Decodable {
     public var quorum: Quorum
     /// The members in the decree's order.
     public var members: [Member]
+    /// Until when `members` is current, on `CLOCK_BOOTTIME` in nanoseconds; nil before release 0.3.0.
+    public var membersUntil: UInt64?
     /// The end of the pause on `CLOCK_BOOTTIME`, in nanoseconds; 0 if there is none.
     public var pausedUntil: UInt64
     /// The members that do not have the new cluster key yet, during a change of the key.
@@ -92,6 +94,7 @@ public struct Status: Hashable, Sendable, Decodable {
         sinceBoottime = try object.decode(UInt64.self, forKey: .sinceBoottime)
         quorum = try object.decode(Quorum.self, forKey: .quorum)
         members = try object.decode([Member].self, forKey: .members)
+        membersUntil = try object.decodeIfPresent(UInt64.self, forKey: .membersUntil)
         pausedUntil = try object.decode(UInt64.self, forKey: .pausedUntil)
         withoutNewKey = try object.decodeIfPresent([String].self, forKey: .withoutNewKey) ?? []
         unready = try object.decodeIfPresent([String].self, forKey: .unready) ?? []
@@ -106,6 +109,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case selfName = "self"
         case sequence = "seq"
         case sinceBoottime = "since_boottime_ns"
+        case membersUntil = "members_until_boottime_ns"
         case pausedUntil = "paused_until_boottime_ns"
         case withoutNewKey = "without_new_key"
         case unreadyReasons = "unready_reasons"
@@ -139,6 +143,7 @@ extension Status: JSONWritable {
                 }
             }
             writer.field("members", members)
+            if let membersUntil { writer.field("members_until_boottime_ns", moment: membersUntil) }
             writer.field("paused_until_boottime_ns", pausedUntil)
             if !withoutNewKey.isEmpty {
                 writer.field("without_new_key", withoutNewKey)
@@ -180,12 +185,15 @@ public struct MovingText: Equatable, Sendable {
 
 extension Status {
     /// The times that change with each heartbeat, in the order of the text.
-    public var moments: [UInt64] { [answer.validUntil] + members.compactMap(\.lastHeard) }
+    public var moments: [UInt64] {
+        [answer.validUntil] + (members.map(\.lastHeard) + [membersUntil]).compactMap(\.self)
+    }
 
     public func differsOnlyInMoments(from other: Status) -> Bool {
         guard members.count == other.members.count else { return false }
         var moved = self
         moved.answer.validUntil = other.answer.validUntil
+        if membersUntil != nil { moved.membersUntil = other.membersUntil ?? .max }
         for index in members.indices where members[index].lastHeard != nil {
             // A member that has a time in only one of them makes them different.
             moved.members[index].lastHeard = other.members[index].lastHeard ?? .max
@@ -233,6 +241,7 @@ extension Status {
         line("QUORUM_REACHABLE", quorum.reachable, to: &bytes)
         line("QUORUM_VOTERS", quorum.voters, to: &bytes)
         line("MEMBERS", members.map(\.name).joined(separator: " "), to: &bytes)
+        line("MEMBERS_UP", members.filter(\.up).map(\.name).joined(separator: " "), to: &bytes)
         line("PAUSED_UNTIL_BOOTTIME_NS", pausedUntil, to: &bytes)
         line("CAUSE", cause, to: &bytes)
         line("TEXT", text, to: &bytes)

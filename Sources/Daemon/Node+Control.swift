@@ -24,7 +24,8 @@ extension Node: ControlHost {
             at: now
         )
         status.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
-        status.unready = reporter.readiness.unready.map(\.name)
+        status.membersUntil = UInt64(view.membersUntil)
+        status.unready = replica.unreadyMembers.map(\.name)
         status.unreadyReasons = reporter.readiness.reasons
         return status
     }
@@ -52,12 +53,14 @@ extension Node: ControlHost {
         let announced = (state?.announced ?? []).map { host in
             AnnouncedHost(name: host.name, role: host.role.onSocket)
         }
-        return MembersReply(
+        var reply = MembersReply(
             decree: view.decree?.slot ?? 0,
             members: details,
             announced: announced,
             pauseLeft: view.pauseLeft.map { UInt64(clamping: $0.millisecondsUp) }
         )
+        (reply.membersUntil, reply.unready) = (status.membersUntil, status.unready)
+        return reply
     }
 
     func timing(at now: Instant) -> TimingReply {

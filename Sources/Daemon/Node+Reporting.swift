@@ -120,14 +120,18 @@ extension Node {
     // MARK: Events
 
     func tell(_ event: Event) {
-        say(event.priority, event.sentence(on: me), event.fields)
-        tell(kind: event.kind, cause: event.cause, text: event.description)
+        var change = ""
+        if case .decided(let decree) = event {
+            writer.doAside(reporter.history.note(decree, at: time(nil)))
+            change = ": \(reporter.history.lastChange)"
+        }
+        say(event.priority, event.sentence(on: me) + change, event.fields)
+        tell(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {
         case .answered(let id, let outcome): control?.answered(id, outcome)
         case .decided(let decree):
             reporter.counters.noteDecided(decree)
             checkClusterName(of: decree)
-            writer.doAside(reporter.history.note(decree, at: time(nil)))
             connect(at: .now())
         case .stopped: lifetime.end(with: .success)
         case .removed: leaveCluster()

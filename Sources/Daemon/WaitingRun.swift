@@ -82,7 +82,7 @@ extension WaitingRun: ControlHost {
     func leaderBytes(at now: Instant) -> [UInt8] { leader(at: now).reply() }
 
     func status(at now: Instant) -> Status {
-        Status(
+        var status = Status(
             version: Release.version,
             cluster: configuration.clusterName,
             clusterID: "",
@@ -96,6 +96,8 @@ extension WaitingRun: ControlHost {
             cause: "no_decree",
             text: missing.sentence
         )
+        status.membersUntil = 0
+        return status
     }
 
     var name: String { configuration.nodeName }
@@ -104,7 +106,9 @@ extension WaitingRun: ControlHost {
     func historyBytes(limit: Int) -> [UInt8] { HistoryReply(entries: []).reply() }
 
     func members(at now: Instant) -> MembersReply {
-        MembersReply(decree: 0, members: [], announced: [])
+        var reply = MembersReply(decree: 0, members: [], announced: [])
+        reply.membersUntil = 0
+        return reply
     }
 
     func timing(at now: Instant) -> TimingReply {

@@ -42,10 +42,13 @@ func wantsColour() -> Bool {
     isatty(STDOUT_FILENO) == 1 && variable("NO_COLOR").isEmpty && variable("TERM") != "dumb"
 }
 
-/// Whether the reader of standard output has exited, as after `| head -n 1`.
-func isOutputClosed() -> Bool {
+/// Ends as a write would, if the reader of standard output has exited, as after `| head -n 1`.
+func endIfOutputIsClosed() {
     var output = pollfd(fd: STDOUT_FILENO, events: 0, revents: 0)
-    return unsafe poll(&output, 1, 0) > 0 && output.revents & Int16(POLLERR) != 0
+    guard unsafe poll(&output, 1, 0) > 0, output.revents & Int16(POLLERR) != 0 else { return }
+    // The parent may have ignored it, as the service manager does.
+    signal(SIGPIPE, SIG_DFL)
+    raise(SIGPIPE)
 }
 
 private func variable(_ name: String) -> String {

@@ -5,7 +5,6 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
-import Glibc
 
 struct WatchCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -35,11 +34,7 @@ struct WatchCommand: ParsableCommand {
             var lines = 0
             while lines < count ?? .max {
                 // Check every second, because there may be no event for days.
-                if isOutputClosed() {
-                    // The parent may have ignored it, as the service manager does.
-                    signal(SIGPIPE, SIG_DFL)
-                    raise(SIGPIPE)
-                }
+                endIfOutputIsClosed()
                 guard let notice = try watch.next(timeout: .seconds(1)) else { continue }
                 if json { standardOutput(notice.json) } else { standardOutput(notice.line) }
                 lines += 1
@@ -67,58 +62,6 @@ extension WatchReply {
         let rest = text.dropFirst(kind.count)
         guard let first = rest.first, first == " " || first == ":" else { return text }
         return rest.drop { $0 == " " || $0 == ":" }
-    }
-}
-
-struct MembersCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "members",
-        abstract: "List the members and the hosts that may join."
-    )
-
-    @OptionGroup var socket: SocketOption
-    @Flag(help: "Print the reply as JSON.") var json = false
-
-    func run() throws {
-        var electd = try socket.connect()
-        let reply: MembersReply
-        do { reply = try electd.members() } catch { throw Failure(error) }
-        if json { return standardOutput(reply.json) }
-        standardOutput(lines: reply.page(Paint(isOn: wantsColour())))
-    }
-}
-
-extension MembersReply {
-    func page(_ paint: Paint) -> [String] {
-        if members.isEmpty { return ["This host is not a member of a cluster yet."] }
-        var rows = [
-            ["  MEMBER", "ROLE", "STATE", "PRIORITY", "ROUND TRIP", "IDENTITY", "ADDRESSES"]
-        ]
-        for detail in members {
-            let member = detail.member
-            rows.append([
-                "\(member.leader ? "*" : " ") \(member.name)",
-                member.role.rawValue,
-                (member.up ? "up" : "down") + (member.drained ? ", drained" : "")
-                    + (member.reachable ? "" : ", silent"),
-                String(member.priority),
-                detail.roundTrip.map(milliseconds) ?? "-",
-                detail.identity,
-                member.addresses.joined(separator: " "),
-            ])
-        }
-        for host in announced {
-            rows.append(["  \(host.name)", host.role.rawValue, "may join", "-", "-", "-", ""])
-        }
-        let lines = table(rows, isNumber: [3, 4])
-        let pause = pauseLeft.map { left in
-            let time = Span.milliseconds(left).timeSpan
-            return ["", "Paused for another \(time): \(Status.ofPause)"]
-        }
-        return [paint.head(lines[0])]
-            + lines.dropFirst().enumerated().map { index, line in
-                index >= members.count || members[index].member.up ? line : paint.bad(line)
-            } + (pause ?? [])
     }
 }
 

@@ -80,6 +80,7 @@ class Status:
     text: str
     leader: str | None = None
     leader_address: str | None = None
+    members_until_boottime_ns: int | None = None
 
 
 class Answer(typing.TypedDict):

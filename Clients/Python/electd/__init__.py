@@ -107,7 +107,10 @@ def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
 
 
 def status(*, socket: _Path = None, timeout: float = 5) -> Dict[str, Any]:
-    """Returns everything that this host knows, with the keys of `electctl status --json`."""
+    """Returns everything that this host knows, with the keys of `electctl status --json`.
+
+    `members` is current before `members_until_boottime_ns`, on `time.CLOCK_BOOTTIME`.
+    """
     answer: Dict[str, Any] = run(ask(_socket_path(socket), "GetStatus", timeout))["status"]
     return answer
 

@@ -74,6 +74,9 @@ struct History: ~Copyable {
         needsRewriting = true
     }
 
+    /// The differences that the last decree of this run has made.
+    var lastChange: String { noted.last?.entry.change ?? "" }
+
     /// Adds a decree, which must be on disk.
     mutating func note(
         _ decree: Decree,

@@ -135,11 +135,13 @@ struct StatusFile {
         var status: Status
         var json: MovingText
         var environment: MovingText
+        let members: [UInt8]
 
         init(_ status: Status) {
             self.status = status
             json = status.movingJSON
             environment = status.movingEnvironment
+            members = MemberList(status).text
         }
 
         /// Returns false if more than the times has changed.
@@ -151,10 +153,12 @@ struct StatusFile {
         }
     }
 
-    /// The contents of both files; nil if a write may have failed.
+    /// The contents of the status files; nil if a write may have failed.
     private var written: Written?
+    /// The contents of the file `members`; nil before they were read.
+    private var members: [UInt8]?
 
-    static let names = (json: "status.json", environment: "status.env")
+    static let names = (json: "status.json", environment: "status.env", members: "members")
 
     init() {}
 
@@ -171,6 +175,21 @@ struct StatusFile {
         for (name, text) in texts {
             try directory.replace(name, with: text.bytes, mode: 0o644, durable: false)
         }
+        // A hook that the file starts would get an old list, and would not be started again.
+        if status.membersUntil ?? 0 > UInt64(.now()) {
+            try write(members: new.members, in: directory)
+        }
         written = new
+    }
+
+    /// Each write starts a hook, so the same text is not written again, even after a restart.
+    private mutating func write(
+        members new: [UInt8],
+        in directory: borrowing Directory
+    ) throws(SystemError) {
+        if members == nil { members = try? directory.contents(Self.names.members, limit: 1 << 20) }
+        guard new != members else { return }
+        try directory.replace(Self.names.members, with: new, mode: 0o644, durable: false)
+        members = new
     }
 }

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The members without anything that changes at a heartbeat or with the leader.
+package struct MemberList: Equatable, Sendable {
+    package struct Entry: Equatable, Sendable {
+        package let name: String
+        package let isUp: Bool
+        /// Role, readiness, priority, addresses and labels.
+        package let details: String
+    }
+
+    package let entries: [Entry]
+
+    package init(_ status: Status) {
+        entries = status.members.map { member in
+            var words = [member.role.rawValue, "priority=\(member.priority)"]
+            if member.drained { words.append("drained") }
+            if status.unready.contains(member.name) { words.append("unready") }
+            words += member.addresses + member.labels.pairs.map { "\($0.key)=\($0.value)" }
+            return Entry(name: member.name, isUp: member.up, details: words.joined(separator: " "))
+        }
+    }
+
+    /// The contents of the file `members`.
+    package var text: [UInt8] {
+        entries.flatMap { "\($0.name) \($0.isUp ? "up" : "down") \($0.details)\n".utf8 }
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import ElectTypes
+import Linux
+
+/// Turns one status after another into the lines of `electctl members --watch`.
+struct MemberWatch {
+    /// The members for which `join` was printed.
+    private var known: [MemberList.Entry] = []
+    private(set) var isCurrent = true
+
+    mutating func changes(to list: MemberList) -> [String] {
+        var lines = known.filter { old in !list.entries.contains { $0.name == old.name } }
+            .map { "leave \($0.name)" }
+        known = list.entries.filter { new in
+            guard let old = known.first(where: { $0.name == new.name }) else {
+                if new.isUp { lines.append("join \(new.name)") }
+                return new.isUp
+            }
+            if old.isUp != new.isUp {
+                lines.append("\(new.isUp ? "up" : "down") \(new.name)")
+            } else if old != new {
+                lines.append("update \(new.name)")
+            }
+            return true
+        }
+        return lines
+    }
+
+    mutating func changes(isCurrent new: Bool) -> [String] {
+        defer { isCurrent = new }
+        return new == isCurrent ? [] : [new ? "current" : "stale"]
+    }
+}
+
+/// Events carry each list. A renewal is not an event, so electd is asked when the list would expire.
+func watchMembers(at socket: String) throws(Failure) {
+    var (members, until) = (MemberWatch(), Instant.zero)
+    do throws(ClientError) {
+        var watch = try Watch(socket: socket)
+        var wait: Span?
+        while true {
+            endIfOutputIsClosed()
+            switch try watch.next(timeout: wait.map(Duration.init)) {
+            case .snapshot(let status): take(status)
+            case .event(let reply): take(reply.status)
+            case .gap: until = .zero
+            case nil: until = (try? renewal(at: socket)) ?? .zero
+            }
+            let now = Instant.now()
+            standardOutput(lines: members.changes(isCurrent: now < until))
+            wait = members.isCurrent ? min(until - now, .seconds(1)) : .milliseconds(200)
+        }
+    } catch {
+        throw Failure(error)
+    }
+
+    func take(_ status: Status) {
+        standardOutput(lines: members.changes(to: MemberList(status)))
+        until = status.listEnd
+    }
+}
+
+private func renewal(at socket: String) throws(ClientError) -> Instant {
+    var electd = try Electd(socket: socket)
+    electd.timeout = .milliseconds(500)
+    return try electd.status().listEnd
+}
+
+extension Status {
+    /// An older electd knows only the end of its answer.
+    fileprivate var listEnd: Instant {
+        Instant(nanoseconds: Int64(clamping: membersUntil ?? answer.validUntil))
+    }
+}

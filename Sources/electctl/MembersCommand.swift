@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import Linux
+
+struct MembersCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "members",
+        abstract: "List the members and the hosts that may join.",
+        discussion: """
+            --up, --ready and --label print one member per line, for scripts. If this host's list may be \
+            old, they print it and exit with status 4.
+            """
+    )
+
+    @OptionGroup var socket: SocketOption
+    @Flag(help: "Print only the members that are up.") var up = false
+    @Flag(help: "Print only the members that are up and ready.") var ready = false
+    @Option(
+        help: ArgumentHelp(
+            "Print only the members with this label, and its value.",
+            valueName: "key"
+        )
+    )
+    var label: String?
+    @Flag(help: "Print a line for each change: join, down, up, update, leave, stale, current.")
+    var watch = false
+    @Flag(help: "Print the reply as JSON.") var json = false
+
+    private var isFiltered: Bool { up || ready || label != nil }
+
+    func validate() throws {
+        if watch, isFiltered || json {
+            throw ValidationError(
+                "--watch cannot be combined with --up, --ready, --label or --json"
+            )
+        }
+        if let objection = label.flatMap({ Configuration.Label(key: $0, value: "v").objection }) {
+            throw ValidationError(objection)
+        }
+    }
+
+    func run() throws {
+        if watch { return try watchMembers(at: socket.path) }
+        var electd = try socket.connect()
+        var reply: MembersReply
+        do { reply = try electd.members() } catch { throw Failure(error) }
+        let isOld = reply.membersUntil.map { $0 <= UInt64(.now()) } ?? false
+        guard isFiltered else {
+            standardOutput(lines: json ? [reply.line] : reply.page(Paint(isOn: wantsColour())))
+            if isOld, !reply.members.isEmpty { standardError("electctl: \(Self.oldList)") }
+            return
+        }
+        guard reply.membersUntil != nil else {
+            throw Failure(
+                .failure,
+                "cannot select members, because electd is older than electctl: run 'systemctl restart "
+                    + "electd'"
+            )
+        }
+        reply.members = reply.members.filter { isWanted($0.member, unready: reply.unready) }
+        standardOutput(lines: json ? [reply.line] : reply.members.map { line(of: $0.member) })
+        if isOld { throw Failure(.unknown, Self.oldList) }
+    }
+
+    private static let oldList =
+        "this list of members may be old; run 'electctl status' to see why"
+
+    private func isWanted(_ member: Member, unready: [String]) -> Bool {
+        if up || ready, !member.up { return false }
+        if ready, unready.contains(member.name) { return false }
+        return label.map { member.labels[$0] != nil } ?? true
+    }
+
+    private func line(of member: Member) -> String {
+        label.flatMap { member.labels[$0] }.map { "\(member.name) \($0)".printable } ?? member.name
+    }
+}
+
+extension MembersReply {
+    fileprivate var line: String { String(decoding: json, as: UTF8.self) }
+
+    func page(_ paint: Paint) -> [String] {
+        if members.isEmpty { return ["This host is not a member of a cluster yet."] }
+        var rows = [
+            ["  MEMBER", "ROLE", "STATE", "PRIORITY", "ROUND TRIP", "IDENTITY", "ADDRESSES"]
+        ]
+        for detail in members {
+            let member = detail.member
+            rows.append([
+                "\(member.leader ? "*" : " ") \(member.name)",
+                member.role.rawValue,
+                (member.up ? "up" : "down") + (member.drained ? ", drained" : "")
+                    + (unready.contains(member.name) ? ", not ready" : "")
+                    + (member.reachable ? "" : ", silent"),
+                String(member.priority),
+                detail.roundTrip.map(milliseconds) ?? "-",
+                detail.identity,
+                member.addresses.joined(separator: " "),
+            ])
+        }
+        for host in announced {
+            rows.append(["  \(host.name)", host.role.rawValue, "may join", "-", "-", "-", ""])
+        }
+        if members.contains(where: { !$0.member.labels.pairs.isEmpty }) {
+            let labels = members.map { detail in
+                detail.member.labels.pairs.map { "\($0.key)=\($0.value)" }.joined(separator: " ")
+            }
+            rows = zip(rows, ["LABELS"] + labels + announced.map { _ in "" }).map { $0 + [$1] }
+        }
+        let lines = table(rows, isNumber: [3, 4])
+        let pause = pauseLeft.map { left in
+            let time = Span.milliseconds(left).timeSpan
+            return ["", "Paused for another \(time): \(Status.ofPause)"]
+        }
+        return [paint.head(lines[0])]
+            + lines.dropFirst().enumerated().map { index, line in
+                index >= members.count || members[index].member.up ? line : paint.bad(line)
+            } + (pause ?? [])
+    }
+}
