@@ -115,6 +115,13 @@ outages: $(DAEMON) ## hosts that are off, dead networks, narrow links, each with
 crowd: $(DAEMON) ## the failover of three voters, alone and with many observers; OBSERVERS=97
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/crowd.py $(or $(OBSERVERS),97)
 
+turnover: $(DAEMON) ## passing hosts join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/turnover.py $(or $(MINUTES),10) $(SEED)
+
+news: $(DAEMON) ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
+	@Packaging/need.sh python3 serf
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/news.py $(or $(HOSTS),5 50)
+
 steady: $(DAEMON) ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/steady.py $(or $(MINUTES),60)
 

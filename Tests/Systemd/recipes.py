@@ -20,7 +20,7 @@ import cases
 import pages
 from address_cases import has, there_alone
 from example_cases import example
-from fleet import expect, fleet, page
+from fleet import expect, fleet, page, status
 from hosts import ROOT, eventually
 from network_watch import Answers, Holders
 from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, everywhere, service_network
@@ -249,9 +249,71 @@ def second_job():
         fleet.job_went_on(leader, lines)
 
 
-CASES = [haproxy_on_an_address, redis_with_promotion, worker_with_a_fence, second_job]
+def listed(machine):
+    time.sleep(0.2)
+    return {member["name"]: member["up"] for member in status(machine)["members"]}
+
+
+def autoscaling_group_with_a_hook():
+    """an instance joins, is forgotten after its stop and returns; the hook logs that, and a crash"""
+
+    def logged(text):
+        eventually(f"the hook logs '{text}'", lambda: text in leader.journal("-t", "member-hook"))
+
+    new = fleet.client
+    with removed_afterwards("member-hook"):
+        follow("A hook", fleet.machines)
+        leader = fleet.agreed()
+        fleet.install(new)
+        new.write("/root/token", leader.run("electctl", "token", check=True).stdout, mode=0o600)
+        follow("Hosts of an autoscaling", [new])
+        logged(f"{new.name} is available")
+        everywhere(f"electctl set {new.name} label=electd.forget-after=1s", [leader])
+        everywhere("systemctl stop electd", [new])
+        logged(f"{new.name} is gone")
+        eventually("it is forgotten", lambda: new.name not in listed(leader))
+        everywhere("systemctl start electd", [new])
+        eventually("it is back", lambda: listed(leader).get(new.name))
+        everywhere(f"electctl remove {new.name}", [leader])
+        lost = fleet.others(leader)[0]
+        lost.cut()
+        logged(f"{lost.name} is gone")
+        fleet.ready()
+
+
+def nginx_upstreams():
+    """nginx sends requests to the hosts that are up, and keeps its list while there is no majority"""
+    h1, h2, h3 = fleet.machines
+
+    def servers():
+        return set(h1.run("sh", "-c", "for i in 1 2 3 4 5 6; do curl -sm 1 127.0.0.1:8000; done").stdout.split())
+
+    with removed_afterwards("upstreams.path nginx", [h1]):
+        follow("An nginx", [h1])
+        eventually("the list is written", (h1.root / "etc/nginx/conf.d/web.conf").exists)
+        h1.write("/etc/nginx/conf.d/test.conf", "server { listen 8000; location / { proxy_pass http://web; } }")
+        for machine in (h2, h3):
+            machine.write("/etc/nginx/conf.d/test.conf", f'server {{ listen 8080; return 200 "{machine.name} "; }}')
+        everywhere("rm -f /etc/nginx/sites-enabled/default; systemctl restart nginx")
+        eventually("both servers answer", lambda: servers() == {"h2", "h3"})
+        # Their web servers continue, so only the list decides.
+        everywhere("systemctl stop electd", [h3])
+        eventually("only h2 answers", lambda: servers() == {"h2"})
+        everywhere("systemctl stop electd", [h2])
+        eventually("the list is old", lambda: h1.run("electctl", "members", "--up").returncode == 4)
+        everywhere("rm /run/upstreams.seen; systemctl restart upstreams", [h1])
+        time.sleep(2)
+        expect(servers() == {"h2"}, "nginx has lost its list")
+        fleet.ready()
+        eventually("both servers answer again", lambda: servers() == {"h2", "h3"})
+
+
+CASES = [
+    haproxy_on_an_address, redis_with_promotion, worker_with_a_fence, second_job,
+    nginx_upstreams, autoscaling_group_with_a_hook,
+]
 
 if __name__ == "__main__":
-    fleet.packages = ("haproxy", "keepalived", "redis-server", "curl")
+    fleet.packages = ("haproxy", "keepalived", "redis-server", "curl", "nginx-light")
     with fleet, service_network():
         sys.exit(cases.run([*CASES, checks_beside_keepalived] if sys.argv[1:] else CASES))
