@@ -286,6 +286,10 @@ struct ConfigurationTests {
                 "Node", "Label=u l=1",
                 "Label= 'u l' is not the key of a label: use at most 63 letters, digits, hyphens, dots and underscores"
             ),
+            (
+                "Node", "Label=electd.forget-after=soon",
+                "Label= the label 'electd.forget-after' must be a time above 0, as in electd.forget-after=10min"
+            ),
             ("Election", "Lease=10ms", "Lease= '10ms' is out of range: from 20ms to 1min"),
             ("Election", "Lease=61s", "Lease= '61s' is out of range: from 20ms to 1min"),
             (

@@ -117,6 +117,8 @@ extension World {
 
 // The end of a world of the profile `passing`.
 extension World {
+    private typealias Wrong = GlobalHistory.Wrong
+
     /// Returns whether the members still change, and may.
     mutating func waitsForMembers() -> Bool {
         guard plan.has(.turnover), let wrong = unfinishedChange else { return false }
@@ -126,15 +128,15 @@ extension World {
         return true
     }
 
-    private var unfinishedChange: GlobalHistory.Wrong? {
+    private var unfinishedChange: Wrong? {
         guard agree, let leader, let state = history.newest?.state else {
-            return .init("leaderComesToRest", "the hosts do not agree")
+            return Wrong("leaderComesToRest", "the hosts do not agree")
         }
         for member in state.members {
             if let wrong = unfinishedChange(of: member, in: state) { return wrong }
         }
-        if state.expectsPromotion { return .init("leaderComesToRest", "a promotion is due") }
-        if state.pause != nil { return .init("leaderComesToRest", "the pause has no end") }
+        if state.expectsPromotion { return Wrong("leaderComesToRest", "a promotion is due") }
+        if state.pause != nil { return Wrong("leaderComesToRest", "the pause has no end") }
         for host in hosts where host.process != nil && state.member(host.node) == nil {
             var writer = FieldWriter()
             host.member.encode(into: &writer)
@@ -142,28 +144,27 @@ extension World {
             guard state.member(named: host.node.name) != nil || hasRoom(for: needed),
                 finds(host.index, leader)
             else { continue }
-            return .init("hostsGetIn", "\(host.node) is not a member")
+            return Wrong("hostsGetIn", "\(host.node) is not a member")
         }
         return nil
     }
 
-    private func unfinishedChange(of member: Member, in state: ClusterState) -> GlobalHistory.Wrong?
-    {
+    private func unfinishedChange(of member: Member, in state: ClusterState) -> Wrong? {
         let host = hosts.first { $0.node == member.id && $0.process != nil }
         guard member.isUp == (host != nil) else {
-            return .init("leaderComesToRest", "\(member.id) is \(member.isUp ? "up" : "down")")
+            return Wrong("leaderComesToRest", "\(member.id) is \(member.isUp ? "up" : "down")")
         }
         if let host, host.process?.membersUntil ?? .zero <= local(host.index) {
-            return .init("leaderComesToRest", "the list of \(member.id) is not current")
+            return Wrong("leaderComesToRest", "the list of \(member.id) is not current")
         }
         guard !member.isUp, member.isPassing, !member.isDrained else { return nil }
         if !member.role.votes || state.voters.count > 3 {
-            return .init("leaderComesToRest", "\(member.id) is not forgotten")
+            return Wrong("leaderComesToRest", "\(member.id) is not forgotten")
         }
         guard state.voters.count == 3,
             let heir = state.members.first(where: { $0.isUp && $0.asked == member.role })
         else { return nil }
-        return .init(
+        return Wrong(
             "votesReachTheLiving",
             "\(member.id) is down, and \(heir.id) waits for its vote"
         )
