@@ -142,6 +142,14 @@ extension Stage {
         #expect(stage.member("n5")?.isUp == true)
     }
 
+    @Test("an observer with the name of a passing voter does not inherit its vote")
+    func reusedName() {
+        stage.run("founded n1 n2 n3 n4 n5:passing", "wipe n5")
+        stage["n5"].member.role = .observer
+        stage.run("start n5", "advance 12s")
+        #expect(stage.member("n5")?.id == stage["n5"].member.id && stage.voters.count == 4)
+    }
+
     @Test("a clean stop is known at once, and is no flap")
     func cleanStop() throws {
         stage.run("founded n1 n2 n3")

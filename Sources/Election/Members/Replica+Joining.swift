@@ -39,7 +39,7 @@ struct Joiner: Hashable, Sendable {
             if labels.count <= Member.labelLimit, fits(state) { return }
             guard labels.popLast() != nil else { break }
         }
-        state.members[at].labels = old
+        state.members[at].labels = old.filter { $0.key != ForgetAfter.label || member.isPassing }
     }
 }
 
@@ -170,7 +170,7 @@ extension Replica {
         let old = decided.state.member(named: node.name)
         maintenance.note(join, replacing: old?.id, at: now)
         guard let old else { return }
-        if replacesByItself, !keepsPlace(old, in: decided.state) {
+        if replacesByItself, !keepsPlace(old, from: join.member, in: decided.state) {
             return send(to: node, .joinAnswer(.watched))
         }
         maintenance.noteApplicant(node, at: now)
@@ -186,10 +186,12 @@ extension Replica {
         )
     }
 
-    /// The disk of a passing member is not expected back. The old identities that `electctl recover`
+    /// The disk of a passing member is not expected back. But a host that wants another role only
+    /// reuses its name, and waits until it is forgotten. The old identities that `electctl recover`
     /// has kept cannot return; they wait for a role, as other members of that cluster may.
-    private func keepsPlace(_ member: Member, in state: ClusterState) -> Bool {
-        !member.isPassing && !(state.isRecovered && member.asked != nil)
+    private func keepsPlace(_ old: Member, from new: Member, in state: ClusterState) -> Bool {
+        if state.isRecovered, old.asked != nil { return false }
+        return !old.isPassing || (old.asked ?? old.role) != (new.asked ?? new.role)
     }
 
     private func isUnannounced(_ name: String, in state: ClusterState) -> Bool {
@@ -287,7 +289,9 @@ extension Replica {
         if replacesByItself {
             let state = rules.replacing(next) { joiner in
                 guard let old = joiner.place.flatMap(next.member) else { return false }
-                let isDue = !keepsPlace(old, in: next) || now - joiner.since >= own.limits.placeKept
+                let isDue =
+                    !keepsPlace(old, from: joiner.member, in: next)
+                    || now - joiner.since >= own.limits.placeKept
                 return isDue && isAbsent(old, at: now)
             }
             if let state { return state }

@@ -114,7 +114,8 @@ struct HostSetup: ~Copyable {
         if let member = state?.member, member.forgetAfter != time {
             throw Failure(
                 .refused,
-                "\(name) is a member already; run 'electctl set \(name) label=\(label)'"
+                "\(name) is a member already; add Label=\(label) to its configuration, and run "
+                    + "'electctl set \(name) label=\(label)'"
             )
         }
         guard let own = configuration.labels.first(where: { $0.key == ForgetAfter.label }) else {
