@@ -171,7 +171,6 @@ final class Node {
                 noteAddress(of: node, source, at: now)
                 checkName(of: node, at: source, at: now)
                 receive(bytes, from: node, over: session, at: now)
-            case .arriving(let session): step(.arriving(NodeID(session.peer)), at: now)
             case .established(let session, let source):
                 checkName(of: NodeID(session.peer), at: source, at: now)
                 connected(session.peer, at: now)

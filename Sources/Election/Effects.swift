@@ -10,8 +10,6 @@ public enum Input: Sendable {
     /// The session has authenticated the node (R2, identity). `session` is the time when
     /// its handshake began.
     case received(Message, from: NodeID, session: Instant)
-    /// A part of a long message of this node has arrived.
-    case arriving(NodeID)
     case stored(RecordID)
     /// A write or a sync has failed. It is never repeated: this run ends (R4).
     case storageFailed

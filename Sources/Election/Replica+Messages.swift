@@ -20,7 +20,8 @@ extension Replica {
             return
         }
         let (newest, quiet) = (learner.slot, quietOfCopies)
-        let hasMissedDecree = message.slot < newest && hasMissedHeartbeats(node, at: now)
+        let hasMissedDecree =
+            message.slot < newest && message.body.isAnswer && hasMissedHeartbeats(node, at: now)
         withPeer(node) { peer in
             peer.copies.heard(over: session, quiet: quiet, at: now)
             peer.heard(showing: message.slot, newest: newest, at: now)
@@ -45,7 +46,8 @@ extension Replica {
     /// Whether a voter has been away. Its grant may be needed soon, and it gives none before it has
     /// the newest decree.
     private func hasMissedHeartbeats(_ node: NodeID, at now: Instant) -> Bool {
-        heartbeats && isElector(node) && !isHeard(node, within: settings.heartbeat * 2, at: now)
+        guard heartbeats, isElector(node) else { return false }
+        return peer(node)?.repliedAt.map { now - $0 > settings.heartbeat * 2 } ?? true
     }
 
     /// Sends the newest decree to a node that lags, even if it is not a member. If the node has
@@ -53,7 +55,6 @@ extension Replica {
     mutating func offerDecree(to node: NodeID, at now: Instant) {
         let interval = settings.heartbeat
         guard let decided = learner.decided, !isAsking(node, .decided),
-            !(decided.isLong && isServedByLeader(node, at: now)),
             withPeer(node, { $0.wants(decided.slot, within: interval, at: now) })
         else { return }
         let isBehind = (peer(node)?.shownSlot ?? 0) < decided.slot
@@ -62,13 +63,6 @@ extension Replica {
         } else {
             send(to: node, .decided(decided))
         }
-    }
-
-    /// Whether the node gets the decree from the leader. Long copies from all followers would crowd
-    /// out its heartbeats (hazard 12).
-    private func isServedByLeader(_ node: NodeID, at now: Instant) -> Bool {
-        guard let heard = heardLeader(at: now), heard.leader != node else { return false }
-        return heard.slot == learner.slot && peer(node)?.isHeardByLeader ?? false
     }
 
     /// Asks a node for its newer decree. Any message that shows this host's slot would do. This one

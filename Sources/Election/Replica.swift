@@ -67,7 +67,6 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         case .connected(let node): greet(node, at: now)
         case .received(let message, let node, let session):
             receive(message, from: node, session: session, at: now)
-        case .arriving(let node): voter.awaitMessage(of: node, at: now)
         case .stored(let id): stored(id, at: now)
         case .storageFailed: storageFailed(at: now)
         case .deadline: break

@@ -80,7 +80,7 @@ extension Sessions {
         let outcome = peers[place.peer].reassembly.add(fragment, at: now, dropped: &dropped)
         drops[.incomplete] += dropped
         switch outcome {
-        case .waiting: effects.events.append(.arriving(over: session))
+        case .waiting: break
         case .contradiction: return .badFragment
         case .complete(let message):
             effects.events.append(.message(message, over: session, from: source))

@@ -270,9 +270,6 @@ public enum SessionEvent: Sendable, Hashable {
     /// A decrypted message. It may arrive twice, if the peer did not receive the reply.
     case message([UInt8], over: EstablishedSession, from: SocketAddress)
 
-    /// A fragment of a message that is not complete yet.
-    case arriving(over: EstablishedSession)
-
     /// The owner must send its Hello *at once*, in either role: the peer may not know the session
     /// before it receives a datagram.
     case established(EstablishedSession, from: SocketAddress)

@@ -32,15 +32,7 @@ extension Replica {
     }
 
     /// Starts the time in which the newest ballot must get a lease (R17).
-    mutating func giveTime(at now: Instant) {
-        leader.giveTime(until: now + patience + transferTime)
-    }
-
-    /// The time in which the open proposal crosses the narrowest link twice (hazard 12).
-    private var transferTime: Span {
-        guard let decree = leader.proposal?.accept.value, decree.isLong else { return .zero }
-        return .milliseconds(128) * (decree.bytes.count / 1000)
-    }
+    mutating func giveTime(at now: Instant) { leader.giveTime(until: now + patience) }
 
     mutating func useBallot(at now: Instant) {
         if let decided = learner.decided { leader.dropOldBallots(by: decided, at: now) }

@@ -98,14 +98,7 @@ extension Replica {
         guard case .canvassing(var canvassing) = phase, canvassing.slot == voter.slot else {
             return
         }
-        if learner.decided == nil {
-            checkFounder(reply.blank, node)
-            // All founders are needed, and this one waits for another candidate (hazard 12).
-            if reply.freeIn > successionStep * 2 {
-                candidate.wait(until: now + min(reply.freeIn, RoundTrip.longest * 2))
-                return abandonBallots()
-            }
-        }
+        if learner.decided == nil { checkFounder(reply.blank, node) }
         canvassing.note(reply, of: node, at: now)
         phase = .canvassing(canvassing)
     }

@@ -136,15 +136,6 @@ struct Voter: Hashable, Sendable {
         note(ballot, was: was, &recordState)
     }
 
-    /// Protects the candidate that was promised last while its long Accept crosses a narrow link
-    /// (hazard 12). The next repetition begins within the longest timeout. A leader has a grant.
-    mutating func awaitMessage(of node: NodeID, at now: Instant) {
-        guard promised.owner == node, !voterGuard.isReleased(promised),
-            voterGuard.isAtPeace(at: now)
-        else { return }
-        voterGuard.prefer(node, until: now + RoundTrip.longest * 2)
-    }
-
     mutating func release(_ ballot: Ballot) { voterGuard.release(ballot, promised: promised) }
 
     mutating func open(_ slot: Slot, _ recordState: inout RecordState) {

@@ -138,7 +138,6 @@ extension World {
                 guard let process = hosts[host].process, process.run == run, !process.isPaused
                 else { return }
                 read(host, bytes, from: node, session.begun)
-            case .arriving(let session): step(host, .arriving(NodeID(session.peer)))
             case .established(let session, _), .repeatHello(let session):
                 let node = NodeID(session.peer)
                 trace.note(now, host, 29, session.generation, "has a session with \(node)")
