@@ -38,6 +38,8 @@ struct MemberWatch {
 /// Events carry each list. A renewal is not an event, so electd is asked when the list would expire.
 func watchMembers(at socket: String) throws(Failure) {
     var (members, until) = (MemberWatch(), Instant.zero)
+    /// Of the newest status; nil before the first.
+    var sequence: UInt64?
     do throws(ClientError) {
         var watch = try Watch(socket: socket)
         var wait: Span?
@@ -45,9 +47,9 @@ func watchMembers(at socket: String) throws(Failure) {
             endIfOutputIsClosed()
             switch try watch.next(timeout: wait.map(Duration.init)) {
             case .snapshot(let status): take(status)
-            case .event(let reply): take(reply.status)
+            case .event(let reply): if reply.sequence > sequence ?? 0 { take(reply.status) }
             case .gap: until = .zero
-            case nil: until = (try? renewal(at: socket)) ?? .zero
+            case nil: if let status = try? status(at: socket) { take(status) }
             }
             let now = Instant.now()
             standardOutput(lines: members.changes(isCurrent: now < until))
@@ -58,15 +60,19 @@ func watchMembers(at socket: String) throws(Failure) {
     }
 
     func take(_ status: Status) {
-        standardOutput(lines: members.changes(to: MemberList(status)))
         until = status.listEnd
+        // An old list proves no change. After a lost disk it is even empty.
+        if sequence == nil || .now() < until {
+            standardOutput(lines: members.changes(to: MemberList(status)))
+        }
+        sequence = status.sequence
     }
 }
 
-private func renewal(at socket: String) throws(ClientError) -> Instant {
+private func status(at socket: String) throws(ClientError) -> Status {
     var electd = try Electd(socket: socket)
     electd.timeout = .milliseconds(500)
-    return try electd.status().listEnd
+    return try electd.status()
 }
 
 extension Status {

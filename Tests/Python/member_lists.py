@@ -6,6 +6,7 @@
 
 import contextlib
 import json
+import shutil
 import signal
 import subprocess
 import sys
@@ -106,6 +107,12 @@ def watched_changes():
             prints("up n3")
             eventually("n3 is removed", lambda: n1.electctl("remove", "n3", "--force", "--yes")[0] == 0)
             prints("leave n3")
+            n1.kill()
+            shutil.rmtree(n1.state)
+            n1.start()
+            eventually("n1 has no list", lambda: members(n1, "--up") == (4, []))
+            time.sleep(1)
+            prints(is_current=False)
 
 
 def file_changes_with_the_members():
