@@ -28,6 +28,7 @@ extension Node {
         }
         // A write may have failed.
         reporter.publisher.setBlock(jobs.block)
+        reporter.publisher.setHandOver(jobs.handOver)
     }
 
     private func jobFacts(at now: Instant) -> JobControl.Facts {
@@ -41,11 +42,12 @@ extension Node {
             )
         }
         facts.handsOver = replica.handsOver
-        // Programs may call more often than once a millisecond.
-        if now - units.seenAt >= .milliseconds(1) { units = (has(.units), now) }
+        let isEnding = facts.handsOver || jobs.isStopping
+        // Programs may call more often than once a millisecond. A hand-over needs the present state.
+        if isEnding || now - units.seenAt >= .milliseconds(1) { units = (has(.units), now) }
         facts.hasUnits = units.mayRun
-        if facts.hasUnits, facts.handsOver || jobs.isStopping {
-            facts.hasFailedDemotion = has(.undemoted)
+        if facts.hasUnits, isEnding {
+            (facts.hasFailedDemotion, facts.hasGuardStopped) = (has(.undemoted), has(.ended))
         }
         return facts
     }
@@ -53,6 +55,7 @@ extension Node {
     private func perform(_ effect: JobControl.Effect) {
         switch effect {
         case .block(let block): reporter.publisher.setBlock(block)
+        case .announce(let handOver): reporter.publisher.setHandOver(handOver)
         case .promise(let end):
             reporter.publisher.promisedUntil = max(reporter.publisher.promisedUntil, end)
         case .reply(let news, let token): control?.reply(news, to: token)
@@ -64,7 +67,11 @@ extension Node {
         case .held(let isHeld): step(.asked(.held(isHeld)), at: .now())
         case .ready(let isReady): step(.asked(.ready(isReady)), at: .now())
         case .callOff: callOffHandover()
-        case .stop: step(.asked(.stop), at: .now())
+        case .stop:
+            if jobs.isHeld, leads {
+                warn("electd-switch has not ended the units: the next leader waits for the lease")
+            }
+            step(.asked(.stop), at: .now())
         }
     }
 

@@ -10,6 +10,8 @@ package enum SwitchFile: String, Sendable {
     case units
     /// All units have ended, but the demotion of the units in this file has failed.
     case undemoted
+    /// electd stops, no companion runs, and the guard has stopped the units.
+    case ended
     /// A directory with a marker for each promotion that may be in effect.
     case undo
     /// The units of `Fence=`, and whether they were killed after the last promotion.
@@ -32,6 +34,16 @@ package enum SwitchFile: String, Sendable {
     package func path(runtime: String = defaultRuntime) -> String {
         "\(Self.directory(runtime: runtime))/\(rawValue)"
     }
+}
+
+/// The content of a file in the runtime directory of electd, while a hand-over waits for units.
+package enum HandOver: String, Sendable {
+    /// It can be called off. The text is empty, so it fits on a full file system.
+    case revocable = ""
+    /// electd stops.
+    case final = "stop\n"
+
+    package static let file = "handover"
 }
 
 /// The companion's report on the units of this host. `electctl status`, `electctl doctor` and

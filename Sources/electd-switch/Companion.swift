@@ -93,6 +93,7 @@ struct Companion: ~Copyable {
             say(4, "cannot read the state of the units: \(error)")
         }
         readHold()
+        seen.handsOver = unsafe access("\(runtime)/\(HandOver.file)", F_OK) == 0
         seen.mayRun = unsafe access("\(runtime)/\(SetReady.blockedFile)", F_OK) != 0
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
         seen.lease = lease.times()

@@ -34,7 +34,18 @@ struct Guard: ~Copyable {
             let isWoken = [lists.clear(), answers.clear()] == [true, true]
             let hasUnits = files.has(.units)
             let times = lease.times()
-            try perform(rules.step(hasUnits: hasUnits, lease: times, isWoken: isWoken, at: .now()))
+            let handOver = hasUnits ? contents(of: "\(runtime)/\(HandOver.file)") : nil
+            let companion =
+                handOver == nil ? nil : files.read(.pid)?.words.first.flatMap { pid_t($0) }
+            let actions = rules.step(
+                hasUnits: hasUnits,
+                lease: times,
+                isWoken: isWoken,
+                isStopping: handOver == HandOver.final.rawValue,
+                hasCompanion: companion.map { Glibc.kill($0, 0) == 0 } ?? false,
+                at: .now()
+            )
+            try perform(actions)
             if isEnding { return }
             notifier.finishTurn()
             timer.acknowledge()
@@ -55,7 +66,11 @@ struct Guard: ~Copyable {
             case .removeAddresses(let units):
                 for (_, address) in floatingAddresses(of: units) { try? address.remove() }
             case .fence: files.fence()
-            case .stop(let units): if stop(units) { rules.noteStop() }
+            case .stop(let units): if stop(units) != nil { rules.noteStop() }
+            case .stopForCompanion:
+                let units = files.read(.units)?.words ?? []
+                guard stop(units)?.allSatisfy(\.hasEnded) == true else { continue }
+                try? files.write(.ended, "")
             }
         }
     }
@@ -68,12 +83,18 @@ struct Guard: ~Copyable {
         say(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
     }
 
-    /// Returns whether systemd has received the requests.
-    private func stop(_ units: [String]) -> Bool {
-        guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return false }
+    /// Returns the states of the units; nil unless systemd has received the requests.
+    private func stop(_ units: [String]) -> [UnitState]? {
+        guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return nil }
         let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital, .link).isEmpty
+        // This process may be late. A stop behind an open gate would count as an administrator's.
+        guard !files.has(.permitted) else { return nil }
         for unit in units { try? bus.stop(unit, alone: reachesVital) }
         // Requests that the service manager has not read are lost with the connection.
-        return (try? bus.units(matching: [Side.leader.target])) != nil
+        let patterns =
+            [Side.leader.target] + units.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
+        return (try? bus.units(matching: patterns))?.map {
+            UnitState(active: $0.active, sub: $0.sub, job: $0.job)
+        }
     }
 }

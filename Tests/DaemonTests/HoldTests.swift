@@ -244,6 +244,17 @@ struct HoldTests {
         #expect(server.callOffs == 0)
     }
 
+    @Test("a stop announces itself, and releases no voter while units may run")
+    func unitsOutlastStop() throws {
+        holder.close()
+        try server.settle()
+        change { $0.unitsMayRun = true }
+        change { $0.jobs.stop() }
+        #expect(server.jobs.handOver == .final && !server.hasStopped)
+        server.followJobs(at: .now() + .seconds(10))
+        #expect(server.hasStopped && server.heldWords.last == true)
+    }
+
     @Test("a hand-over that is called off leaves the hold unchanged")
     func calledOff() throws {
         change { $0.handsOver = true }

@@ -31,6 +31,7 @@ final class SocketUnderTest: ControlHost {
     var unitsMayRun = false
     var hasFailedDemotion = false
     private(set) var callOffs = 0
+    private(set) var hasStopped = false
 
     /// Takes steps of `jobs`, as the daemon does at the end of each turn.
     func followJobs(at now: Instant = .now()) {
@@ -48,6 +49,7 @@ final class SocketUnderTest: ControlHost {
             case .overdue: overdue += 1
             case .held(let isHeld): heldWords.append(isHeld)
             case .callOff: (callOffs, handsOver) = (callOffs + 1, false)
+            case .stop: hasStopped = true
             default: break
             }
         }

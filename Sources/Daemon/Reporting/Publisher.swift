@@ -17,6 +17,8 @@ struct Publisher: ~Copyable {
     private var filesWrittenAt = Instant.zero
     private(set) var trouble: SystemError?
     private(set) var block: JobControl.Block?
+    /// The last run may have left that file.
+    private var handOver: HandOver? = .revocable
     /// Whether the files could be neither written nor removed.
     private var hasOutdatedFiles = false
     /// The latest end of a lease that was withdrawn.
@@ -49,15 +51,18 @@ struct Publisher: ~Copyable {
 
     /// After a failure the next call tries again. `write` reports the trouble with the directory.
     mutating func setBlock(_ new: JobControl.Block?) {
-        guard new != block else { return }
-        do throws(SystemError) {
-            if let text = new.map({ Array($0.rawValue.utf8) }) {
-                try directory.replace(SetReady.blockedFile, with: text, mode: 0o644, durable: false)
-            } else {
-                try directory.removeIfPresent(SetReady.blockedFile)
-            }
-            block = new
-        } catch {}
+        if new != block, set(SetReady.blockedFile, to: new?.rawValue) { block = new }
+    }
+
+    mutating func setHandOver(_ new: HandOver?) {
+        if new != handOver, set(HandOver.file, to: new?.rawValue) { handOver = new }
+    }
+
+    /// Removes the file if `text` is nil. Returns false after a failure.
+    private func set(_ name: String, to text: String?) -> Bool {
+        guard let text else { return (try? directory.removeIfPresent(name)) != nil }
+        let bytes = Array(text.utf8)
+        return (try? directory.replace(name, with: bytes, mode: 0o644, durable: false)) != nil
     }
 
     /// An answer that has expired must be withdrawn before anything else.

@@ -143,7 +143,8 @@ extension Replica {
         guard !isLeaving else { return }
         isLeaving = true
         if isHalted { return tell(.stopped) }
-        if carriesOut(at: now) {
+        // The daemon stops a leader that is still held only when it has given up waiting.
+        if carriesOut(at: now), !leader.isHeld {
             leader.beginRelease(until: now + settings.lease)
             let request = Ask(
                 id: RequestID(random.next()),

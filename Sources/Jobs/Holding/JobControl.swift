@@ -7,7 +7,9 @@
 //
 // The hand-over waits for programs for HoldLimit= at most, because any program that can open the
 // socket may call Hold. Units of electd-leader.target can prevent a transfer, because their list is
-// a file that only root can write. The file stays if electd-switch dies.
+// a file that only root can write. The file stays if electd-switch dies. So the hand-over is a
+// file too, which the next companion finds. A stop that cannot wait for the units any longer does
+// not release the voters: the guard ends the units while the lease runs out.
 //
 // A restart of electd closes the connections, while the lease and the programs continue. So the next
 // run gives them time to connect again before a hand-over can begin. A program that calls KeepHold
@@ -37,6 +39,8 @@ package struct JobControl {
         package var hasUnits = false
         /// Whether those units have ended, but one of them has failed to undo its promotion.
         package var hasFailedDemotion = false
+        /// Whether the guard has stopped the units, because no companion did.
+        package var hasGuardStopped = false
 
         package init() {}
     }
@@ -50,6 +54,8 @@ package struct JobControl {
     package enum Effect: Equatable {
         /// Writes the file `blocked`, or removes it.
         case block(Block?)
+        /// The same for the file `handover`.
+        case announce(HandOver?)
         /// Stores the latest end that a reply of KeepHold has allowed, for the next run.
         case promise(until: Instant)
         case reply(HoldNews, to: UInt64)
@@ -73,6 +79,8 @@ package struct JobControl {
     package var holdLimit: Span
     package var readiness = Readiness()
     package private(set) var block: Block?
+    /// The last run may have left the file, so the first step removes it.
+    package private(set) var handOver: HandOver? = .revocable
     /// Whether the replica knows that the leadership is held.
     package private(set) var isHeld = false
     package private(set) var isStopping = false
@@ -173,6 +181,12 @@ package struct JobControl {
             block = due
             return [.block(due)]
         }
+        let awaited: HandOver? =
+            leads && handsOver && facts.hasUnits ? (isStopping ? .final : .revocable) : nil
+        if handOver != awaited {
+            handOver = awaited
+            return [.announce(awaited)]
+        }
         if isReady != readiness.reasons.isEmpty {
             isReady.toggle()
             return [.ready(isReady)]
@@ -194,9 +208,10 @@ package struct JobControl {
         }
         claims.removeAll(where: \.isOver)
 
-        if isHeld != (mayReturn || units == .hold || claims.contains(where: \.delays)) {
+        let waits = mayReturn || units == .hold || claims.contains(where: \.delays)
+        if isHeld != (waits || units == .keepVoters) {
             effects.append(setHeld(!isHeld))
-        } else if isStopping, !isHeld, !hasPassedStop {
+        } else if isStopping, !waits, !hasPassedStop {
             hasPassedStop = true
             effects.append(.stop)
         }
@@ -213,23 +228,28 @@ package struct JobControl {
         facts.hasUnits && (isStopping || holdLimit == .zero)
     }
 
-    private enum UnitsVerdict { case none, hold, callOff }
+    private enum UnitsVerdict {
+        case none, hold, callOff
+        /// A stop may continue, but must not release the voters.
+        case keepVoters
+    }
 
     private mutating func waitForUnits(_ facts: Facts, handsOver: Bool, at now: Instant)
         -> UnitsVerdict
     {
         guard facts.lease != nil, facts.hasUnits, handsOver else {
             unitsWait = nil
-            return facts.lease != nil && facts.hasUnits ? .hold : .none
+            return facts.hasUnits ? (facts.lease == nil ? .keepVoters : .hold) : .none
         }
         let until = unitsWait?.until ?? now + holdLimit
         unitsWait = (until, now + Self.unitsLook)
         if facts.hasFailedDemotion {
             // Waiting does not help, and a stop cannot be called off.
             if isStopping { return .none }
-        } else {
-            guard until <= now else { return .hold }
-            if killsUnits(facts) { return now < until + Self.killLimit ? .hold : .none }
+        } else if isStopping {
+            return facts.hasGuardStopped || until + Self.killLimit <= now ? .keepVoters : .hold
+        } else if now < until + (killsUnits(facts) ? Self.killLimit : .zero) {
+            return .hold
         }
         unitsWait = nil
         return .callOff

@@ -17,6 +17,8 @@ package struct GuardRules {
         /// Asks systemd to stop the units, and calls `noteStop` if it has replied. Only systemd can
         /// run a demotion, close a socket, or cancel a restart that has passed the gate.
         case stop([String])
+        /// Asks systemd to stop the listed units, and writes `ended` if they have ended.
+        case stopForCompanion
     }
 
     /// The pause between two looks at the lease, if nothing wakes the guard when it ends early.
@@ -36,21 +38,25 @@ package struct GuardRules {
     ///   - hasUnits: whether the file `units` exists. It must be read before the lease, because the
     ///     companion writes it after a lease has begun.
     ///   - isWoken: whether a step follows at once when that file appears, or the lease ends early.
+    ///   - isStopping: whether electd waits for the units with `HandOver.final`.
     package mutating func step(
         hasUnits: Bool,
         lease: LeaseTimes?,
         isWoken: Bool = false,
+        isStopping: Bool = false,
+        hasCompanion: @autoclosure () -> Bool = true,
         at now: Instant
     ) -> [Action] {
         defer {
             deadline = lease?.killAt ?? (hasUnits ? killAgainAt : .never)
-            if !isWoken {
+            if !isWoken || isStopping {
                 deadline = min(deadline, now + (hasUnits ? Self.interval : Self.idleInterval))
             }
         }
         guard hasUnits, lease == nil else {
             (killAt, killAgainAt, hasStopped) = (lease?.killAt, .zero, false)
-            return []
+            // systemd starts the next companion only after electd has stopped.
+            return hasUnits && isStopping && !hasCompanion() ? [.close, .stopForCompanion] : []
         }
         guard killAgainAt <= now else { return [] }
         killAgainAt = now + Supervisor.retryTime

@@ -101,6 +101,8 @@ package struct Observation {
     package var hold = HoldState.none
     /// The variables for the side on which this host is. Empty while it is unsure.
     package var environments: [Side: String] = [:]
+    /// Whether the file of a hand-over exists. A hold that begins during one gets no `letGo`.
+    package var handsOver = false
     /// False stops the units of the leader although this host leads.
     package var mayRun = true
     /// Whether the companion has got SIGTERM.

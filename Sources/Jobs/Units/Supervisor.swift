@@ -346,7 +346,7 @@ package struct Supervisor {
 extension Observation {
     /// Nil if the units of the leader may run.
     fileprivate func reasonToStop(at now: Instant) -> String? {
-        if hold == .letGo { return "this host is about to hand over leadership" }
+        if hold == .letGo || handsOver { return "this host is about to hand over leadership" }
         if isEnding { return "electd-switch stops" }
         guard let lease, hold != .lost else { return "this host no longer leads" }
         if now >= lease.stopAt { return "the lease of this host was not renewed in time" }

@@ -84,6 +84,7 @@ struct SwitchDirectory: ~Copyable {
 
     func clearDemotion() throws(SystemError) {
         try remove(.undemoted)
+        try remove(.ended)
         guard has(.fenced) else { return }
         for name in entries(of: undo.path) { try undo.removeIfPresent(name) }
         try remove(.fenced)
