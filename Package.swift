@@ -175,7 +175,9 @@ let package = Package(
         // The same replica with simulated faults.
         .target(
             name: "Simulator",
-            dependencies: ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session"],
+            dependencies: [
+                "ElectTypes", "Paxos", "Election", "Jobs", "Wire", "Storage", "Session",
+            ],
             path: "Sources/Simulation/Simulator",
             swiftSettings: pure
         ),

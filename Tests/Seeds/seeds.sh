@@ -28,6 +28,9 @@ done
 echo "seeds: 1..300 with changing readiness"
 "$electsim" run --seeds 1..300 --profile ready
 
+echo "seeds: 1..200 with the faults of jobs"
+"$electsim" run --seeds 1..200 -j --profile jobs
+
 echo "seeds: 1..30 with narrow links"
 "$electsim" run --seeds 1..30 -j --profile narrow
 

@@ -44,12 +44,11 @@ import Testing
 
     @Test("a job that starts while that of the last leader is still ending is reported")
     mutating func twoJobs() {
-        world.hosts[0].service.decree = decree(slot: 2, epoch: 1, leader: 0)
-        world.hosts[1].service.decree = decree(slot: 3, epoch: 2, leader: 1)
-        world.hosts[0].service.goneAt = world.local(0)
+        world.hosts[0].machine.decree = decree(slot: 2, epoch: 1, leader: 0)
+        world.hosts[1].machine.decree = decree(slot: 3, epoch: 2, leader: 1)
         world.jobsNeverOverlap(1)
         #expect(world.violation == nil)
-        world.hosts[0].service.goneAt = world.local(0) + .milliseconds(1)
+        world.hosts[0].machine.isCommandRunning = true
         world.jobsNeverOverlap(1)
         #expect(world.violation?.property == "jobsNeverOverlap")
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
-import Glibc
 import Testing
 
 @testable import Jobs
@@ -30,27 +29,11 @@ struct SupervisorTests {
         return supervisor.step(seen, at: .zero)
     }
 
-    @Test("with late, failed and reordered jobs and with crashes, units end in time and run again")
-    func seeds() {
-        let first = unsafe getenv("SEED").flatMap { UInt64(unsafe String(cString: $0)) } ?? 1
-        var reached: Set<String> = []
-        for seed in first..<first + 200 {
-            var host = ModelHost(seed: seed)
-            for _ in 0..<100 { host.advance() }
-            host.hasFaults = false
-            for _ in 0..<30 { host.advance() }
-            #expect(host.violations.first == nil, "SEED=\(seed)")
-            let leads = host.seen.lease != nil
-            let running = (ModelHost.members + [ModelHost.follower]).filter { host[$0].runs }
-            #expect(running == (leads ? ModelHost.members : [ModelHost.follower]), "SEED=\(seed)")
-            #expect(host.isPrimary || !leads, "SEED=\(seed)")
-            reached.formUnion(host.reached)
-        }
-        let wanted: Set = [
-            "handed over", "called off", "objected", "crashed", "fenced", "killed job.service",
-            "killed timed.service", "killed follow.service", "killed promote.service", "reloaded",
-        ]
-        #expect(wanted.subtracting(reached).isEmpty)
+    @Test("a companion that starts during a hand-over stops the units without being asked")
+    func lateCompanion() {
+        var seen = leading(["a.service": UnitFacts()])
+        (seen.hold, seen.handsOver) = (.none, true)
+        #expect(step(seen).prefix(2) == [.close(.leader), .stop(target, alone: false)])
     }
 
     @Test(

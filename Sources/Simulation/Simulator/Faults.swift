@@ -39,13 +39,24 @@ package enum Fault: Int, CaseIterable, Sendable {
     case midRound
     case turnover
     case upkeep
+    case helper
+    case halfAction
+    case unit
+    case systemd
+    case fullRun
+    case check
+    case ripple
 
     /// All faults except copied disks and older images, which the protocol does not survive (R23,
     /// copies and old images), and replayed datagrams, which only real sessions reject. Readiness and
     /// turnover have profiles of their own.
     static let survivable = allCases.filter {
-        ![.replay, .clone, .rollback, .readiness, .turnover, .upkeep].contains($0)
+        ![.replay, .clone, .rollback, .readiness, .turnover, .upkeep, .ripple].contains($0)
+            && !ofJobs.contains($0)
     }
+
+    /// Only the profile `jobs` has these, and `ripple`.
+    static let ofJobs: [Fault] = [.helper, .halfAction, .unit, .systemd, .fullRun, .check]
 
     var sentence: String {
         switch self {
@@ -83,6 +94,13 @@ package enum Fault: Int, CaseIterable, Sendable {
         case .turnover: "hosts leave for good, and new ones come"
         case .upkeep: "operators drain, remove, pause, and fill the decree"
         case .readiness: "hosts become unready, and ready again"
+        case .helper: "companions, guards, checkers and programs die or stall"
+        case .halfAction: "companions and guards die or stall between two actions"
+        case .unit: "units are late, fail, hang or exit"
+        case .systemd: "systemd falls silent"
+        case .fullRun: "/run fills up"
+        case .check: "checks fail"
+        case .ripple: "the leader is disturbed for less than the promised silence"
         }
     }
 }
@@ -100,6 +118,7 @@ package enum Profile: String, CaseIterable, Sendable {
     case ready
     case narrow
     case passing
+    case jobs
 
     var isSealed: Bool { self == .session || self == .clones || self == .narrow }
 
@@ -125,6 +144,10 @@ package enum Profile: String, CaseIterable, Sendable {
             ]
             .filter { _ in dice.one(in: 5) }
                 + [.move, .readiness, .upkeep].filter { _ in dice.one(in: 2) } + [.turnover]
+        case .jobs where dice.one(in: 6): [.ripple]
+        case .jobs:
+            [.loss, .cut, .crash, .power, .pause, .halfStep, .drift].filter { _ in dice.one(in: 4) }
+                + ([.transfer, .stop] + Fault.ofJobs).filter { _ in dice.one(in: 2) }
         case .narrow:
             [.loss, .cut, .crash, .power, .pause, .transfer, .stop].filter { _ in dice.one(in: 4) }
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import Jobs
 import Paxos
 import Session
 import Storage
@@ -30,7 +31,7 @@ struct Host {
     /// Whether a sync has failed, so that the disk may hold anything.
     var hasFailed = false
     var page = Page()
-    var service = Service()
+    var machine = Machine()
     var process: Process?
     /// Removed from the cluster. It does not start again.
     var isRetired = false
@@ -82,10 +83,8 @@ final class Process {
     var isStopping = false
     /// The readiness that the replica knows.
     var isReady = true
-    /// Whether the replica was told that the job holds its leadership.
-    var isHeld = false
-    /// Whether the replica is asked to stop as soon as the job has ended.
-    var isStopDeferred = false
+    var jobs = JobControl(holdLimit: .zero)
+    var isFollowingJobs = false
     /// Whether it exits as soon as the replica allows it, and leaves its page as it is.
     var isRestarting = false
     /// The newest write that the process knows to be on disk.
@@ -130,7 +129,7 @@ final class Process {
 
     var renewedAt: Instant { inspect { $0.renewedAt } }
 
-    var handsOver: Bool { isStopping || inspect { $0.handsOver } }
+    var handsOver: Bool { inspect { $0.handsOver } }
 
     var deadline: Instant? { inspect { $0.deadline } }
 

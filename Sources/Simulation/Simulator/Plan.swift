@@ -63,9 +63,10 @@ package struct Plan: Sendable {
         // An error in the arithmetic of clocks shows only if the lease is long, the clocks are bad
         // and the network is fast.
         let isTight = faults.contains(.drift) && dice.one(in: 2)
+        // The rules of the job have fixed times, which fit the leases of real clusters.
+        let leases = profile == .jobs ? [500, 2000, 2000, 2000, 10_000] : [20, 50, 100, 500, 500]
         let lease =
-            isTight || [.narrow, .passing].contains(profile)
-            ? 500 : dice.choose([20, 50, 100, 500, 500]) ?? 500
+            isTight || [.narrow, .passing].contains(profile) ? 500 : dice.choose(leases) ?? 500
         let rho = isTight ? 50_000 : dice.choose([100, 1000, 1000, 10_000]) ?? 1000
         var settings = Settings(
             leaseMilliseconds: UInt32(lease),
@@ -77,6 +78,7 @@ package struct Plan: Sendable {
         if profile == .passing { settings.maxVoters = wide.choose([3, 5, 5, 7]) ?? 5 }
         self.settings = settings
         var slowest = isTight ? 400_000 : Int64(lease) * 1_000_000 / 20
+        if profile == .jobs { slowest = min(slowest, 5_000_000) }
         if profile == .far { slowest = Int64(lease) * 1_000_000 * dice.pick(1...3) }
         let delayFrom = dice.pickLog(20_000...slowest / 2)
         delay = delayFrom...dice.pickLog(delayFrom...slowest)
@@ -141,7 +143,7 @@ package struct Plan: Sendable {
     func has(_ fault: Fault) -> Bool { bits[fault.rawValue] }
 
     /// Whether leaders run a job. In the other half of the worlds a hand-over waits for nothing.
-    var hasJobs: Bool { !seed.isMultiple(of: 2) || profile == .narrow }
+    var hasJobs: Bool { !seed.isMultiple(of: 2) || profile == .narrow || profile == .jobs }
 
     var lease: Int64 { settings.lease.nanoseconds }
 

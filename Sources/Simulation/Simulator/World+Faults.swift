@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import Jobs
 import Paxos
 
 extension Fault {
@@ -8,11 +9,12 @@ extension Fault {
     var isTimed: Bool {
         switch self {
         case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,
-            .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .turnover,
+            .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .helper, .unit,
+            .systemd, .fullRun, .check, .ripple, .turnover,
             .upkeep:
             true
         case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
-            .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound:
+            .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound, .halfAction:
             false
         }
     }
@@ -24,6 +26,7 @@ extension World {
             switch fault {
             case .readiness: plan.lease / 20...plan.lease * 4
             case .turnover, .upkeep: plan.lease / 4...plan.lease * 6
+            case .ripple: plan.lease * 6...plan.lease * 12
             case .blackout: plan.lease * 4...plan.lease * 32
             case .wipe, .recovery: plan.lease * 6...plan.lease * 40
             default: plan.lease / 2...plan.lease * 12
@@ -65,6 +68,8 @@ extension World {
         case .membership: operate()
         case .turnover: turnOver(host)
         case .upkeep: maintain()
+        case .helper, .unit, .systemd, .fullRun, .check: strikeJob(fault, on: host)
+        case .ripple: ripple()
         default: break
         }
     }
@@ -90,8 +95,9 @@ extension World {
         else { return }
         hosts[host].process?.isStopping = true
         trace.note(now, host, 12, 0, "is asked to stop")
-        process.isStopDeferred = process.isHeld
-        if !process.isHeld { step(host, .asked(.stop)) }
+        guard plan.hasJobs else { return step(host, .asked(.stop)) }
+        process.jobs.stop()
+        followJobs(host)
     }
 
     /// A restart as for an upgrade: the leader asks for a longer lease first.
@@ -134,7 +140,8 @@ extension World {
     private mutating func run(_ host: Int, _ ppm: Int64) {
         trace.note(now, host, 13, UInt64(bitPattern: ppm), "clock runs \(ppm) ppm fast")
         hosts[host].clock.run(ppm: ppm, from: now)
-        // The timer was computed for the old rate.
+        // The timers were computed for the old rate.
+        wakeParts(of: host)
         if let process = hosts[host].process, process.isStarted, !process.isPaused {
             hosts[host].process?.timer = nil
             setTimer(host)

@@ -23,6 +23,7 @@ extension World {
             if process.isPaused { wake(host, process.run) }
             freeDisk(of: host)
         }
+        if plan.profile == .jobs { return expectJob() }
         queue.plan(.deadline, at: now + bound)
         observe()
     }
@@ -131,7 +132,9 @@ extension World {
     }
 
     mutating func observe() {
-        guard let calmSince, agreedAt == nil, !hasCopies, agree else { return }
+        guard let calmSince, agreedAt == nil, !hasCopies, plan.profile != .jobs, agree else {
+            return
+        }
         agreedAt = now
         trace.note(
             now,

@@ -44,6 +44,7 @@ extension World {
             setTimer(host)
             endForRestart(host)
             passReadiness(host)
+            followJobs(host)
         }
     }
 
@@ -75,7 +76,7 @@ extension World {
             validUntil: answer.validUntil,
             boot: hosts[host].boot
         )
-        jobReads(page, on: host)
+        writePage(page, on: host)
         guard page != hosts[host].page else { return }
         let before = hosts[host].page.decree
         hosts[host].page = page
@@ -219,8 +220,8 @@ extension World {
         if hosts[host].countsByDrift {
             recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }
+        beginJobs(host, process)
         step(host, .started(recovered))
-        tendJob(host)
         if plan.isSealed { return reach(host) }
         for other in hosts.indices where other != host { beginHandshake(host, other) }
     }
@@ -237,6 +238,7 @@ extension World {
                 remembered(host)
             }
             hosts[host].process = nil
+            disconnect(host)
         }
         if power { losePower(host) }
     }
@@ -248,7 +250,7 @@ extension World {
         hosts[host].drive.losePower(tears: plan.has(.tornWrite), &diskDice)
         remembered(host)
         hosts[host].page = Page(boot: hosts[host].boot)
-        hosts[host].service = Service()
+        hosts[host].machine = Machine()
         startClock(of: host)
     }
 
@@ -256,6 +258,7 @@ extension World {
         trace.note(now, host, 7, 0, "process ends")
         hosts[host].process = nil
         hosts[host].page = Page(boot: hosts[host].boot)
+        disconnect(host)
     }
 
     mutating func pause(_ host: Int) {
@@ -274,7 +277,7 @@ extension World {
         let (rest, inbox) = (process.rest, process.inbox)
         (process.isPaused, process.rest, process.inbox) = (false, nil, [])
         if let rest { perform(host, rest) }
-        queue.plan(.job(host: host), at: now)
+        schedule(.daemon, on: host)
         var isTimerFirst = stepDice.one(in: 2)
         for waiting in inbox {
             guard hosts[host].process?.run == run, violation == nil else { return }

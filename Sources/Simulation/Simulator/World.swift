@@ -72,6 +72,9 @@ struct World {
     var mustRefuse: NodeID?
     /// How often a job was ended although its host stayed the leader.
     var jobsEnded = 0
+    let setup: JobSetup
+    var jobWatch = JobWatch()
+    var jobDice: Dice
     var steps = 0
     var events = 0
 
@@ -87,7 +90,8 @@ struct World {
         case replacement(host: Int, isRebuilt: Bool)
         case retry(session: Int, tries: Int)
         case look
-        case job(host: Int)
+        case job(Part, host: Int)
+        case watchJob
         case request(ClientRequest)
         case fault(Fault)
         case mend(Int)
@@ -105,6 +109,7 @@ struct World {
     init(_ plan: Plan) {
         self.plan = plan
         links = plan.links
+        (setup, jobDice) = (JobSetup(plan), Dice(seed: plan.seed, 11))
         cuts = Array(repeating: Array(repeating: 0, count: plan.hosts), count: plan.hosts)
         faultDice = Dice(seed: plan.seed, 3)
         netDice = Dice(seed: plan.seed, 4)
@@ -208,7 +213,8 @@ struct World {
         case .replacement(let host, let isRebuilt): replace(host, isRebuilt: isRebuilt)
         case .retry(let session, let tries): retry(session, tries)
         case .look: look()
-        case .job(let host): tendJob(host)
+        case .job(let part, let host): turn(of: part, on: host)
+        case .watchJob: watchJob()
         case .request(let request): arrive(request)
         case .fault(let fault): if calmSince == nil { strike(fault) }
         case .mend(let at): mend(mendings[at])

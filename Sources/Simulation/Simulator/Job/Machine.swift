@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The job in a simulated world. The real values decide, and these files are only their shells:
+//
+//      Replica ◀─▶ JobControl ── hold, page, files ─┬─▶ Tenure ────────────────▶ a command
+//                      ▲                            ├─▶ Supervisor ─┬─▶ systemd ─▶ units
+//                   checker                         └─▶ GuardRules ─┘
+//
+// Most profiles have only the command. The profile `jobs` has all parts, and their faults.
+
+import Election
+import Jobs
+
+/// The processes of a host that take turns beside the replica.
+enum Part: Int, CaseIterable {
+    case daemon, program, companion, guardian, checker, systemd
+}
+
+/// The configuration of the job. It is the same on all hosts of a world.
+struct JobSetup {
+    static let (service, mount, promotion) = ("job.service", "data.mount", "promote.service")
+    /// A timer starts it at any time, and it leaves processes behind.
+    static let timed = "timed.service"
+    static let follower = "follow.service"
+    static let check = ReadySettings.Condition(kind: .command, value: "check")
+
+    /// The members of the leader's target. Without any, the job is a command of `electctl run`.
+    var members: [String] = []
+    var set = UnitSet([:])
+    var holdLimit = Span.seconds(90)
+    var moveAfter = Span.zero
+    var ready = ReadySettings()
+    /// False for a service with its own `Restart=no`.
+    var restarts = true
+    var parts = [Part.daemon, .program]
+
+    init(_ plan: Plan) {
+        guard plan.profile == .jobs else { return }
+        var dice = Dice(seed: plan.seed, 10)
+        holdLimit = .seconds(dice.choose([0, 2, 5, 5, 20]) ?? 0)
+        if dice.one(in: 2) { (ready.conditions, ready.isStrict) = ([Self.check], dice.one(in: 2)) }
+        if !dice.one(in: 6) { addUnits(&dice) }
+        if !ready.conditions.isEmpty { parts.append(.checker) }
+    }
+
+    private mutating func addUnits(_ dice: inout Dice) {
+        parts = [.daemon, .companion, .guardian, .systemd]
+        members = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
+        (moveAfter, restarts) = (.seconds(dice.one(in: 2) ? 3 : 0), !dice.one(in: 4))
+        var facts: [String: UnitFacts] = [:]
+        facts[Side.leader.target, default: .init()].needs = members
+        facts[Side.follower.target, default: .init()].needs = dice.one(in: 2) ? [Self.follower] : []
+        facts[Self.service, default: .init()].dependents = [Self.timed]
+        facts[Self.service]?.dropIns = [DropIn.memberName(.leader)]
+        var promotion = UnitFacts()
+        (promotion.isOneshot, promotion.remainsAfterExit) = (true, true)
+        promotion.hasStopCommand = true
+        facts[Self.promotion] = promotion
+        set = UnitSet(facts, fence: dice.one(in: 2) ? ["store.service"] : [])
+    }
+
+    var hasUnits: Bool { !members.isEmpty }
+    var holder: Part { hasUnits ? .companion : .program }
+}
+
+/// Everything of a host that concerns the job and outlasts the daemon, but not a power failure.
+final class Machine {
+    struct Turns {
+        var next: Moment?
+        /// The process is dead or stalled until then.
+        var absentUntil: Moment = 0
+        var isDead = false
+    }
+
+    /// How a host stays broken after the faults have stopped.
+    enum Defect: CaseIterable {
+        case failingCheck, failingService, busyMount, noCompanion, fullRun, silentSystemd
+    }
+
+    var turns = Array(repeating: Turns(), count: Part.allCases.count)
+    var defect: Defect?
+    /// The decree under which the job was last started.
+    var decree: Decree?
+
+    // The files in /run.
+    var writtenAt = Instant.zero
+    var renewedAt = Instant.zero
+    var block: JobControl.Block?
+    var handOver: HandOver?
+    var files = SwitchState()
+    var hasEndedFile = false
+    var fullUntil: Moment = 0
+
+    // The holder's connection to the daemon.
+    var isConnected = false
+    var news: [HoldNews] = []
+
+    // `electctl run`.
+    var tenure: Tenure?
+    var isCommandRunning = false
+    /// When the command exits after SIGTERM.
+    var exitAt: Instant?
+
+    // The companion and the guard, with the actions that a stall has held back.
+    var supervisor: Supervisor?
+    var failures = UnitFailures(moveAfter: .zero)
+    var seen = Observation()
+    var companionRest: [Supervisor.Action] = []
+    var guardRules = GuardRules()
+    var guardRest: [GuardRules.Action] = []
+
+    var isCheckFailing = false
+
+    // systemd and the kernel.
+    var units: [String: UnitState] = [:]
+    var dueAt: [String: Moment] = [:]
+    var environments: [String: String] = [:]
+    var starts = 0
+    /// Whether the service of the promotion accepts writes.
+    var isPrimary = false
+    /// Whether the service has ended by itself or was killed, and `Restart=no` keeps it down.
+    var isLeftDown = false
+
+    subscript(part: Part) -> Turns {
+        get { turns[part.rawValue] }
+        set { turns[part.rawValue] = newValue }
+    }
+
+    subscript(unit: String) -> UnitState {
+        get { units[unit] ?? UnitState() }
+        set { units[unit] = newValue }
+    }
+}
+
+extension World {
+    /// The time in which a process reacts to an event.
+    static let reaction: Moment = 50_000
+    static let second: Moment = 1_000_000_000
+
+    mutating func schedule(_ part: Part, on host: Int, at moment: Moment? = nil) {
+        guard plan.hasJobs, setup.parts.contains(part) else { return }
+        let machine = hosts[host].machine
+        let moment = max(moment ?? now + Self.reaction, now, machine[part].absentUntil)
+        guard moment < machine[part].next ?? .max else { return }
+        machine[part].next = moment
+        queue.plan(.job(part, host: host), at: moment)
+    }
+
+    mutating func schedule(_ part: Part, on host: Int, by deadline: Instant) {
+        if deadline != .never {
+            schedule(part, on: host, at: hosts[host].clock.moment(of: deadline))
+        }
+    }
+
+    mutating func wakeParts(of host: Int) {
+        for part in setup.parts { schedule(part, on: host, at: now) }
+    }
+
+    mutating func turn(of part: Part, on host: Int) {
+        let machine = hosts[host].machine
+        guard machine[part].next == now else { return }
+        machine[part].next = nil
+        guard machine[part].absentUntil <= now else { return schedule(part, on: host) }
+        if machine[part].isDead {
+            guard mayStart(part, on: host) else {
+                return schedule(part, on: host, at: now + Self.second / 5)
+            }
+            machine[part].isDead = false
+            trace.note(now, host, 59, UInt64(part.rawValue), "the \(part) starts")
+        }
+        switch part {
+        case .daemon: followJobs(host)
+        case .program: runProgram(host)
+        case .companion: runCompanion(host)
+        case .guardian: runGuard(host)
+        case .checker: runChecker(host)
+        case .systemd: runSystemd(host)
+        }
+    }
+
+    private func mayStart(_ part: Part, on host: Int) -> Bool {
+        guard systemdAnswers(host) else { return false }
+        guard part == .companion else { return true }
+        // It begins by writing a file, and `After=electd.service` puts a stop of electd first.
+        return hosts[host].machine.defect != .noCompanion && hosts[host].machine.fullUntil <= now
+            && hosts[host].process?.isStopping != true
+    }
+
+    /// The lease of this host as its page shows it, even if it has expired.
+    func leaseOnPage(_ host: Int) -> JobControl.Lease? {
+        let page = hosts[host].page
+        guard page.standing == .leader, let epoch = page.decree?.epoch else { return nil }
+        return .init(
+            epoch: epoch,
+            writtenAt: hosts[host].machine.writtenAt,
+            validUntil: page.validUntil
+        )
+    }
+}

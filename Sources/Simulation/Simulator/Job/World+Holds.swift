@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The shells of `JobControl` and `Tenure`: the daemon, `electctl run`, and the checker.
+
+import Election
+import Jobs
+import Paxos
+
+extension World {
+    static let (holdConnection, reportConnection): (UInt64, UInt64) = (1, 2)
+
+    mutating func beginJobs(_ host: Int, _ process: Process) {
+        let (machine, clock) = (hosts[host].machine, local(host))
+        process.jobs = JobControl(holdLimit: setup.holdLimit, block: machine.block)
+        process.jobs.configure(setup.ready, leads: process.inherited != nil, at: clock)
+        if let end = process.inherited {
+            // The worlds of the other profiles may last for less than the real limit.
+            let limit = plan.profile == .jobs ? JobControl.returnLimit : plan.settings.heartbeat
+            process.jobs.inherit(leaseEnd: end, promisedUntil: .zero, returnLimit: limit, at: clock)
+        }
+        wakeParts(of: host)
+    }
+
+    /// Called before a page is published. As in the daemon, a renewal writes the page even if its
+    /// contents stay the same.
+    mutating func writePage(_ page: Page, on host: Int) {
+        guard plan.hasJobs, let process = hosts[host].process else { return }
+        let (machine, old) = (hosts[host].machine, hosts[host].page)
+        if page.standing != .leader {
+            process.jobs.withdraw()
+        } else if page != old || process.renewedAt > machine.renewedAt {
+            (machine.writtenAt, machine.renewedAt) = (local(host), process.renewedAt)
+        }
+        if page.standing != old.standing || page.validUntil < old.validUntil {
+            for part in [setup.holder, .guardian] { schedule(part, on: host) }
+        }
+    }
+
+    /// The daemon has ended.
+    mutating func disconnect(_ host: Int) {
+        let machine = hosts[host].machine
+        (machine.isConnected, machine.news, machine.seen.hold) = (false, [], .none)
+        for part in [setup.holder, .guardian] { schedule(part, on: host) }
+    }
+
+    mutating func followJobs(_ host: Int) {
+        guard plan.hasJobs, let process = hosts[host].process, process.isStarted,
+            !process.isFollowingJobs
+        else { return }
+        process.isFollowingJobs = true
+        defer { process.isFollowingJobs = false }
+        let machine = hosts[host].machine
+        for _ in 0..<50 {
+            guard hosts[host].process === process, !process.isPaused else { return }
+            var facts = JobControl.Facts()
+            facts.lease = leads(host) ? leaseOnPage(host) : nil
+            (facts.handsOver, facts.hasUnits) = (process.handsOver, machine.files.listed != nil)
+            facts.hasFailedDemotion = machine.files.hasObjected
+            facts.hasGuardStopped = machine.hasEndedFile
+            let effects = process.jobs.step(facts, at: local(host))
+            if effects.isEmpty { return rest(.daemon, on: host, until: process.jobs.deadline) }
+            for effect in effects where hosts[host].process === process {
+                if isInterrupted(.halfStep, .daemon, on: host) { return fall(host, power: false) }
+                perform(effect, on: host)
+            }
+        }
+        violate("hostsComeToRest", "the job rules of \(hosts[host].node) never rest")
+    }
+
+    private mutating func perform(_ effect: JobControl.Effect, on host: Int) {
+        let machine = hosts[host].machine
+        trace.note(now, host, 58, 0, "job rules: \(effect)")
+        switch effect {
+        case .block(let block): machine.block = block
+        case .announce(let handOver):
+            machine.handOver = handOver
+            jobWatch.announcedAt = now
+            schedule(.guardian, on: host)
+        case .promise, .overdue: break
+        case .reply(let news, _):
+            machine.news.append(news)
+            schedule(setup.holder, on: host)
+        case .held(let isHeld):
+            if !isHeld { handOverWaitsForJob(host) }
+            step(host, .asked(.held(isHeld)))
+        case .ready(let isReady): step(host, .asked(.ready(isReady)))
+        case .callOff:
+            handOverReachesUnits(host)
+            step(host, .asked(.callOff("units")))
+        case .stop:
+            handOverReachesUnits(host)
+            step(host, .asked(.stop))
+        }
+    }
+
+    /// Calls Hold unless a call is open. Returns the replies that have arrived.
+    mutating func readHold(_ host: Int) -> [HoldNews] {
+        let machine = hosts[host].machine
+        let news = machine.news
+        machine.news = []
+        if !machine.isConnected || news.last?.state == .lost, let process = hosts[host].process,
+            process.isStarted
+        {
+            machine.isConnected = true
+            process.jobs.hold(Self.holdConnection)
+            schedule(.daemon, on: host)
+        }
+        return news
+    }
+
+    mutating func letGo(_ host: Int) {
+        (hosts[host].machine.isConnected, hosts[host].machine.news) = (false, [])
+        hosts[host].process?.jobs.close(Self.holdConnection)
+        schedule(.daemon, on: host)
+    }
+
+    mutating func runProgram(_ host: Int) {
+        let (machine, clock) = (hosts[host].machine, local(host))
+        for news in readHold(host) {
+            if news.state == .held, machine.tenure == nil {
+                machine.tenure = Tenure(epoch: news.epoch, grace: nil)
+            }
+            if news.state == .letGo { machine.tenure?.letGoBy = news.letGoBy }
+            if news.state == .lost, news.epoch == machine.tenure?.epoch {
+                machine.tenure?.lose(at: clock)
+            }
+        }
+        let lease = leaseOnPage(host)
+        machine.tenure?.see(
+            leads: lease?.epoch,
+            writtenAt: machine.writtenAt,
+            validUntil: hosts[host].page.validUntil,
+            at: clock
+        )
+        switch machine.tenure?.order(at: clock) {
+        case nil: break
+        case .run(let until):
+            if !machine.isCommandRunning {
+                guard machine.block == nil else { return endProgram(host) }
+                machine.isCommandRunning = true
+                jobStarts(host)
+            }
+            rest(.program, on: host, until: until)
+        case .end(let killAt):
+            if machine.isCommandRunning, machine.exitAt == nil {
+                jobIsAskedToEnd(host)
+                // With the faults of jobs, a command may ignore SIGTERM.
+                let ignores = plan.has(.unit) && jobDice.one(in: 2)
+                machine.exitAt = ignores ? .never : clock + plan.settings.lease / 6
+            }
+            let end = min(killAt, machine.exitAt ?? clock)
+            if clock < end { return rest(.program, on: host, until: end) }
+            endProgram(host)
+        }
+    }
+
+    /// Its service manager starts it again.
+    mutating func endProgram(_ host: Int) {
+        let machine = hosts[host].machine
+        (machine.tenure, machine.isCommandRunning, machine.exitAt) = (nil, false, nil)
+        letGo(host)
+        schedule(.program, on: host, at: now + plan.lease / 10)
+    }
+
+    mutating func runChecker(_ host: Int) {
+        let failure = hosts[host].machine.isCheckFailing ? "it fails" : nil
+        let (validity, clock) = (setup.ready.validity, local(host))
+        hosts[host].process?.jobs.readiness
+            .take(JobSetup.check.name, failure: failure, for: validity, from: 0, at: clock)
+        schedule(.daemon, on: host)
+        schedule(.checker, on: host, by: clock + setup.ready.interval)
+    }
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Jobs
+
+extension World {
+    /// systemd kills a companion or a guard that stalls for longer.
+    private static let watchdog = 2 * second
+
+    mutating func strikeJob(_ fault: Fault, on host: Int) {
+        let machine = hosts[host].machine
+        let time = faultDice.pickLog(Self.second / 10...Self.second * 20)
+        switch fault {
+        case .helper:
+            let parts = setup.parts.filter { $0 != .daemon && $0 != .systemd }
+            guard let part = faultDice.choose(parts), mayFail(part, on: host) else { return }
+            if part != .program, faultDice.one(in: 3) {
+                return stall(part, on: host, for: min(time, Self.watchdog))
+            }
+            end(part, on: host, for: faultDice.one(in: 2) ? Self.second / 5 : time)
+        case .check: machine.isCheckFailing = !machine.isCheckFailing && faultDice.one(in: 2)
+        case .systemd where setup.hasUnits && mayFail(.systemd, on: host):
+            stall(.systemd, on: host, for: time)
+        case .fullRun where setup.hasUnits && mayFail(.companion, on: host):
+            machine.fullUntil = now + time
+        case .unit where setup.hasUnits: disturbUnits(on: host)
+        default: break
+        }
+    }
+
+    private mutating func disturbUnits(on host: Int) {
+        let (machine, promotion) = (hosts[host].machine, JobSetup.promotion)
+        switch faultDice.below(5) {
+        case 0: kill([JobSetup.service], on: host, isClean: faultDice.one(in: 2))
+        case 1 where machine[promotion].active == "active" && machine[promotion].job.isEmpty:
+            request("restart", of: promotion, on: host)
+        // A reload erases the result of a demotion.
+        case 2 where machine[promotion].lastStart.hasBegun:
+            machine[promotion].lastStart.isUndone = false
+        default:
+            // Administrators and timers start units on any host.
+            let units = setup.set.leader.units + setup.set.follower.units
+            if let unit = faultDice.choose(units) { request("start", of: unit, on: host) }
+        }
+    }
+
+    /// The assumption of "at most once": the guard works, or the companion and systemd do.
+    private func mayFail(_ part: Part, on host: Int) -> Bool {
+        let machine = hosts[host].machine
+        func works(_ part: Part) -> Bool {
+            !machine[part].isDead && machine[part].absentUntil < now
+        }
+        switch part {
+        case .guardian: return works(.companion) && works(.systemd) && machine.fullUntil < now
+        case .companion, .systemd: return works(.guardian)
+        default: return true
+        }
+    }
+
+    /// Called before each action of a process. Returns whether the process has died or stalled.
+    mutating func isInterrupted(_ fault: Fault, _ part: Part, on host: Int) -> Bool {
+        guard calmSince == nil, plan.profile == .jobs, plan.has(fault), jobDice.one(in: 30),
+            mayFail(part, on: host), strikes(fault, on: host, "the \(part), before its next action")
+        else { return false }
+        guard part != .daemon else { return true }
+        if jobDice.one(in: 2) {
+            stall(part, on: host, for: jobDice.pickLog(Self.second / 10...Self.watchdog))
+        } else {
+            end(part, on: host, for: Self.second / 5)
+        }
+        return true
+    }
+
+    private mutating func stall(_ part: Part, on host: Int, for time: Moment) {
+        let machine = hosts[host].machine
+        trace.note(
+            now,
+            host,
+            53,
+            UInt64(part.rawValue),
+            "the \(part) is away for \(Span(nanoseconds: time))"
+        )
+        machine[part].absentUntil = max(machine[part].absentUntil, now + time)
+        schedule(part, on: host)
+    }
+
+    mutating func end(_ part: Part, on host: Int, for time: Moment) {
+        let machine = hosts[host].machine
+        trace.note(now, host, 52, UInt64(part.rawValue), "the \(part) DIES")
+        machine[part].isDead = true
+        stall(part, on: host, for: time)
+        switch part {
+        case .program: endProgram(host)
+        case .companion:
+            (machine.supervisor, machine.companionRest) = (nil, [])
+            hosts[host].process?.jobs.close(Self.reportConnection)
+            letGo(host)
+        case .guardian: (machine.guardRules, machine.guardRest) = (GuardRules(), [])
+        default: break
+        }
+    }
+
+    /// One disturbance that must end no job.
+    mutating func ripple() {
+        guard let host = leader, isJobUp(host), let process = hosts[host].process,
+            now > 5 * Self.second
+        else { return }
+        jobWatch.protected = host
+        let settings = plan.settings
+        let trip = Span(nanoseconds: plan.delay.upperBound * 2)
+        let margin = JobMargin(
+            lease: settings.lease,
+            heartbeat: settings.heartbeat,
+            roundTrip: trip
+        )
+        // The silence is measured on the host's clock, which may gain a tenth.
+        let silence = margin.silence.nanoseconds * 9 / 10
+        let time = faultDice.pick(silence / 2...silence)
+        switch faultDice.below(5) {
+        case 0: cut(hosts.indices.flatMap { [host * 256 + $0, $0 * 256 + host] }, for: time)
+        case 1:
+            jobWatch.longestStall = max(jobWatch.longestStall, time)
+            process.isPaused = true
+            queue.plan(.wake(host: host, run: process.run), at: now + time)
+            for part in setup.parts where part != .daemon { stall(part, on: host, for: time) }
+        case 2:
+            // The next run needs the rest of the silence for its disk and its sessions.
+            crash(host, power: false)
+            queue.plan(.boot(host: host), at: now + min(time / 4, Self.second / 5))
+        case 3 where setup.hasUnits: stall(.systemd, on: host, for: time)
+        default:
+            let parts = setup.parts.filter { [.companion, .guardian, .checker].contains($0) }
+            if let part = faultDice.choose(parts) { end(part, on: host, for: Self.second / 5) }
+        }
+    }
+
+    /// Ends the faults of the job. In half of the worlds one host stays broken.
+    mutating func endJobFaults() {
+        for host in hosts { host.machine.isCheckFailing = false }
+        let host = victim()
+        guard !plan.has(.ripple), faultDice.one(in: 2), mayFail(.companion, on: host),
+            let defect = faultDice.choose(Machine.Defect.allCases),
+            setup.hasUnits || defect == .failingCheck, !hosts[host].staysDown
+        else { return }
+        let machine = hosts[host].machine
+        trace.note(now, host, 51, 0, "stays broken: \(defect)")
+        machine.defect = defect
+        switch defect {
+        case .failingCheck: machine.isCheckFailing = true
+        case .failingService: kill([JobSetup.service], on: host)
+        case .busyMount: break
+        case .noCompanion: end(.companion, on: host, for: Self.second)
+        case .fullRun: machine.fullUntil = 1 << 60
+        case .silentSystemd: stall(.systemd, on: host, for: 1 << 60)
+        }
+    }
+}

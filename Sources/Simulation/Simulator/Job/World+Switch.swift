@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The shells of `Supervisor` and `GuardRules`: the companion and the guard.
+
+import Election
+import Jobs
+import Paxos
+
+extension World {
+    private func leaseTimes(_ host: Int) -> LeaseTimes? {
+        leaseOnPage(host).flatMap {
+            let end = JobEnd(writtenAt: $0.writtenAt, validUntil: $0.validUntil)
+            return LeaseTimes(end, epoch: $0.epoch, at: local(host))
+        }
+    }
+
+    private func readFiles(_ machine: Machine) -> SwitchState {
+        var files = machine.files
+        let start = machine[JobSetup.promotion].lastStart
+        files.invocations[JobSetup.promotion] = start.isOver ? nil : start.id
+        return files
+    }
+
+    mutating func runCompanion(_ host: Int) {
+        let machine = hosts[host].machine
+        if machine.supervisor == nil {
+            machine.supervisor = Supervisor(holdLimit: setup.holdLimit)
+            (machine.failures, machine.seen) = (UnitFailures(moveAfter: setup.moveAfter), .init())
+        }
+        for _ in 0..<20 {
+            while !machine.companionRest.isEmpty {
+                if isInterrupted(.halfAction, .companion, on: host) { return }
+                perform(machine.companionRest.removeFirst(), on: host)
+                if machine[.companion].isDead { return }
+            }
+            observe(machine, on: host)
+            machine.companionRest = machine.supervisor?.step(machine.seen, at: local(host)) ?? []
+            if machine.companionRest.isEmpty { return pauseCompanion(host) }
+        }
+        violate("hostsComeToRest", "the supervisor of \(hosts[host].node) never rests")
+    }
+
+    private mutating func observe(_ machine: Machine, on host: Int) {
+        machine.seen.files = readFiles(machine)
+        machine.seen.isCurrent = systemdAnswers(host)
+        if machine.seen.isCurrent {
+            (machine.seen.set, machine.seen.units) = (setup.set, machine.units)
+        }
+        for news in readHold(host) {
+            machine.seen.hold = news.state == .held ? .held : news.state == .lost ? .lost : .letGo
+        }
+        (machine.seen.handsOver, machine.seen.mayRun) = (
+            machine.handOver != nil, machine.block == nil
+        )
+        machine.seen.lease = leaseTimes(host)
+        let page = hosts[host].page
+        if let lease = machine.seen.lease {
+            machine.seen.environments = [.leader: "\(lease.epoch)"]
+        } else if page.standing == .follower, local(host) < page.validUntil,
+            let decree = page.decree
+        {
+            machine.seen.environments = [.follower: decree.leader.name]
+        } else {
+            machine.seen.environments = [:]
+        }
+    }
+
+    private mutating func pauseCompanion(_ host: Int) {
+        let (machine, clock) = (hosts[host].machine, local(host))
+        if let failure = machine.failures.step(machine.seen, at: clock) {
+            let name = ReadySettings.ownPrefix + "switch"
+            hosts[host].process?.jobs.readiness
+                .take(name, failure: failure, from: Self.reportConnection, at: clock)
+        } else {
+            hosts[host].process?.jobs.close(Self.reportConnection)
+        }
+        var next = clock + .milliseconds(machine.supervisor?.isPolling == true ? 10 : 250)
+        if let lease = machine.seen.lease {
+            next = min(next, clock < lease.stopAt ? lease.stopAt : lease.killAt)
+        }
+        rest(.companion, on: host, until: next)
+    }
+
+    private mutating func perform(_ action: Supervisor.Action, on host: Int) {
+        let machine = hosts[host].machine
+        trace.note(now, host, 57, 0, "companion: \(action)")
+        if now < machine.fullUntil, action.needsSpace {
+            return end(.companion, on: host, for: Self.second / 5)
+        }
+        unitsKeepTheirOrder(before: action, on: host)
+        switch action {
+        case .list(let names):
+            machine.files.listed = names
+            for part in [Part.daemon, .guardian] { schedule(part, on: host) }
+        case .setEnvironment(let side, let text): machine.files.environments[side] = text
+        case .open(let side, let epoch):
+            machine.files.grants[side] = Grant(epoch: epoch, since: UInt64(now))
+            schedule(.guardian, on: host)
+        case .close(let side):
+            if side == .leader { jobIsAskedToEnd(host) }
+            machine.files.grants[side] = nil
+        case .start(let unit): request("start", of: unit, on: host)
+        case .stop(let unit, _): request("stop", of: unit, on: host)
+        case .terminate(let unit): if jobDice.one(in: 2) { kill([unit], on: host) }
+        case .kill(let units): kill(units, on: host)
+        case .fence: fence(machine)
+        case .mark(let unit, let marker): machine.files.markers[unit] = marker
+        case .object: machine.files.hasObjected = true
+        case .clearDemotion:
+            if machine.files.isFenced { machine.files.markers = [:] }
+            (machine.files.isFenced, machine.files.hasObjected) = (false, false)
+            machine.hasEndedFile = false
+        case .letGo:
+            machine.seen.hold = .none
+            letGo(host)
+        case .inherit, .log, .warn, .exit: break
+        }
+    }
+
+    private func fence(_ machine: Machine) {
+        guard !setup.set.fence.isEmpty, !machine.files.isFenced else { return }
+        (machine.isPrimary, machine.files.isFenced) = (false, true)
+    }
+
+    mutating func runGuard(_ host: Int) {
+        let machine = hosts[host].machine
+        if machine.guardRest.isEmpty {
+            let hasCompanion = !machine[.companion].isDead
+            machine.guardRest = machine.guardRules.step(
+                hasUnits: machine.files.listed != nil,
+                lease: leaseTimes(host),
+                isWoken: true,
+                isStopping: machine.handOver == .final,
+                hasCompanion: hasCompanion,
+                at: local(host)
+            )
+            rest(.guardian, on: host, until: machine.guardRules.deadline)
+        } else {
+            schedule(.guardian, on: host)
+        }
+        while !machine.guardRest.isEmpty {
+            if isInterrupted(.halfAction, .guardian, on: host) { return }
+            perform(machine.guardRest.removeFirst(), on: host)
+        }
+    }
+
+    private mutating func perform(_ action: GuardRules.Action, on host: Int) {
+        let machine = hosts[host].machine
+        trace.note(now, host, 56, 0, "guard: \(action)")
+        switch action {
+        case .close:
+            if machine.files.grants.removeValue(forKey: .leader) != nil { jobIsAskedToEnd(host) }
+        case .readFiles: machine.guardRest += machine.guardRules.end(readFiles(machine))
+        case .kill(let units, _): kill(units, on: host)
+        case .removeAddresses: break
+        case .fence: fence(machine)
+        case .stop(let units): if stop(units, on: host) { machine.guardRules.noteStop() }
+        case .stopForCompanion:
+            let units = machine.files.listed ?? []
+            if stop(units, on: host), units.allSatisfy({ machine[$0].isDown }) {
+                machine.hasEndedFile = true
+            }
+        }
+    }
+
+    private mutating func stop(_ units: [String], on host: Int) -> Bool {
+        guard systemdAnswers(host), hosts[host].machine.files.grants[.leader] == nil else {
+            return false
+        }
+        for unit in units { request("stop", of: unit, on: host) }
+        return true
+    }
+}
+
+extension Supervisor.Action {
+    fileprivate var needsSpace: Bool {
+        switch self {
+        case .list(.some), .setEnvironment, .open, .object, .mark(_, .undone), .mark(_, .finished):
+            true
+        default: false
+        }
+    }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// systemd, and the control groups of the kernel. Jobs run late and in any order.
+//
+//      inactive, failed ── start, if the gate is open ──▶ activating ──▶ active
+//             ▲                                               ▲            │ dies
+//             └───────── deactivating ◀── stop                └─ auto-restart
+
+import Election
+import Jobs
+
+extension World {
+    /// `TimeoutStopSec=`, and the longest start.
+    static let unitTimeout = 12 * second
+
+    func systemdAnswers(_ host: Int) -> Bool { hosts[host].machine[.systemd].absentUntil <= now }
+
+    /// A silent systemd reads the request later, or loses it with the connection.
+    mutating func request(_ job: String, of unit: String, on host: Int) {
+        guard systemdAnswers(host) || jobDice.one(in: 2) else { return }
+        let machine = hosts[host].machine
+        for one in [unit] + setup.set[unit].needs {
+            let state = machine[one]
+            if state.job.isEmpty,
+                job == "stop" ? state.isDown : job == "start" && state.active == "active"
+            {
+                continue
+            }
+            machine[one].job = job
+            let isBusy = state.active == "deactivating" || (job == "start" && !state.isDown)
+            if !isBusy || machine.dueAt[one] == nil {
+                machine.dueAt[one] = now + duration(on: host)
+            }
+        }
+        schedule(.systemd, on: host)
+    }
+
+    /// The kernel does this at once, and systemd notices it later.
+    mutating func kill(_ units: [String], on host: Int, isClean: Bool = false) {
+        let machine = hosts[host].machine
+        for unit in units where machine[unit].hasProcesses {
+            machine[unit].hasProcesses = false
+            schedule(.companion, on: host)
+            guard !machine[unit].isDown else { continue }
+            trace.note(now, host, 55, 0, "\(unit) has lost its processes")
+            machine[unit].result = isClean ? "success" : "signal"
+            (machine[unit].sub, machine.dueAt[unit]) = ("killed", now)
+            schedule(.systemd, on: host)
+        }
+    }
+
+    mutating func runSystemd(_ host: Int) {
+        let machine = hosts[host].machine
+        for unit in machine.dueAt.filter({ $1 <= now }).keys.sorted() {
+            machine.dueAt[unit] = nil
+            advance(unit, on: host)
+            let state = machine[unit]
+            machine[unit].lastStart.isComplete = state.sub == "exited"
+            machine[unit].lastStart.isOver = state.isDown
+            trace.note(now, host, 54, 0, "\(unit) is \(state.active) \(state.sub) \(state.job)")
+            if machine.dueAt[unit] == nil, !state.job.isEmpty { machine.dueAt[unit] = now + 1 }
+            schedule(.companion, on: host)
+        }
+        if let next = machine.dueAt.values.min() { schedule(.systemd, on: host, at: next) }
+    }
+
+    private mutating func advance(_ unit: String, on host: Int) {
+        let machine = hosts[host].machine
+        let state = machine[unit]
+        if state.sub == "killed" {
+            endUnasked(unit, on: host)
+        } else if state.active == "deactivating" {
+            finishStop(of: unit, on: host)
+        } else if state.job == "stop" || state.job == "restart", state.active == "active" {
+            (machine[unit].active, machine[unit].sub) = ("deactivating", "stop")
+            machine[unit].hasProcesses = unit.isService
+            machine.dueAt[unit] = now + duration(on: host)
+        } else if state.job == "stop" {
+            // No stop command runs for an interrupted start.
+            if !state.isDown {
+                (machine[unit].active, machine[unit].hasProcesses) = ("inactive", false)
+            }
+            (machine[unit].sub, machine[unit].job) = ("dead", "")
+        } else if state.awaitsRestart || (state.isDown && !state.job.isEmpty) {
+            begin(unit, on: host)
+        } else if state.active == "activating" {
+            finishStart(of: unit, on: host)
+        } else {
+            machine[unit].job = ""
+        }
+    }
+
+    private mutating func begin(_ unit: String, on host: Int) {
+        let machine = hosts[host].machine
+        let side: Side =
+            unit == JobSetup.follower || unit == Side.follower.target ? .follower : .leader
+        let isRestart = machine[unit].awaitsRestart
+        (machine[unit].triedAt, machine[unit].sub, machine[unit].job) = (UInt64(now), "dead", "")
+        guard machine.files.grants[side] != nil else {
+            if isRestart { machine[unit].active = "failed" }
+            return
+        }
+        if isRestart { machine[unit].restarts += 1 }
+        (machine[unit].active, machine[unit].job) = ("activating", "start")
+        (machine[unit].hasProcesses, machine[unit].result) = (unit.isService, "success")
+        machine.environments[unit] = machine.files.environments[side]
+        machine.dueAt[unit] = now + duration(on: host)
+        if unit == JobSetup.promotion {
+            require(machine.files.markers[unit] != nil, host, "a promotion starts without a marker")
+            (machine.isPrimary, machine.starts) = (true, machine.starts + 1)
+            machine[unit].lastStart.id = "\(machine.starts)"
+            (machine[unit].lastStart.hasBegun, machine[unit].lastStart.isUndone) = (true, false)
+        }
+        if unit == JobSetup.service { machine.isLeftDown = false }
+        if side == .leader, runsJob(host) { jobStarts(host) }
+    }
+
+    private mutating func finishStart(of unit: String, on host: Int) {
+        let machine = hosts[host].machine
+        machine[unit].job = ""
+        if (unit == JobSetup.service && machine.defect == .failingService) || fails(unit, on: host)
+        {
+            (machine[unit].hasProcesses, machine[unit].result) = (false, "exit-code")
+            return endUnasked(unit, on: host)
+        }
+        (machine[unit].active, machine[unit].sub) = ("active", "running")
+        if unit == JobSetup.promotion {
+            (machine[unit].sub, machine[unit].hasProcesses) = ("exited", false)
+        }
+    }
+
+    private mutating func finishStop(of unit: String, on host: Int) {
+        let machine = hosts[host].machine
+        let fails = (unit.isMount && machine.defect == .busyMount) || fails(unit, on: host)
+        machine[unit].active = fails ? (unit.isMount ? "active" : "failed") : "inactive"
+        (machine[unit].sub, machine[unit].hasProcesses) = ("dead", unit == JobSetup.timed)
+        machine[unit].job = machine[unit].job == "stop" ? "" : "start"
+        if unit == JobSetup.promotion, !fails {
+            (machine.isPrimary, machine[unit].lastStart.isUndone) = (false, true)
+        }
+    }
+
+    private mutating func endUnasked(_ unit: String, on host: Int) {
+        let machine = hosts[host].machine
+        let state = machine[unit]
+        let wasStopping = state.job == "stop" || state.active == "deactivating"
+        machine[unit].active = state.result == "success" ? "inactive" : "failed"
+        machine[unit].sub = "dead"
+        if state.active == "activating", !wasStopping { machine[unit].job = "" }
+        guard unit == JobSetup.service, !wasStopping else { return }
+        if setup.restarts {
+            (machine[unit].active, machine[unit].sub) = ("activating", "auto-restart")
+            machine.dueAt[unit] = now + Self.second
+        } else {
+            machine.isLeftDown = true
+        }
+    }
+
+    private mutating func duration(on host: Int) -> Moment {
+        let usual = jobDice.pickLog(100_000...50_000_000)
+        guard calmSince == nil, plan.has(.unit), jobDice.one(in: 8),
+            strikes(.unit, on: host, "the next step of a unit is late")
+        else { return usual }
+        return jobDice.pickLog(Self.second / 10...Self.unitTimeout)
+    }
+
+    private mutating func fails(_ unit: String, on host: Int) -> Bool {
+        calmSince == nil && plan.has(.unit) && !unit.isTarget && jobDice.one(in: 8)
+            && strikes(.unit, on: host, "a command of \(unit) fails")
+    }
+}
