@@ -16,11 +16,15 @@ from mutant import ListError, Mutant, read_lists
 from workshop import Workshop
 
 ROOT = Path(__file__).resolve().parents[2]
-RULES = {f"R{number}" for number in range(1, 25)}
+RULES = {f"R{number}" for number in range(1, 25)} | {"J1", "J2", "J3"}
+# The seeds of the profile `jobs` that may be needed to catch a mutant of the job's rules.
+JOB_SEEDS = 2000
 
 
 def bench_of(mutant: Mutant) -> str:
-    """The bench for a mutant: "shell" for code of the daemon and of sessions, otherwise "core"."""
+    """The bench: "seeds" for the rules of the job, "shell" for the daemon and sessions, otherwise "core"."""
+    if mutant.file.startswith("Sources/Jobs/"):
+        return "seeds"
     return "shell" if mutant.file.startswith(("Sources/Daemon/", "Sources/Session/")) else "core"
 
 
@@ -48,7 +52,8 @@ def some_of(mutants: list[Mutant]) -> list[Mutant]:
     chosen = []
     for group in dict.fromkeys(mutant.group for mutant in mutants):
         members = [one for one in mutants if one.group == group and bench_of(one) == "core"]
-        chosen.append(members[number % len(members)])
+        if members:
+            chosen.append(members[number % len(members)])
     return chosen
 
 
@@ -67,7 +72,7 @@ class Trial:
             raise SystemExit(f"mutants: the copy does not build: {trouble}")
         built = time.monotonic()
         self.workshop.limit = 600
-        if found := self.workshop.test(bench):
+        if found := self._test(bench):
             raise SystemExit(f"mutants: the copy fails before it is broken: {found[0]}")
         passed = time.monotonic()
         # A mutant that makes a test run forever is caught by this limit.
@@ -94,7 +99,7 @@ class Trial:
         bench = bench_of(mutant)
         if trouble := self.workshop.build(bench):
             return f"DOES NOT BUILD: {trouble}", False
-        found = self.workshop.test(bench, mutant.catcher)
+        found = self._test(bench, mutant.catcher)
         seeds = self._play() if self.seeds and bench == "core" else ""
         expected = [line for line in found if mutant.catcher in line]
         if expected:
@@ -104,6 +109,11 @@ class Trial:
             by = "; ".join(line[:150] for line in found[:5])
             return f"IS NOT CAUGHT BY '{mutant.catcher}', but by {by}{seeds}", False
         return f"SURVIVES{seeds}", False
+
+    def _test(self, bench: str, catcher: str | None = None) -> list[str]:
+        if bench == "seeds":
+            return self.workshop.seeds(JOB_SEEDS, "jobs", catcher or "")
+        return self.workshop.test(bench, catcher)
 
     def _play(self) -> str:
         if trouble := self.workshop.build("seeds"):
@@ -139,7 +149,7 @@ def main() -> int:
     workshop = Workshop(ROOT, arguments.swift)
     workshop.refresh()
     trial = Trial(workshop, arguments.seeds)
-    for bench in ("core", "shell"):
+    for bench in ("core", "shell", "seeds"):
         there = [mutant for mutant in mutants if bench_of(mutant) == bench]
         if there:
             trial.prepare(bench)

@@ -30,7 +30,7 @@ TESTS = {
     "shell": [["DaemonTests"], ["SessionTests"]],
     "seeds": [],
 }
-SEEDS = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session", "Simulator", "seeds"]
+SEEDS = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session", "Jobs", "Simulator", "seeds"]
 TARGETS = {"core": CORE, "shell": SHELL, "seeds": SEEDS}
 BUILDS = {
     "core": ["--build-tests"],
@@ -170,13 +170,13 @@ class Workshop:
             lines = [f"the tests exit with {ran.returncode} without a reason"]
         return lines
 
-    def seeds(self, last: int) -> list[str]:
-        """Runs seeds 1 to `last`. Returns the first failure of each process."""
+    def seeds(self, last: int, profile: str = "swarm", wanted: str = "") -> list[str]:
+        """Runs seeds 1 to `last`. Returns the first failure of each process, or its first of `wanted`."""
         jobs = os.cpu_count() or 1
         program = str(self.home / "seeds/release/seeds")
         running = [
             subprocess.Popen(
-                [program, str(1 + job), str(last), str(jobs)], env=self._quiet(),
+                [program, str(1 + job), str(last), str(jobs), profile, wanted], env=self._quiet(),
                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace",
             )
             for job in range(jobs)
