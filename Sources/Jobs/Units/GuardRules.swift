@@ -26,6 +26,9 @@ package struct GuardRules {
     /// The same while no unit may run.
     private static let idleInterval = Span.milliseconds(100)
 
+    /// How long a silent systemd can block the guard. A stop must not delay the kill.
+    private static let busLimit = Span.milliseconds(200)
+
     private var killAt: Instant?
     private var killAgainAt = Instant.zero
     private var hasStopped = false
@@ -56,7 +59,8 @@ package struct GuardRules {
         guard hasUnits, lease == nil else {
             (killAt, killAgainAt, hasStopped) = (lease?.killAt, .zero, false)
             // systemd starts the next companion only after electd has stopped.
-            return hasUnits && isStopping && !hasCompanion() ? [.close, .stopForCompanion] : []
+            guard hasUnits, isStopping, !hasCompanion() else { return [] }
+            return now + Self.busLimit < killAt ?? .zero ? [.close, .stopForCompanion] : []
         }
         guard killAgainAt <= now else { return [] }
         killAgainAt = now + Supervisor.retryTime
