@@ -14,14 +14,17 @@ struct Guard: ~Copyable {
     private var lease: LeaseWatch
     private var rules = GuardRules()
 
+    /// A new guard is at work after this time. It is shorter than `TimeoutStopSec=`.
+    private static let restartTime = Span.milliseconds(1500)
+
     init(runtime: String, stopGuard: Span?) throws(SystemError) {
         files = try SwitchDirectory(runtime: runtime)
         self.runtime = runtime
         lease = LeaseWatch(runtime: runtime, stopGuard: stopGuard)
     }
 
-    /// Returns after SIGTERM and one last turn. The watchdog sends that signal too: after a pause of
-    /// the whole host it expires together with the lease, and a new guard would come too late.
+    /// Returns after SIGTERM, but not while a kill is near: the next guard would come too late. The
+    /// watchdog sends that signal too, and after a pause of the host it expires with the lease.
     mutating func run() throws(SystemError) {
         let signals = try SignalSource([SIGTERM])
         var timer = try BootTimer()
@@ -29,8 +32,10 @@ struct Guard: ~Copyable {
         let lists = DirectoryChanges(SwitchFile.directory(runtime: runtime))
         // If a lease ends early, electd replaces its status files right after the page.
         let answers = DirectoryChanges(runtime)
+        var isEnding = false
+        var awaitedKill: Instant?
         while true {
-            let isEnding = try signals.next() != nil
+            if try signals.next() != nil { isEnding = true }
             let isWoken = [lists.clear(), answers.clear()] == [true, true]
             let hasUnits = files.has(.units)
             let times = lease.times()
@@ -46,7 +51,13 @@ struct Guard: ~Copyable {
                 at: .now()
             )
             try perform(actions)
-            if isEnding { return }
+            if isEnding {
+                // A later time than before means that the lease is being renewed.
+                guard hasUnits, let killAt = times?.killAt, killAt <= awaitedKill ?? killAt,
+                    killAt < .now() + Self.restartTime
+                else { return }
+                awaitedKill = killAt
+            }
             notifier.finishTurn()
             timer.acknowledge()
             try timer.arm(at: min(rules.deadline, notifier.due))

@@ -62,5 +62,14 @@ def last_turn_after_a_pause():
         expect(guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode)
 
 
+def no_exit_shortly_before_the_kill():
+    """a guard that gets SIGTERM shortly before the end of the lease stays until it has acted"""
+    with guarded("1500ms") as (host, guard, gate):
+        host.send(signal.SIGSTOP)
+        time.sleep(0.1)
+        guard.terminate()
+        expect(guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode)
+
+
 if __name__ == "__main__":
-    sys.exit(cases.run([early_end_wakes_the_guard, last_turn_after_a_pause]))
+    sys.exit(cases.run([early_end_wakes_the_guard, last_turn_after_a_pause, no_exit_shortly_before_the_kill]))
