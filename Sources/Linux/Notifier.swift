@@ -27,12 +27,12 @@ public final class Notifier {
     /// The time until a message that could not be sent is repeated.
     private static let retryPause = Span.milliseconds(100)
 
-    public convenience init() {
+    /// - Parameter mayBeWrapped: whether the main process of the service may be a script around this one.
+    public convenience init(mayBeWrapped: Bool = false) {
         func variable(_ name: String) -> String? {
             unsafe getenv(name).map { unsafe String(cString: $0) }
         }
-        // The parent may be a script that does not use exec.
-        let isOurs = [nil, "\(getpid())", "\(getppid())"].contains(variable("WATCHDOG_PID"))
+        let isOurs = mayBeWrapped || [nil, "\(getpid())"].contains(variable("WATCHDOG_PID"))
         let microseconds = variable("WATCHDOG_USEC").flatMap { UInt64($0) } ?? 0
         self.init(
             path: variable("NOTIFY_SOCKET"),

@@ -22,7 +22,7 @@ NAMES = {
 CHECK = "[Ready]\nUnit=systemd-journald\n"
 # As in release 0.2.0. The shell does not use exec.
 RELEASED = {
-    "electd-check.service": "/bin/sh -c '/usr/bin/electctl check; exit'",
+    "electd-check.service": "/bin/sh -c 'flock /run/check.lock /usr/bin/electctl check; exit'",
     "electd-address@.service": "/usr/bin/electctl hold-address --interface ${INTERFACE} %I",
 }
 SLOW_UMOUNT = "#!/usr/bin/perl\nsleep 4; exec '/usr/bin/umount.real', @ARGV;\n"
@@ -131,8 +131,9 @@ def released_command_lines():
 def watchdogs_respect_the_silence():
     """if all services stand still for less than the promised silence, the watchdogs end neither job nor address"""
     with all_services("20s") as (leader, holders):
-        time.sleep(2)
+        time.sleep(3)
         epoch, lines, holder = page(leader).epoch, fleet.job_lines(leader), main_process(leader, ADDRESS)
+        checker = main_process(leader, "electd-check")
         leader.run("systemctl", "kill", "-s", "STOP", *NAMES, check=True)
         # `electctl timing` promises more than 9 s, and each WatchdogSec= is shorter.
         time.sleep(9)
@@ -141,6 +142,7 @@ def watchdogs_respect_the_silence():
         expect(all_ready() is leader and page(leader).epoch == epoch, "the leader has changed")
         fleet.job_went_on(leader, lines)
         expect(not holders.removals(leader) and main_process(leader, ADDRESS) == holder, "the address was dropped")
+        expect(main_process(leader, "electd-check") == checker, "the checker has lost its results")
 
 
 def announcements_continue():

@@ -87,7 +87,7 @@ struct ElectdHTTP: AsyncParsableCommand {
 
     /// Each turn needs the thread that serves the clients, and one of those that ask electd.
     private static func feedWatchdog(while loop: any EventLoop) async throws {
-        let notifier = Notifier()
+        let notifier = Notifier(mayBeWrapped: true)
         while true {
             notifier.finishTurn()
             guard notifier.due != .never else { return }

@@ -24,7 +24,7 @@ struct AddressHolder: ~Copyable {
     private var timer: BootTimer
     private var poller: Poller
     private let log: (String) -> Void
-    private let notifier = Notifier()
+    private let notifier = Notifier(mayBeWrapped: true)
     private var isHeld = false
     private var announced = 0
     private var announcedAt = Instant.zero

@@ -20,7 +20,7 @@ package protocol UnitQuestions: AnyObject {
 package struct Checker {
     private let units: (any UnitQuestions)?
     private let log: (String) -> Void
-    private let notifier = Notifier()
+    private let notifier = Notifier(mayBeWrapped: true)
 
     /// - Parameter units: nil runs systemctl(1), for a static program that has no libsystemd.
     package init(units: (any UnitQuestions)? = nil, log: @escaping (String) -> Void) {
@@ -38,10 +38,17 @@ package struct Checker {
         let checks = settings.checks.map { Check($0, settings, user: user, units: units) }
         defer { for check in checks { check.kill() } }
         do throws(SystemError) {
-            try run(checks, ReadyReporter(socket: configuration.socket))
+            try run(checks, socket: configuration.socket)
         } catch {
             throw Failure(.failure, error.description)
         }
+    }
+
+    /// A new checker has no results for a while. So on a leader the watchdog waits as long as the
+    /// lease, and a pause that the lease survives ends no job.
+    private func extraTime(_ page: LeaseFields?) -> Span {
+        guard let page, let limit = notifier.watchdogInterval else { return .zero }
+        return max(.zero, Instant(page.validUntil) - Instant(page.writtenAt) - limit)
     }
 
     /// The user of the commands; nil for that of this process.
@@ -59,15 +66,17 @@ package struct Checker {
         return own == id ? nil : name
     }
 
-    private func run(_ checks: [Check], _ reporter: ReadyReporter) throws(SystemError) {
+    private func run(_ checks: [Check], socket: String) throws(SystemError) {
+        let reporter = ReadyReporter(socket: socket)
         // If SIGCHLD was inherited as ignored, no exit status could be read.
         signal(SIGCHLD, SIG_DFL)
         // Otherwise a command such as systemctl(1) would speak for this service.
-        unsafe unsetenv("NOTIFY_SOCKET")
+        for name in ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"] { unsafe unsetenv(name) }
         let signals = try SignalSource([SIGTERM, SIGINT, SIGCHLD])
         let links = try InterfaceChanges()
         // So this process learns when the last process of a killed command has ended.
         try Children.adoptOrphans()
+        var page: LeasePageReader?
         var logged: String?
         while true {
             while let number = try signals.next() { if number != SIGCHLD { return } }
@@ -82,7 +91,10 @@ package struct Checker {
             let failure = reporter.failure?.description
             if let failure, failure != logged { log("cannot report: \(failure)") }
             logged = failure
-            notifier.finishTurn()
+            if page == nil {
+                page = try? LeasePageReader(path: LeasePageReader.path(beside: socket))
+            }
+            notifier.finishTurn(extraTime: page?.lease() == nil ? .zero : extraTime(page?.read()))
             let due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
             let descriptors = [signals.descriptor.rawValue, links.descriptor.rawValue]
             waitForInput(at: descriptors + [units?.descriptor], timeout: due - .now())
