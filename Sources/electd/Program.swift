@@ -8,9 +8,10 @@ import electd_switch
 @main
 enum Program {
     static func main() {
+        // dpkg-divert(1) and administrators add suffixes.
         switch programName() {
-        case "electd-switch": runSwitch()
-        case "electctl": ServiceCommands.main()
+        case let name where name.hasPrefix("electd-switch"): runSwitch()
+        case let name where name.hasPrefix("electctl"): ServiceCommands.main()
         default: DaemonCommand.main()
         }
     }
