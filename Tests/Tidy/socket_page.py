@@ -13,6 +13,8 @@ import pages  # noqa: E402
 PAGE = (ROOT / "man/electd-socket.7.adoc").read_text()
 # Every Varlink service declares these errors, but electd never sends them.
 UNUSED = {"org.varlink.service.MethodNotImplemented", "org.varlink.service.PermissionDenied"}
+# A healthy cluster does not send this field.
+RARE = {"unready"}
 
 
 def fields(text):
@@ -47,7 +49,7 @@ def main():
             compare(f"heading of {name}", {section.split()[0]}, {name.split(".")[-1]})
             named = words(introduction + section) & given
             compare(f"parameters of {name}", named | call.get("parameters", {}).keys(), given)
-            compare(f"reply of {name}", set(reply["parameters"]), returned)
+            compare(f"reply of {name}", set(reply["parameters"]), returned - RARE)
     compare("methods", shown, set(methods))
 
     listed = dict(re.findall(r"(?ms)^`([a-z.]+\.[A-Z]\w+)`::\n(.*?)\n\n", PAGE))
