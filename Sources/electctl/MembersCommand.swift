@@ -52,7 +52,7 @@ struct MembersCommand: ParsableCommand {
         let isOld = reply.membersUntil.map { $0 <= UInt64(.now()) } ?? false
         guard isFiltered else {
             standardOutput(lines: json ? [reply.line] : reply.page(Paint(isOn: wantsColour())))
-            if isOld, !reply.members.isEmpty { standardError("electctl: \(Self.oldList)") }
+            if isOld, !json, !reply.members.isEmpty { standardError("electctl: \(Self.oldList)") }
             return
         }
         guard reply.membersUntil != nil else {

@@ -82,6 +82,7 @@ def selected():
         lists(n1, "--up", 4, ["n1", "n2"])
         code, text = n1.electctl("members")
         expect(code == 0 and "may be old" in text, f"the table of an old list: {code}, {text}")
+        expect(json.loads(n1.electctl("members", "--json")[1])["members"], "there is a warning beside the JSON")
 
 
 def watched_changes():
