@@ -133,7 +133,8 @@ def watchdogs_respect_the_silence():
     with all_services("20s") as (leader, holders):
         time.sleep(3)
         epoch, lines, holder = page(leader).epoch, fleet.job_lines(leader), main_process(leader, ADDRESS)
-        checker = main_process(leader, "electd-check")
+        # The checker is also restarted with the daemon, so its process says nothing.
+        timeouts = leader.journal("-u", "electd-check").count("Watchdog timeout")
         leader.run("systemctl", "kill", "-s", "STOP", *NAMES, check=True)
         # `electctl timing` promises more than 9 s, and each WatchdogSec= is shorter.
         time.sleep(9)
@@ -142,7 +143,7 @@ def watchdogs_respect_the_silence():
         expect(all_ready() is leader and page(leader).epoch == epoch, "the leader has changed")
         fleet.job_went_on(leader, lines)
         expect(not holders.removals(leader) and main_process(leader, ADDRESS) == holder, "the address was dropped")
-        expect(main_process(leader, "electd-check") == checker, "the checker has lost its results")
+        expect(leader.journal("-u", "electd-check").count("Watchdog timeout") == timeouts, "the checker was killed")
 
 
 def announcements_continue():
