@@ -28,6 +28,8 @@ struct Peer: Hashable, Sendable {
     private(set) var durableAt: Instant?
     private var offeredSlot: Slot = 0
     private var offeredAt = Instant.zero
+    private var missedSlot: Slot = 0
+    private var missedAt = Instant.zero
     /// When it was last told that this host lags.
     private var pulledAt: Instant?
     /// By the leader's last heartbeat.
@@ -143,6 +145,12 @@ struct Peer: Hashable, Sendable {
         if offeredSlot == slot, now - offeredAt < interval { return false }
         (offeredSlot, offeredAt) = (slot, now)
         return true
+    }
+
+    /// Whether this long decree, which it lacks, may still be on its way from the leader.
+    mutating func awaits(_ decree: Decree, at now: Instant) -> Bool {
+        if missedSlot != decree.slot { (missedSlot, missedAt) = (decree.slot, now) }
+        return now - missedAt < decree.transferTime
     }
 
     /// Whether to ask it for its decree now. If that decree was refused, the pause is at least

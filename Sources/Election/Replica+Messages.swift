@@ -36,11 +36,22 @@ extension Replica {
         }
         if message.body.isAnswer { withPeer(node) { $0.replied(at: now) } }
         // This comes after the message, because a Decided may just have closed the gap.
-        if hasMissedDecree, let decided = learner.decided, decided.isLong {
-            ask(node, .decided, .decided(decided), isUrgent: true, at: now)
-        }
-        if message.slot < learner.slot { offerDecree(to: node, at: now) }
+        if message.slot < learner.slot { serve(node, isBack: hasMissedDecree, at: now) }
         if message.slot > learner.slot { pull(from: node, at: now) }
+    }
+
+    /// Gets the newest decree to a node whose message shows that it lags. A long one needs time
+    /// (hazard 12): more copies would crowd out the heartbeats, and `down` would take another decree.
+    private mutating func serve(_ node: NodeID, isBack: Bool, at now: Instant) {
+        if let decided = learner.decided, decided.isLong {
+            if isBack { ask(node, .decided, .decided(decided), isUrgent: true, at: now) }
+            if withPeer(node, { $0.awaits(decided, at: now) }) {
+                withPeer(node) { $0.heartbeatHistory.heard(at: now) }
+                let leader = heardLeader(at: now)?.leader ?? node
+                if leader != node, peer(node)?.isHeardByLeader ?? false { return }
+            }
+        }
+        offerDecree(to: node, at: now)
     }
 
     /// Whether a voter has been away. Its grant may be needed soon, and it gives none before it has

@@ -27,6 +27,9 @@ public final class Decree: Chained {
     /// Whether it takes more datagrams than every link can queue. Its repetitions are then paced.
     var isLong: Bool { bytes.count >= 1900 }
 
+    /// The time in which a long one crosses the narrowest link twice (hazard 12).
+    var transferTime: Span { .milliseconds(128) * (bytes.count / 1000) }
+
     private init(state: ClusterState, bytes: [UInt8], id: DecreeID, isUnderstood: Bool) {
         self.state = state
         self.bytes = bytes
