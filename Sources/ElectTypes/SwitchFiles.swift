@@ -50,6 +50,10 @@ package enum HandOver: String, Sendable {
 /// the metrics all read it, so they agree with each other and with a hand-over.
 package struct UnitReport: Equatable, Sendable {
     package enum Kind: String, Sendable {
+        /// The leader's target, if it has units. The detail is the epoch while its gate is open, and
+        /// `ending` from then until its units have ended.
+        case target
+
         // The state of a unit.
         case running, starting
         /// It need not run now.
@@ -63,6 +67,8 @@ package struct UnitReport: Equatable, Sendable {
         case undemoted
         /// It cannot end. The detail names its process that waits in the kernel.
         case stuck
+        /// Its failures are counted. The detail has two instants: since when, and when the job moves (0: never).
+        case failing
 
         // electd cannot keep the unit to one host.
         /// The host needs the unit. The detail is the chain of units from the target.

@@ -173,7 +173,7 @@ struct Companion: ~Copyable {
 
     private mutating func publish() throws(SystemError) {
         stuck.update(seen, at: .now())
-        let new = UnitReport(seen.states + stuck.lines + limits)
+        let new = UnitReport(seen.targetLine + seen.states + stuck.lines + limits)
         if new != report {
             report = new
             try files.write(.report, new.text)

@@ -14,13 +14,13 @@ struct ReportedUnit: Finding {
 
     /// Returns nil if there is nothing to say about the line.
     init?(_ line: UnitReport.Line) {
-        if line.kind == .running || line.kind == .idle { return nil }
+        if [.target, .running, .idle, .failing].contains(line.kind) { return nil }
         (kind, unit, detail) = (line.kind, line.unit, line.detail)
     }
 
     var word: String {
         switch kind {
-        case .running, .idle, .starting: "unit-starting"
+        case .target, .failing, .running, .idle, .starting: "unit-starting"
         case .missing: "unit-not-running"
         case .stray, .inherited: "unit-stray"
         case .stopping: "unit-stopping"
@@ -47,7 +47,8 @@ struct ReportedUnit: Finding {
         case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
             .badFence, .idleFence, .unordered, .link, .trigger, .stuck:
             true
-        case .running, .idle, .starting, .stopping, .outside, .repeats, .unfenced, .mount,
+        case .target, .failing, .running, .idle, .starting, .stopping, .outside, .repeats,
+            .unfenced, .mount,
             .alsoEnabled, .notEnabled:
             false
         }
@@ -55,7 +56,7 @@ struct ReportedUnit: Finding {
 
     var sentence: String {
         switch kind {
-        case .running, .idle, .starting: "\(unit) is \(kind.rawValue)"
+        case .target, .failing, .running, .idle, .starting: "\(unit) is \(kind.rawValue)"
         case .missing: "\(unit) is \(words.joined(separator: ": "))"
         case .stray: "\(unit) must not run on this host, and has not stopped (\(detail))"
         case .inherited:
@@ -93,7 +94,7 @@ struct ReportedUnit: Finding {
 
     var step: String {
         switch kind {
-        case .running, .idle, .starting, .missing, .stopping, .stray:
+        case .target, .failing, .running, .idle, .starting, .missing, .stopping, .stray:
             "run 'systemctl status \(unit)'"
         case .stuck: ProcessStatus.advice
         case .inherited: "run 'systemctl stop \(unit)', or remove that dependency"

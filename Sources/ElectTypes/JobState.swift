@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Whether the leader's job runs. The leader computes it, and repeats it in each heartbeat. It is a
+/// hint, and never a permission to act.
+public struct JobState: Hashable, Sendable {
+    /// electd-status(5) has the meaning of each word.
+    public enum Kind: String, CaseIterable, Sendable {
+        case none, starting, running, stopping, failed, absent, stopped, off, unknown
+    }
+
+    /// In bytes, for the unit and for the reason.
+    public static let textLimit = 255
+
+    public var kind: Kind
+    /// The unit that is the cause of this state; empty if there is none.
+    public private(set) var unit: String
+    public private(set) var reason: String
+    /// When `MoveAfter=` ends.
+    public var movesAt: Instant?
+    /// When this kind began, or the leadership if that is later.
+    public var since = Instant.zero
+
+    public init(_ kind: Kind, unit: String = "", reason: String = "", movesAt: Instant? = nil) {
+        func shortened(_ text: String) -> String {
+            var text = text
+            while text.utf8.count > Self.textLimit { text.unicodeScalars.removeLast() }
+            return text
+        }
+        (self.kind, self.movesAt) = (kind, movesAt)
+        (self.unit, self.reason) = (shortened(unit), shortened(reason))
+    }
+}

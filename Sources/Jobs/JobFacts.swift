@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+/// Everything that the state of the job depends on, on the host that leads.
+package struct JobFacts {
+    /// Nil unless this host leads. The state is then the one with which its leadership would begin.
+    package var epoch: UInt64?
+    /// Whether this host has units for the leader.
+    package var hasJob = false
+    /// Whether any member has.
+    package var jobExists = false
+    package var report = UnitReport([])
+    /// Why the report proves nothing; nil if it is current.
+    package var silence: String?
+    /// Whether a program other than the companion holds the leadership.
+    package var hasHolder = false
+    /// Whether the holders of the last run still have time to connect again.
+    package var awaitsHolders = false
+    package var handsOver = false
+    /// `jobs=off`.
+    package var isOff = false
+    /// Why `Strict=yes` forbids the job; nil if it does not.
+    package var block: String?
+
+    package init() {}
+}
+
+extension Observation {
+    fileprivate static let ending = "ending"
+
+    /// The line of the report that says for which epoch the other lines hold.
+    package var targetLine: [UnitReport.Line] {
+        guard names(.leader).count > 1 else { return [] }
+        let closed = files.listed == nil ? "" : Self.ending
+        return [
+            .init(.target, set.leader.target, files.grants[.leader].map { "\($0.epoch)" } ?? closed)
+        ]
+    }
+}
+
+extension JobState {
+    package static let companion = "electd-switch.service"
+    /// Each unit has not been started for a moment after the gate has opened.
+    private static let startPatience = Span.seconds(3)
+
+    package init(_ facts: JobFacts, at now: Instant) {
+        let gate = facts.hasJob ? facts.report.all(.target).first?.detail ?? "" : ""
+        let block = facts.block.map { "Strict=yes forbids it: \($0)" }
+        let end = facts.isOff ? "jobs=off" : facts.handsOver ? "hand-over" : block
+        let awaited = facts.hasJob ? facts.report.awaited : nil
+
+        if facts.hasJob, let silence = facts.silence {
+            self.init(.unknown, unit: Self.companion, reason: silence)
+        } else if let stuck = facts.report.all(.stuck, .undemoted).first, facts.hasJob {
+            let reason = stuck.kind == .stuck ? "it cannot end" : "its stop command has failed"
+            self.init(.failed, unit: stuck.unit, reason: reason)
+        } else if let end, !gate.isEmpty || facts.hasHolder {
+            self.init(.stopping, unit: awaited ?? "", reason: end)
+        } else if facts.isOff {
+            self.init(.off)
+        } else if !facts.hasJob {
+            self.init(withoutUnits: facts, block: block)
+        } else if let end {
+            self.init(facts.handsOver ? .stopping : .failed, reason: end)
+        } else if let epoch = facts.epoch, gate == "\(epoch)" {
+            self.init(behindOpenGate: facts.report, at: now)
+        } else {
+            self.init(gate == Observation.ending ? .stopping : .starting, unit: awaited ?? "")
+        }
+    }
+
+    private init(withoutUnits facts: JobFacts, block: String?) {
+        if facts.hasHolder {
+            self.init(.running)
+        } else if facts.awaitsHolders {
+            self.init(.unknown, reason: "electd has just restarted")
+        } else if facts.jobExists {
+            self.init(.absent)
+        } else {
+            self.init(block == nil ? .none : .failed, reason: block ?? "")
+        }
+    }
+
+    private init(behindOpenGate report: UnitReport, at now: Instant) {
+        let missing = report.all(.missing)
+        let stopped = missing.first { $0.detail == "inactive stopped" }
+        let unstarted = missing.first { $0.detail.hasSuffix(" not-started") }
+        let failed = missing.first {
+            $0.detail != stopped?.detail && !$0.detail.hasSuffix(" not-started")
+        }
+        let starting = report.all(.starting).first
+        let series = report.failures
+        let isLate = starting == nil && series.map { now - $0.since >= Self.startPatience } ?? false
+
+        if let line = failed ?? (isLate && stopped == nil ? unstarted : nil) {
+            let words = line.detail.split(separator: " ")
+            let reason = words.filter { !["failed", "inactive", "active"].contains($0) }
+            self.init(
+                .failed,
+                unit: line.unit,
+                reason: reason.joined(separator: ": "),
+                movesAt: series?.movesAt
+            )
+        } else if let stopped {
+            self.init(.stopped, unit: stopped.unit)
+        } else if let line = starting ?? unstarted {
+            self.init(.starting, unit: line.unit)
+        } else {
+            self.init(.running)
+        }
+    }
+}
+
+extension UnitReport {
+    /// The unit that has not ended. One that is still active only waits for its turn.
+    fileprivate var awaited: String? {
+        let lines = all(.stopping)
+        return (lines.first { $0.detail != "is active" } ?? lines.first)?.unit
+    }
+
+    fileprivate var failures: (since: Instant, movesAt: Instant?)? {
+        let numbers = all(.failing).first?.detail.split(separator: " ").compactMap { Int64($0) }
+        // A heartbeat cannot carry other times.
+        guard let numbers, numbers.count == 2, numbers.allSatisfy({ $0 >> 61 == 0 }) else {
+            return nil
+        }
+        let instants = numbers.map(Instant.init(nanoseconds:))
+        return (instants[0], instants[1] == .zero ? nil : instants[1])
+    }
+}
