@@ -67,6 +67,10 @@ public enum Request: Hashable, Sendable {
     case held(Bool)
     /// Whether this host can do the leader's work. A replica starts as ready.
     case ready(Bool)
+    /// Whether this host has units for the leader.
+    case units(Bool)
+    /// The state of the job, if this host leads or would begin to. The replica sets `since`.
+    case job(JobState)
     /// The programs of this host have not ended in time. Every hand-over that waits for them is
     /// refused with this sentence.
     case callOff(String)

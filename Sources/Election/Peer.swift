@@ -36,6 +36,10 @@ struct Peer: Hashable, Sendable {
     private(set) var isHeardByLeader = false
     /// By its last Hello or ack, or by the leader's last heartbeat.
     private(set) var isReady = true
+    /// From the same sources; nil for a host of an older release.
+    private(set) var hasUnits: Bool?
+    /// The last epoch of this host in which it answered without units.
+    private(set) var lackedUnitsIn: UInt64 = 0
     /// When it was last heard as the leader.
     private(set) var ledAt: Instant?
     /// How often this host made it the leader without a command, since it was last heard as the
@@ -68,6 +72,7 @@ struct Peer: Hashable, Sendable {
         if before != nil, copies.run != before { (shownSlot, stoppedAt) = (0, nil) }
         guard copies.run == hello.run else { return isCopy }
         isReady = hello.isReady
+        if !hello.isStopping { hasUnits = hello.hasUnits }
         if hello.isStopping {
             (stoppedAt, repliedAt) = (stoppedAt ?? now, nil)
             heartbeatHistory.stopped()
@@ -79,10 +84,11 @@ struct Peer: Hashable, Sendable {
     /// later heartbeat.
     func isLate(_ ack: Ack) -> Bool { stoppedAt.map { ack.sentAt <= $0 } ?? false }
 
-    mutating func acknowledged(_ ack: Ack, at now: Instant) {
+    mutating func acknowledged(_ ack: Ack, in epoch: UInt64, at now: Instant) {
         requests.roundTrip.sample(now - ack.sentAt)
         holds(ack.durableSlot, at: now)
-        (isReady, stoppedAt) = (ack.isReady, nil)
+        (isReady, hasUnits, stoppedAt) = (ack.isReady, ack.hasUnits, nil)
+        if hasUnits == false { lackedUnitsIn = epoch }
     }
 
     mutating func answered(_ beat: UInt64, with ack: Ack, gap: Span, at now: Instant) {
@@ -91,7 +97,10 @@ struct Peer: Hashable, Sendable {
         alsoHears = ack.alsoHears
     }
 
-    mutating func described(by entry: Heartbeat.TableEntry, at now: Instant) {
+    /// - Parameter knowsUnits: False for a leader of an older release.
+    mutating func described(by entry: Heartbeat.TableEntry, knowsUnits: Bool, at now: Instant) {
+        let hasLostUnits = knowsUnits && entry.isHeard && hasUnits == true
+        hasUnits = entry.hasUnits ?? (hasLostUnits ? false : hasUnits)
         // A leader that has just started takes a member for ready until it has heard it.
         (isHeardByLeader, isReady) = (entry.isHeard, entry.isReady && (entry.isHeard || isReady))
         copies.wrote(entry.writeNumber, at: now)

@@ -17,6 +17,7 @@ extension Replica {
         candidate.forgetIncidentals(promised: voter.promised, at: now)
         leader.forgetIncidentals(at: now)
         (maintenance, joining) = (Maintenance(), Joining(wasMember: joining.wasMember))
+        job = OwnJob()
         queue.forgetIncidentals()
         currentList = CurrentList()
         heardLeader = heardLeader(at: now)

@@ -190,7 +190,7 @@ extension Replica {
             versions: own.versions,
             writeRun: peer(node)?.copies.writeRun
         )
-        hello.isReady = isReady
+        (hello.isReady, hello.hasUnits) = (isReady, job.hasUnits)
         return hello
     }
 

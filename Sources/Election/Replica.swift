@@ -29,6 +29,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var queue = CommandQueue()
     var isLeaving = false
     var isReady = true
+    var job = OwnJob()
 
     var random: SplitMix64
     var lastStep = Instant.zero
@@ -198,6 +199,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         candidate.contactRetry.postpone(until: now + settings.lease)
         if let end = recovered.inherited, let decided = record.decided, decided.leader == me {
             leader.inherit(until: end, by: decided)
+            job.settledEpoch = decided.epoch
         }
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
         candidate.notePause(record.decided?.state.pause, at: now)
@@ -336,6 +338,7 @@ struct HeardLeader: Hashable, Sendable {
     let slot: Slot
     let until: Instant
     var applicants: [String] = []
+    var job: HeardJob?
 }
 
 extension Input {

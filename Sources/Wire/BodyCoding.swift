@@ -139,6 +139,8 @@ extension Heartbeat {
         if isForFutureVoter { row.put(Tag.futureVoter, true) }
         let unready = table.indices.filter { !table[$0].isReady }.map { UInt8($0) }
         if !unready.isEmpty { row.put(Tag.unready, unready) }
+        row.put(units: table.map(\.hasUnits))
+        if let job { row.put(Tag.job, job.encode) }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -162,6 +164,10 @@ extension Heartbeat {
             guard Int(place) < table.count else { throw .fields(.value(tag: Tag.unready)) }
             table[Int(place)].isReady = false
         }
+        for (place, hasUnits) in try row.units(of: table.count).enumerated() {
+            table[place].hasUnits = hasUnits
+        }
+        if let field = try row.field(ifAny: Tag.job) { job = try JobState(field) }
     }
 }
 
@@ -209,6 +215,7 @@ extension Ack {
         for node in alsoHears { row.put(Tag.alsoHears, node) }
         if let leaderAddress { row.put(Tag.leaderAddress, leaderAddress) }
         if !isReady { row.put(Tag.ready, false) }
+        row.put(units: [hasUnits])
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -223,7 +230,8 @@ extension Ack {
                 field throws(FieldError) in try NodeID(field)
             },
             leaderAddress: try row.text(ifAny: Tag.leaderAddress, atMost: Member.addressLength),
-            isReady: try row.readiness()
+            isReady: try row.readiness(),
+            hasUnits: try row.units(of: 1).first ?? nil
         )
     }
 }
@@ -273,6 +281,7 @@ extension Hello {
         if let writeRun { row.put(Tag.writeRun, writeRun) }
         if !isReady { row.put(Tag.ready, false) }
         if isStopping { row.put(Tag.stopping, true) }
+        row.put(units: [hasUnits])
     }
 
     init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
@@ -297,6 +306,7 @@ extension Hello {
         )
         isReady = try row.readiness()
         isStopping = try row.isSet(Tag.stopping)
+        hasUnits = try row.units(of: 1).first ?? nil
     }
 }
 

@@ -150,19 +150,11 @@ extension FieldCursor {
         }
     }
 
-    /// Control characters and line separators become spaces, because the text is shown in journals
-    /// and terminals.
     mutating func sentence(atMost limit: Int) throws(WireError) -> String {
         guard let text = try text(ifAny: Tag.sentence, atMost: limit) else {
             throw .fields(.missing(tag: Tag.sentence))
         }
-        let scalars = text.unicodeScalars.map { scalar -> Unicode.Scalar in
-            switch scalar.properties.generalCategory {
-            case .control, .lineSeparator, .paragraphSeparator: " "
-            default: scalar
-            }
-        }
-        return String(String.UnicodeScalarView(scalars))
+        return text.withoutControls
     }
 
     mutating func decree<Hash: DigestFunction>(
@@ -244,5 +236,19 @@ extension Field {
         _ value: (Field) throws(FieldError) -> Value
     ) throws(WireError) -> Value {
         do { return try value(self) } catch { throw .fields(error) }
+    }
+}
+
+extension String {
+    /// Control characters and line separators become spaces, because the text is shown in journals
+    /// and terminals.
+    var withoutControls: String {
+        let scalars = unicodeScalars.map { scalar -> Unicode.Scalar in
+            switch scalar.properties.generalCategory {
+            case .control, .lineSeparator, .paragraphSeparator: " "
+            default: scalar
+            }
+        }
+        return String(String.UnicodeScalarView(scalars))
     }
 }

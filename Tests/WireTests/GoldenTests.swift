@@ -95,6 +95,12 @@ extension Layout {
         56: Line("write run", .opaque), 57: Line("applicant", .text),
         58: Line("postponed", .number), 59: Line("future voter", .number),
         60: Line("ready", .number), 61: Line("unready", .opaque),
+        64: Line("units", .opaque), 66: Line("job", .row(job)),
+    ])
+
+    private static let job = Layout([
+        1: Line("state", .text), 2: Line("since, ns", .number), 3: Line("unit", .text),
+        4: Line("reason", .text), 5: Line("moves at, ns", .number),
     ])
 
     private static let kinds = [

@@ -321,6 +321,43 @@ struct MessageSample: CustomTestStringConvertible {
             )
         ),
         MessageSample(
+            "ack-units",
+            "A grant of a voter that has units for the leader.",
+            .ack(
+                Ack(
+                    ballot: ballot,
+                    slot: 1,
+                    sentAt: sentAt,
+                    lease: lease,
+                    durableSlot: 1,
+                    writeNumber: 12,
+                    hasUnits: true
+                )
+            )
+        ),
+        MessageSample(
+            "heartbeat-job",
+            "The job has failed. The second member has no units, and the third is of an older release.",
+            .heartbeat(
+                Heartbeat(
+                    ballot: ballot,
+                    slot: 1,
+                    sentAt: sentAt,
+                    lease: lease,
+                    leaseLeft: .milliseconds(430),
+                    table: [true, false, nil].map {
+                        .init(writeNumber: 12, isHeard: true, hasUnits: $0)
+                    },
+                    job: JobState(
+                        .failed,
+                        unit: "app.service",
+                        reason: "signal",
+                        movesAt: sentAt + .seconds(18)
+                    )
+                )
+            )
+        ),
+        MessageSample(
             "release",
             "db1 gives up leadership, and names db2 as the next leader (R18, release).",
             slot: 2,

@@ -102,14 +102,16 @@ extension Replica {
 
     // A hand-over without a command.
 
-    /// Hands over to a ready host if this one is not ready, or to one with a higher priority.
+    /// Hands over to a host with the job if this one was elected without it, to a ready host if
+    /// this one is not ready, or to one with a higher priority.
     mutating func preempt(
         _ state: inout ClusterState,
         after decided: Decree,
         at now: Instant
     ) -> Bool {
         let best =
-            isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now)
+            successorWithJob(by: decided, at: now)
+            ?? (isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now))
         let wanted = pauseEnd(at: now) == nil ? best : nil
         guard let better = maintenance.handOver(to: wanted, isHeld: leader.isHeld) else {
             return false

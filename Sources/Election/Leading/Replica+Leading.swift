@@ -198,7 +198,7 @@ extension Replica {
     }
 
     private func heartbeat(under ballot: Ballot, by decided: Decree, at now: Instant) -> Heartbeat {
-        let answer = answer(at: now)
+        let (answer, jobExists) = (answer(at: now), jobExists)
         return Heartbeat(
             ballot: ballot,
             slot: decided.slot,
@@ -212,17 +212,20 @@ extension Replica {
                 return Heartbeat.TableEntry(
                     writeNumber: node == me ? recordState.written : peer?.copies.writeNumber ?? 0,
                     isHeard: node == me || isHeard,
-                    isReady: node == me ? isReady : peer?.isReady ?? true
+                    isReady: node == me ? isReady : peer?.isReady ?? true,
+                    hasUnits: jobExists ? hasUnits(node) : nil
                 )
             },
-            applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now)
+            applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now),
+            job: job.state
         )
     }
 
     mutating func handleAck(_ ack: Ack, from node: NodeID, at now: Instant) {
         guard leader.holds(ack.ballot), ack.sentAt <= now else { return }
         if node != me, !(peer(node)?.isLate(ack) ?? false) {
-            withPeer(node) { $0.acknowledged(ack, at: now) }
+            let epoch = learner.decided?.epoch ?? 0
+            withPeer(node) { $0.acknowledged(ack, in: epoch, at: now) }
             noteWrite(ack.writeNumber, of: node, at: now)
             noteAnswer(ack, of: node, at: now)
         }

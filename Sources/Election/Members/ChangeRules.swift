@@ -21,6 +21,16 @@ struct HostHealth: Hashable, Sendable {
     var streak = 0
     var versions: ClosedRange<UInt8>?
     var isReady = true
+    /// Nil for a host of an older release, and for one that was not heard.
+    var hasUnits: Bool?
+    var lacksJob = false
+
+    /// The place of such a host in the choice of a leader, from 0.
+    static func choice(isReady: Bool, lacksJob: Bool) -> Int {
+        (lacksJob ? 2 : 0) + (isReady ? 0 : 1)
+    }
+
+    var choice: Int { Self.choice(isReady: isReady, lacksJob: lacksJob) }
 
     /// Only such a host may take over leadership (R18), or count for new voters.
     var isLive: Bool { isUpToDate && isReportNew }
@@ -61,10 +71,10 @@ struct ChangeRules {
         health(of: node).isFit(for: decided.state.settings.protocolVersion)
     }
 
-    /// The first of these hosts that can take over, and a ready one if there is any.
+    /// The first of these hosts that can take over. The job counts first, then readiness.
     private func best(of nodes: [NodeID]) -> NodeID? {
         let able = nodes.filter { health(of: $0).isLive }
-        return able.first { health(of: $0).isReady } ?? able.first
+        return able.min { health(of: $0).choice < health(of: $1).choice }
     }
 
     // Commands of operators.
@@ -135,10 +145,18 @@ struct ChangeRules {
                     isTemporary: successors.contains { health(of: $0).isHeard }
                 )
             }
+            if !force, health(of: next).lacksJob, !health(of: leader).lacksJob {
+                throw Refused(
+                    "no other host with the job can take over; install the job on \(next), or "
+                        + "name that host with --to"
+                )
+            }
             successor = next
         }
         // The successor would hand leadership on at once, perhaps back to this host.
-        let rivals = [leader] + Succession.successors(of: decided)
+        let rivals = ([leader] + Succession.successors(of: decided)).filter {
+            !health(of: $0).lacksJob || health(of: successor).lacksJob
+        }
         if !force, !health(of: successor).isReady, let rival = best(of: rivals),
             health(of: rival).isReady
         {

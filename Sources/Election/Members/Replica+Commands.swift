@@ -21,6 +21,8 @@ extension Replica {
         case .ready(let ready):
             isReady = ready
             hurryIfUnready(at: now)
+        case .units(let hasUnits): noteUnits(hasUnits)
+        case .job(let state): noteJob(state, at: now)
         case .callOff(let why): callOffHandover(why, at: now)
         case .members(let members, let id):
             guard carriesOut(at: now) else { return tell(.answered(id, .noLeader)) }
@@ -166,6 +168,7 @@ extension Replica {
     func rules(after decided: Decree, at now: Instant) -> ChangeRules {
         var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
         (host.versions, host.isReady) = (own.versions, isReady)
+        (host.hasUnits, host.lacksJob) = (job.hasUnits, lacksJob(me))
         return ChangeRules(
             leader: me,
             decided: decided,
@@ -184,7 +187,9 @@ extension Replica {
             isReportNew: peer.hasReported(within: settings.heartbeat * 2, at: now),
             streak: peer.heartbeatHistory.streak,
             versions: peer.versions,
-            isReady: peer.isReady
+            isReady: peer.isReady,
+            hasUnits: peer.hasUnits,
+            lacksJob: lacksJob(peer.id)
         )
     }
 

@@ -81,6 +81,8 @@ public struct Hello: Hashable, Sendable {
     public var isReady = true
     /// Whether this is the last message of a run that stops cleanly. It gets no reply.
     public var isStopping = false
+    /// As in `Ack`.
+    public var hasUnits: Bool?
 
     public init(
         run: UInt64,
@@ -243,6 +245,8 @@ public struct Heartbeat: Hashable, Sendable {
     /// Hosts that wait until an operator admits them, for `electctl status`.
     public var applicants: [String]
     public var isForFutureVoter: Bool
+    /// With the times of the sender's clock; nil from an older release.
+    public var job: JobState?
 
     public static let applicantLimit = 8
 
@@ -252,11 +256,15 @@ public struct Heartbeat: Hashable, Sendable {
         /// Whether it has answered the leader within the last two leases.
         public var isHeard: Bool
         public var isReady: Bool
+        /// Nil if the leader does not know, and for all members if none has units.
+        public var hasUnits: Bool?
 
-        public init(writeNumber: UInt64, isHeard: Bool, isReady: Bool = true) {
+        public init(writeNumber: UInt64, isHeard: Bool, isReady: Bool = true, hasUnits: Bool? = nil)
+        {
             self.writeNumber = writeNumber
             self.isHeard = isHeard
             self.isReady = isReady
+            self.hasUnits = hasUnits
         }
     }
 
@@ -269,7 +277,8 @@ public struct Heartbeat: Hashable, Sendable {
         leaseLeft: Span,
         table: [TableEntry] = [],
         applicants: [String] = [],
-        isForFutureVoter: Bool = false
+        isForFutureVoter: Bool = false,
+        job: JobState? = nil
     ) {
         self.ballot = ballot
         self.slot = slot
@@ -280,6 +289,7 @@ public struct Heartbeat: Hashable, Sendable {
         self.table = table
         self.applicants = applicants
         self.isForFutureVoter = isForFutureVoter
+        self.job = job
     }
 }
 
@@ -299,6 +309,8 @@ public struct Ack: Hashable, Sendable {
     public var leaderAddress: String?
     /// Whether the sender can do the leader's work. The grant does not depend on it.
     public var isReady: Bool
+    /// Whether the sender has units for the leader; nil from an older release.
+    public var hasUnits: Bool?
 
     public init(
         ballot: Ballot,
@@ -309,7 +321,8 @@ public struct Ack: Hashable, Sendable {
         writeNumber: UInt64,
         alsoHears: [NodeID] = [],
         leaderAddress: String? = nil,
-        isReady: Bool = true
+        isReady: Bool = true,
+        hasUnits: Bool? = nil
     ) {
         self.ballot = ballot
         self.slot = slot
@@ -320,6 +333,7 @@ public struct Ack: Hashable, Sendable {
         self.alsoHears = alsoHears
         self.leaderAddress = leaderAddress
         self.isReady = isReady
+        self.hasUnits = hasUnits
     }
 }
 

@@ -121,7 +121,8 @@ extension Replica {
             writeNumber: recordState.number(after),
             alsoHears: heardDown(of: decided, at: now),
             leaderAddress: newAddress(of: node, by: decided),
-            isReady: isReady
+            isReady: isReady,
+            hasUnits: job.hasUnits
         )
         send(to: node, .ack(ack), after: after)
     }
@@ -142,7 +143,8 @@ extension Replica {
                 leader: node,
                 slot: heartbeat.slot,
                 until: now + heartbeat.leaseLeft,
-                applicants: heartbeat.applicants
+                applicants: heartbeat.applicants,
+                job: HeardJob(heartbeat, after: heardLeader?.job, at: now)
             )
             publishing.leaderHeard(in: heartbeat.slot)
             noteLeader(until: now + heartbeat.leaseLeft)
@@ -157,7 +159,9 @@ extension Replica {
             if member.id == me {
                 checkImage(told: entry.writeNumber, by: node)
             } else {
-                withPeer(member.id) { $0.described(by: entry, at: now) }
+                withPeer(member.id) {
+                    $0.described(by: entry, knowsUnits: heartbeat.job != nil, at: now)
+                }
             }
         }
     }

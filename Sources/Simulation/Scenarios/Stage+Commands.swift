@@ -98,6 +98,10 @@ extension Stage {
         case "ready", "unready":
             note("\(host.label) is " + (verb == "ready" ? "ready" : "not ready"))
             step(host, .asked(.ready(verb == "ready")))
+        case "units", "nounits":
+            host.hasUnits = verb == "units"
+            note("\(host.label) has " + (verb == "units" ? "units" : "no units"))
+            step(host, .asked(.units(verb == "units")))
         case "calloff":
             note("\(host.label)'s programs do not end in time")
             step(host, .asked(.callOff("job.service did not stop in time")))

@@ -99,7 +99,9 @@ final class Stage {
             inherited: inherited
         )
         (recovered.versions, recovered.limits) = (host.versions, limits)
+        host.job = nil
         step(host, .started(recovered))
+        if let hasUnits = host.hasUnits { step(host, .asked(.units(hasUnits))) }
         greetAll(host)
     }
 
@@ -125,6 +127,7 @@ final class Stage {
             note(host, .crashes, "ends for a restart")
             return host.die()
         }
+        passJobState(host)
         let isAsked = host.isHeld && host.replica?.handsOver ?? false
         guard isAsked != host.isAsked else { return }
         host.isAsked = isAsked
@@ -133,6 +136,16 @@ final class Stage {
         } else if host.isHeld {
             note(host, .says, "calls the hand-over off")
         }
+    }
+
+    /// In a story the units of a leader always run.
+    private func passJobState(_ host: Host) {
+        guard let hasUnits = host.hasUnits, let replica = host.replica else { return }
+        let kind: JobState.Kind =
+            hasUnits || host.isHeld ? .running : replica.jobExists ? .absent : .none
+        guard kind != host.job else { return }
+        host.job = kind
+        step(host, .asked(.job(JobState(kind))))
     }
 
     private func carryOut(_ host: Host, _ effect: Effect) {

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Paxos
+
+// What the hosts tell each other about the job. Like readiness, it is a hint, and in no decree.
+//
+//     member ── ack: has units ──▶ leader ── heartbeat: these have units; the state ──▶ all members
+//
+// A host lacks the job if it has no units for the leader and another host has. It is the last
+// choice. A leader that was elected without the job hands over once. A difference that arises during
+// its epoch moves nothing, so an operator can install or remove a job host by host.
+
+/// What the daemon has told the replica. A replica that was told nothing sends nothing, like one of
+/// an older release.
+struct OwnJob: Hashable, Sendable {
+    var hasUnits: Bool?
+    /// It counts only while this host leads.
+    var state: JobState?
+    /// In this epoch, this leader stays even if it lacks the job.
+    var settledEpoch: UInt64 = 0
+}
+
+/// The state in the leader's heartbeats.
+struct HeardJob: Hashable, Sendable {
+    private let sent: JobState
+    /// The same on the clock of this host.
+    private(set) var state: JobState
+
+    /// The times stay as they are while the leader repeats itself.
+    init?(_ heartbeat: Heartbeat, after last: HeardJob?, at now: Instant) {
+        guard let job = heartbeat.job else { return nil }
+        (sent, state) = (job, job)
+        if let last, last.sent == job {
+            state = last.state
+        } else {
+            state.since = now - (heartbeat.sentAt - job.since)
+            state.movesAt = job.movesAt.map { now + ($0 - heartbeat.sentAt) }
+        }
+    }
+}
+
+extension Replica {
+    /// The state of the job; nil without a leader, or with a leader of an older release.
+    public func jobState(at now: Instant) -> JobState? {
+        switch answer(at: now).standing {
+        case .leader: job.state
+        case .follower: heardLeader?.job?.state
+        case .unsure: nil
+        }
+    }
+
+    /// The members that are up and may lead, but lack the job.
+    public var membersWithoutJob: [NodeID] {
+        guard jobExists else { return [] }
+        return possibleLeaders.filter { hasUnits($0) == false }
+    }
+
+    /// Whether any member has units for the leader, by its last report.
+    public var jobExists: Bool {
+        job.hasUnits == true
+            || peers.indices.contains { peers[$0].hasUnits == true && isMember(peers[$0].id) }
+    }
+
+    private var possibleLeaders: [NodeID] {
+        (learner.decided?.state.members ?? []).filter { $0.isUp && $0.mayLead }.map(\.id)
+    }
+
+    func hasUnits(_ node: NodeID) -> Bool? { node == me ? job.hasUnits : peer(node)?.hasUnits }
+
+    /// A host of an older release may have the job, so it does not lack it.
+    func lacksJob(_ node: NodeID) -> Bool { hasUnits(node) == false && jobExists }
+
+    /// Whether this host should let a candidate with the job go first.
+    var yieldsToJob: Bool {
+        lacksJob(me) && possibleLeaders.contains { hasUnits($0) == true }
+    }
+
+    mutating func noteUnits(_ hasUnits: Bool) {
+        settleIfJobIsHere()
+        job.hasUnits = hasUnits
+    }
+
+    mutating func noteJob(_ state: JobState, at now: Instant) {
+        let old = job.state
+        job.state = state
+        job.state?.since = old.flatMap { $0.kind == state.kind ? $0.since : nil } ?? now
+        settleIfJobIsHere()
+        if job.state != old, leaseEnd(at: now) != nil { leader.scheduleHeartbeat(at: now) }
+    }
+
+    mutating func beginJob(at now: Instant) {
+        job.state?.since = now
+        guard let state = learner.decided?.state else { return }
+        let isChosenByOperator = state.cause == .transfer && !state.askedBy.isEmpty
+        if isChosenByOperator { job.settledEpoch = state.epoch }
+    }
+
+    private mutating func settleIfJobIsHere() {
+        guard let decided = learner.decided, decided.leader == me else { return }
+        if job.hasUnits == true || job.state?.kind == .running { job.settledEpoch = decided.epoch }
+    }
+
+    /// Whether this leader was elected without the job, and nothing keeps it.
+    var seeksJob: Bool { job.state?.kind == .absent && job.settledEpoch != learner.decided?.epoch }
+
+    /// The host to which such a leader hands over: one that had the job before this epoch.
+    func successorWithJob(by decided: Decree, at now: Instant) -> NodeID? {
+        guard seeksJob else { return nil }
+        let able = liveSuccessors(by: decided, at: now).filter { peer in
+            peer.hasUnits == true && peer.lackedUnitsIn != decided.epoch
+                && mayNominate(peer, at: now)
+        }
+        return (able.first(where: \.isReady) ?? able.first)?.id
+    }
+}

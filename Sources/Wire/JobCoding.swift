@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Election
+
+/// The byte of a host in the field `units` is its place in this list.
+private let unitWords: [Bool?] = [false, true, nil]
+
+extension FieldWriter {
+    /// Leaves the field out if nothing is known.
+    mutating func put(units: [Bool?]) {
+        guard units.contains(where: { $0 != nil }) else { return }
+        put(Tag.units, units.map { UInt8(unitWords.firstIndex(of: $0) ?? 0) })
+    }
+}
+
+extension FieldCursor {
+    /// Whether each of so many hosts has units; empty without the field.
+    mutating func units(of count: Int) throws(WireError) -> [Bool?] {
+        guard let field = try field(ifAny: Tag.units) else { return [] }
+        guard field.count == count else { throw .fields(.length(tag: Tag.units)) }
+        let bytes = try field.reading { field throws(FieldError) in try field.bytes() }
+        return bytes.map { unitWords[min(Int($0), unitWords.count - 1)] }
+    }
+}
+
+private enum JobTag {
+    static let state: UInt8 = 1, since: UInt8 = 2, unit: UInt8 = 3, reason: UInt8 = 4
+    static let movesAt: UInt8 = 5
+}
+
+extension JobState {
+    func encode(into row: inout FieldWriter) {
+        row.put(JobTag.state, kind.rawValue)
+        row.put(JobTag.since, since)
+        if !unit.isEmpty { row.put(JobTag.unit, unit) }
+        if !reason.isEmpty { row.put(JobTag.reason, reason) }
+        if let movesAt { row.put(JobTag.movesAt, movesAt) }
+    }
+
+    /// A state of a newer release is `unknown`, because its heartbeat must still count.
+    init(_ field: Field) throws(WireError) {
+        var row = try FieldCursor(field.fields)
+        let word = try row.text(ifAny: JobTag.state, atMost: Self.textLimit)
+        let since = try row.instant(JobTag.since)
+        self.init(
+            word.flatMap(Kind.init) ?? .unknown,
+            unit: try row.text(ifAny: JobTag.unit, atMost: Self.textLimit)?.withoutControls ?? "",
+            reason: try row.text(ifAny: JobTag.reason, atMost: Self.textLimit)?.withoutControls
+                ?? "",
+            movesAt: try row.field(ifAny: JobTag.movesAt)?.reading { field throws(FieldError) in
+                Instant(nanoseconds: Int64(try field.boundedNumber()))
+            }
+        )
+        self.since = since
+        try row.finish()
+    }
+}
