@@ -35,3 +35,17 @@ extension ReadySettings {
         }
     }
 }
+
+extension Configuration {
+    /// The mistake, if commands of `[Ready]` must run as a user that does not exist.
+    package func userProblem(exists: (String) -> Bool) -> ConfigurationProblem? {
+        guard let user = ready.user, let place = places[.readyUser],
+            !ready.values(of: .command).isEmpty, !exists(user)
+        else { return nil }
+        return ConfigurationProblem(
+            place: place,
+            sentence:
+                "/etc/passwd has no user \(user.quoted): create it, or change User= in [Ready]"
+        )
+    }
+}

@@ -42,10 +42,22 @@ package struct SetReady: Hashable, Sendable {
 package struct SetReadyReply: Decodable, JSONWritable {
     /// Whether the readiness of the host depends on that name.
     package var counts: Bool
+    /// For the names of checks: when electd last read its configuration, on CLOCK_BOOTTIME.
+    package var configuredAt: UInt64?
 
-    package init(counts: Bool) { self.counts = counts }
+    private enum CodingKeys: String, CodingKey {
+        case counts
+        case configuredAt = "configured_boottime_ns"
+    }
+
+    package init(counts: Bool, configuredAt: UInt64? = nil) {
+        (self.counts, self.configuredAt) = (counts, configuredAt)
+    }
 
     package func write(to writer: inout JSONWriter) {
-        writer.object { $0.field("counts", counts) }
+        writer.object { writer in
+            writer.field("counts", counts)
+            if let configuredAt { writer.field("configured_boottime_ns", configuredAt) }
+        }
     }
 }

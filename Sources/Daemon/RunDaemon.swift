@@ -58,7 +58,12 @@ public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int
             return ExitCode.success.rawValue
         }
         let settings = try RunSettings(configuration, environment)
-        if options.checksOnly { return ExitCode.success.rawValue }
+        if options.checksOnly {
+            try configuration.requireUser()
+            var journal = JournalLines(environment)
+            for line in configuration.absentAddresses { journal.say(.warning, line) }
+            return ExitCode.success.rawValue
+        }
         let end = try run(Startup(options, environment, configuration), settings)
         guard end.exit == .failure, !end.wasAskedFor else { return end.exit.rawValue }
         return RestartDelay.wait("electd has failed; see 'journalctl -u electd'", since: began)

@@ -3,6 +3,7 @@
 internal import Config
 internal import ElectTypes
 internal import Election
+internal import Linux
 internal import Paxos
 
 struct RunSettings {
@@ -39,6 +40,22 @@ extension Configuration {
         }
         if let path = options.stateDirectory { stateDirectory = path }
         if let path = options.runtimeDirectory { runtimeDirectory = path }
+    }
+
+    /// A start does not require this, because a host with a broken check must still vote.
+    func requireUser() throws(StartupError) {
+        if let problem = userProblem(exists: Launch.hasUser) {
+            throw .configuration(problem.description)
+        }
+    }
+
+    /// These are only warnings: an address can appear later, or belong to a router with NAT.
+    var absentAddresses: [String] {
+        [(ConfigurationKey.listen, listen), (.address, addresses)].flatMap { key, endpoints in
+            endpoints.filter { InterfaceAddress.isAbsent($0.host) }.compactMap { endpoint in
+                places[key].map { "\($0): no interface of this host has \(endpoint.host)" }
+            }
+        }
     }
 
     var settings: Settings {
@@ -110,6 +127,7 @@ final class Reload {
             var configuration = try Configuration(options)
             // The host name matters only for a new identity.
             if configuration.places[.nodeName] == nil { configuration.nodeName = started.nodeName }
+            try configuration.requireUser()
             read = try RunSettings(configuration, environment)
         } catch {
             node.say(.error, error.sentence)

@@ -13,6 +13,8 @@ package final class ReadyReporter {
     package private(set) var due = Instant.never
     /// Why the last statements had no effect.
     package private(set) var failure: ClientError?
+    /// When electd last read its configuration, by its replies to checks.
+    package private(set) var configuredAt: UInt64?
 
     package init(socket: String) { self.socket = socket }
 
@@ -48,7 +50,7 @@ package final class ReadyReporter {
         do throws(ClientError) {
             while let message = try connection?.next(deadline: .zero) {
                 do throws(ControlError) {
-                    _ = try Reply<SetReadyReply>(message)
+                    configuredAt = try Reply<SetReadyReply>(message).content.configuredAt
                     failure = nil
                 } catch {
                     failure = .answered(error)

@@ -20,7 +20,11 @@ public struct ReadySettings: Hashable, Sendable {
 
         /// Every user can read the status, so the rest of a command, perhaps a password, is left out.
         public var description: String {
-            "\(kind.rawValue)=\(value.prefix { !$0.isWhitespace && $0 != "=" })"
+            let words = value.split(whereSeparator: \.isWhitespace)
+            // These words of the shell do not tell two commands apart.
+            let skipped = words.prefix { ["!", "exec", "if", "(", "{"].contains($0) }.count
+            let start = words.prefix(skipped + 1).joined(separator: " ")
+            return "\(kind.rawValue)=\(start.prefix { $0 != "=" })"
         }
     }
 

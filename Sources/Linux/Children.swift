@@ -64,7 +64,7 @@ public enum Children {
         group: Int32,
         shared: [Int32]
     ) throws(SystemError) -> Bool {
-        let found = try descendants()
+        let found = try descendants(of: clinux_process_id())
         var groups = Set(found.map(\.group))
         // The number of an empty group may have been given to another program.
         if clinux_has_child_in(group) == 1 { groups.insert(group) }
@@ -80,10 +80,10 @@ public enum Children {
     /// Kills descendants that /proc hides. This tries each process ID, which can take a second.
     public static func killHidden() { clinux_kill_children() }
 
-    private static func descendants() throws(SystemError) -> [clinux_process] {
+    static func descendants(of process: Int32) throws(SystemError) -> [clinux_process] {
         var others = try processes()
         var found: [clinux_process] = []
-        var parents: Set = [clinux_process_id()]
+        var parents: Set = [process]
         while true {
             let children = others.filter { parents.contains($0.parent) }
             if children.isEmpty { return found }

@@ -70,6 +70,19 @@ public struct InterfaceAddress: Hashable, Sendable {
         }
     }
 
+    /// Whether this text is the number of one address, and no interface of this host has it.
+    package static func isAbsent(_ host: String) -> Bool {
+        guard let address = SocketAddress(numericHost: host, port: 0), let present = try? all()
+        else { return false }
+        let isLocal = ["0.0.0.0", "::", "::1"].contains(address.host) || host.hasPrefix("127.")
+        return !isLocal && !present.contains { $0.has(address) }
+    }
+
+    /// In fe80::/10 or 169.254.0.0/16.
+    package var isLinkLocal: Bool {
+        address.high >> 54 == 0xfe80 >> 6 || address.host.hasPrefix("169.254.")
+    }
+
     /// Whether this is that address, in any zone.
     public func has(_ other: SocketAddress) -> Bool {
         address.high == other.high && address.low == other.low

@@ -57,16 +57,24 @@ package struct Launch {
 
     /// Starts the program with a pipe as its standard output. The caller must close `output`.
     package func startWithPipe() throws(SystemError) -> (process: Int32, output: Int32) {
-        var ends: [Int32] = [-1, -1]
-        try checked(unsafe clinux_pipe(&ends), "pipe")
-        defer { close(ends[1]) }
+        let pipe = try Self.pipe()
+        defer { close(pipe.write) }
         var launch = self
-        launch.streams.output = ends[1]
-        do { return (try launch.start(), ends[0]) } catch {
-            close(ends[0])
+        launch.streams.output = pipe.write
+        do { return (try launch.start(), pipe.read) } catch {
+            close(pipe.read)
             throw error
         }
     }
+
+    /// The caller must close both ends.
+    package static func pipe() throws(SystemError) -> (read: Int32, write: Int32) {
+        var ends: [Int32] = [-1, -1]
+        try checked(unsafe clinux_pipe(&ends), "pipe")
+        return (ends[0], ends[1])
+    }
+
+    package static func hasUser(_ name: String) -> Bool { userID(named: name) != nil }
 
     /// Returns nil if /etc/passwd has no such user.
     package static func userID(named name: String) -> UInt32? {

@@ -31,9 +31,9 @@ package struct ProcessStatus: Equatable, Sendable {
     package static let advice =
         "no signal ends it: if its disk does not return, power the host off"
 
-    /// The processes of a process group, or all.
-    package static func all(inGroup group: Int32? = nil) -> [ProcessStatus] {
-        ((try? Children.processes()) ?? []).filter { group == nil || $0.group == group }
-            .compactMap { ProcessStatus(of: $0.pid) }
+    /// The descendants of a process, or all processes.
+    package static func all(below process: Int32? = nil) -> [ProcessStatus] {
+        let found = try? process.map(Children.descendants) ?? Children.processes()
+        return (found ?? []).compactMap { ProcessStatus(of: $0.pid) }
     }
 }

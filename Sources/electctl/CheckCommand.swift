@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
+import Config
+import Control
+import ElectTypes
+import Glibc
+import Linux
 import Services
 
 struct CheckCommand: ParsableCommand {
@@ -9,13 +14,60 @@ struct CheckCommand: ParsableCommand {
         abstract: "Run the checks of [Ready] in electd.conf, and report the results to electd.",
         discussion: """
             Runs until SIGTERM or SIGINT, or exits at once if there is nothing to check. With systemd, \
-            electd.service starts this command.
+            electd.service starts this command. To see why a check fails, add --once.
             """
     )
 
+    @Flag(help: "Run each check once, and show its user, time, status and output. Report nothing.")
+    var once = false
     @OptionGroup var file: ConfigurationOption
 
     func run() throws {
-        try Checker(log: standardError).run(file.read())
+        guard once else { return try Checker(log: standardError).run(read: file.read) }
+        let configuration = try file.read()
+        if configuration.ready.checks.isEmpty { return standardError(Checker.nothingToCheck) }
+        if file.belongsToService { try takeEnvironmentOfService() }
+        let ownUser = Look.program("id", "-un")?.split(separator: "\n").first ?? "\(geteuid())"
+        var hasPassed = true
+        try SingleCheck.runAll(of: configuration) { check in
+            hasPassed = hasPassed && check.failure == nil
+            standardOutput(lines: check.lines(configuration.ready, ownUser: String(ownUser)))
+        }
+        if !hasPassed { throw Failure(.no) }
+    }
+
+    /// A check often fails only in the service, which lacks the PATH or the proxy of a terminal.
+    private func takeEnvironmentOfService() throws(Failure) {
+        guard effectiveUser() == 0 else {
+            throw Failure(.refused, "only root can run the checks as electd-check.service does")
+        }
+        let running = Look.mainProcess(of: "electd-check.service").flatMap {
+            Look.file("/proc/\($0)/environ")?.split(separator: "\0")
+        }
+        guard
+            let variables = running
+                ?? Look.program("systemctl", "show-environment")?.split(separator: "\n")
+        else { throw Failure(.failure, "cannot ask systemd for the environment of its services") }
+        clearenv()
+        for parts in variables.map({ $0.split(separator: "=", maxSplits: 1) }) where !parts.isEmpty
+        {
+            unsafe setenv(String(parts[0]), parts.dropFirst().joined(), 1)
+        }
+        umask(0o022)
+    }
+}
+
+extension SingleCheck {
+    fileprivate func lines(_ settings: ReadySettings, ownUser: String) -> [String] {
+        let text = String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline)
+        return [
+            condition.name.printable,
+            "  user    \(user ?? ownUser)",
+            "  time    \(time.wholeMilliseconds) ms; the limit is \(settings.interval.timeSpan)",
+            "  status  \(failure.map { "failed: \($0)" } ?? "passed")",
+        ]
+            + text.enumerated().map {
+                ($0.offset == 0 ? "  output  " : "          ") + String($0.element).printable
+            }
     }
 }

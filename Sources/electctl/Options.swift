@@ -41,6 +41,12 @@ struct ConfigurationOption: ParsableArguments {
         return config
     }
 
+    /// Whether systemd runs here, and the units of electd read this configuration.
+    var belongsToService: Bool {
+        (try? FileIdentity("/run/systemd/system")) != nil && Configuration.variables.isEmpty
+            && [nil, Configuration.defaultPath].contains(config)
+    }
+
     func read() throws(Failure) -> Configuration {
         let path = try path()
         do { return try Configuration(readingFrom: path) } catch { throw Failure(error) }

@@ -38,11 +38,13 @@ struct ServiceCommands: ParsableCommand {
         @Option var config: String?
 
         func run() throws {
-            let configuration: Configuration
-            do { configuration = try Configuration(readingFrom: config) } catch {
+            try Checker(units: BusQuestions(), log: log).run(read: read)
+        }
+
+        private func read() throws(Failure) -> Configuration {
+            do { return try Configuration(readingFrom: config) } catch {
                 throw Failure(.configuration, error.description)
             }
-            try Checker(units: BusQuestions(), log: log).run(configuration)
         }
     }
 

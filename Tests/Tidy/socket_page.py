@@ -13,8 +13,8 @@ import pages  # noqa: E402
 PAGE = (ROOT / "man/electd-socket.7.adoc").read_text()
 # Every Varlink service declares these errors, but electd never sends them.
 UNUSED = {"org.varlink.service.MethodNotImplemented", "org.varlink.service.PermissionDenied"}
-# A healthy cluster does not send this field.
-RARE = {"unready"}
+# A healthy cluster does not send these fields to a program.
+RARE = {"unready", "configured_boottime_ns"}
 
 
 def fields(text):

@@ -19,7 +19,11 @@ extension ControlServer {
             from: connection.token,
             at: .now()
         )
-        say(SetReadyReply(counts: host.jobs.readiness.counts(call.name)).reply(), to: connection)
+        let reply = SetReadyReply(
+            counts: host.jobs.readiness.counts(call.name),
+            configuredAt: call.name.contains("=") ? UInt64(host.jobs.readiness.configuredAt) : nil
+        )
+        say(reply.reply(), to: connection)
     }
 
     func reply(_ news: HoldNews, to token: UInt64) {

@@ -24,6 +24,7 @@ package struct Readiness {
     }
 
     private var settings = ReadySettings()
+    package private(set) var configuredAt = Instant.zero
     private var statements: [Statement] = []
     private var phase = Phase.failing
     private var wait = Span.zero
@@ -52,7 +53,7 @@ package struct Readiness {
             let grace = condition.kind == .program ? ReadySettings.grace : new.validity
             statements.append(Statement(name: condition.name, until: now + grace))
         }
-        settings = new
+        (settings, configuredAt) = (new, now)
         statements = statements.filter { counts($0.name) }
     }
 

@@ -7,96 +7,126 @@ import Linux
 
 /// Tests one condition again and again, one test at a time.
 final class Check {
-    private enum Test: Equatable {
-        case process(Int32)
+    private enum Test {
+        case command(CommandGuard)
         case question(UInt64)
+        /// The time was over. A process that waits for a hung disk survives SIGKILL.
+        case killed(CommandGuard)
     }
 
-    private let condition: ReadySettings.Condition
-    private let settings: ReadySettings
-    private let user: String?
+    let condition: ReadySettings.Condition
+    var settings: ReadySettings
+    /// Nil for the user of this process.
+    var user: String?
+    /// The descriptor for everything that a command prints; nil discards it.
+    var output: Int32?
     private let units: (any UnitQuestions)?
+    private let began = Instant.now()
     private var test: Test?
-    /// The process group of the last test. A process that waits for a hung disk survives SIGKILL.
-    private var killedGroup: Int32?
-    /// Whether the next test waits for the end of that group.
+    /// Whether the next test waits for the end of a killed one.
     private var isDelayed = false
+    private var hasExtraTime = false
     private var failures = 0
+    private var lastFailure: String?
     private(set) var due = Instant.zero
     /// Nil before the first result.
     private(set) var statement: SetReady?
 
+    /// If this process wakes later than this, the whole host may have stood still.
+    private static let stall = Span.milliseconds(100)
+
     init(
         _ condition: ReadySettings.Condition,
         _ settings: ReadySettings,
-        user: String?,
         units: (any UnitQuestions)?
     ) {
-        (self.condition, self.settings, self.user, self.units) = (condition, settings, user, units)
+        (self.condition, self.settings, self.units) = (condition, settings, units)
     }
 
-    func advance(at now: Instant) {
-        let isDue = due <= now
+    var isTesting: Bool { test != nil }
+
+    func advance(at now: Instant, leads: Bool = false) {
+        runTests(at: now)
+        // Without a result the host is not ready either, and its status would not say why. But on a
+        // leader, electd may still have the result of an earlier checker.
+        if statement == nil, let lastFailure, !leads || began + settings.validity <= now {
+            state(lastFailure)
+        }
+    }
+
+    private func runTests(at now: Instant) {
+        let (isDue, isLate) = (due <= now, due + Self.stall < now)
         if isDue { due = now + settings.interval }
         if condition.kind == .link {
             return state(InterfaceAddress.linkFailure(of: condition.value))
         }
-        if isDue, test != nil {
+        switch test {
+        case nil: break
+        case .killed(let running):
+            if isDue { count(running.obstacle) }
+            return
+        case .command, .question:
+            guard isDue else { return }
+            if isLate, !hasExtraTime { return hasExtraTime = true }
             count("did not end within \(settings.interval.timeSpan)")
             kill()
+            isDelayed = true
         }
-        if let group = killedGroup, Glibc.kill(-group, 0) == 0 {
-            if isDue, isDelayed { count(Self.failure(ofGroup: group)) }
-            isDelayed = isDelayed || isDue
-            return
-        }
-        killedGroup = nil
-        guard isDue || isDelayed else { return }
-        (isDelayed, due) = (false, now + settings.interval)
+        guard test == nil, isDue || isDelayed else { return }
+        (isDelayed, hasExtraTime, due) = (false, false, now + settings.interval)
         start()
-    }
-
-    private static func failure(ofGroup group: Int32) -> String {
-        let left = ProcessStatus.all(inGroup: group)
-        return (left.first(where: \.isWaiting) ?? left.first).map {
-            "\($0.waitingText); \(ProcessStatus.advice)"
-        } ?? "its last run has not ended"
     }
 
     private func start() {
         let isUnit = condition.kind == .unit
         if isUnit, let question = units?.ask(condition.value) { return test = .question(question) }
-        var launch = Launch(
-            (isUnit ? ["systemctl", "is-active", "--"] : ["/bin/sh", "-c"]) + [condition.value]
-        )
-        launch.streams = (nil, nil, nil)
+        // The command is not an argument of the shell, because `pgrep -f` would find it there.
+        let shell = ["/bin/sh", "-c", #"eval "unset ELECTD_COMMAND; $ELECTD_COMMAND""#]
+        var launch = Launch(isUnit ? ["systemctl", "is-active", "--", condition.value] : shell)
+        launch.streams = (nil, output, output)
         (launch.group, launch.signalAtParentEnd) = (.detached, SIGKILL)
         // Only root can ask systemd on a host without D-Bus.
         launch.user = isUnit ? nil : user
-        do { test = .process(try launch.start()) } catch { count(error.description) }
+        do {
+            test = .command(
+                try CommandGuard(launch, variables: ["ELECTD_COMMAND": condition.value])
+            )
+        } catch {
+            count(error.description)
+        }
     }
 
     func note(_ news: Children.News) {
-        guard test == .process(news.process), let status = news.status else { return }
-        kill()
-        count(status == 0 ? nil : condition.kind == .unit ? "not active" : "exit status \(status)")
+        guard let status = news.status else { return }
+        switch test {
+        case .killed(let running) where running.process == news.process: test = nil
+        case .command(let running) where running.process == news.process:
+            test = nil
+            let failure = condition.kind == .unit ? "not active" : "exit status \(status)"
+            count(status == 0 ? nil : failure)
+        default: break
+        }
     }
 
     func note(answerTo question: UInt64, isActive: Bool) {
-        guard test == .question(question) else { return }
+        guard case .question(question) = test else { return }
         test = nil
         count(isActive ? nil : "not active")
     }
 
-    /// Ends the test, and the processes that it has left in its group.
+    /// Ends the test without a result.
     func kill() {
-        guard case .process(let process)? = test.take() else { return }
-        if Glibc.kill(-process, SIGKILL) == 0 { killedGroup = process }
+        if case .question = test { test = nil }
+        guard case .command(let running) = test else { return }
+        running.killCommand()
+        test = .killed(running)
     }
 
     private func count(_ failure: String?) {
-        failures = failure == nil ? 0 : failures + 1
-        if failure == nil || failures >= settings.failures { state(failure) }
+        (failures, lastFailure) = (failure == nil ? 0 : failures + 1, failure)
+        if failure == nil || failures >= settings.failures || statement?.isReady == false {
+            state(failure)
+        }
     }
 
     private func state(_ failure: String?) {
@@ -107,4 +137,32 @@ final class Check {
             milliseconds: UInt64(settings.validity.millisecondsUp)
         )
     }
+}
+
+extension Configuration {
+    /// The user of the commands; nil for that of this process.
+    func userOfChecks() throws(Failure) -> String? {
+        if let problem = userProblem(exists: Launch.hasUser) {
+            throw Failure(.configuration, problem.description)
+        }
+        let own = effectiveUser()
+        if ready.values(of: .command).isEmpty || ready.user == nil && own != 0 { return nil }
+        let name = ready.user ?? (Launch.hasUser("electd-check") ? "electd-check" : "nobody")
+        guard let id = Launch.userID(named: name) else {
+            throw Failure(.configuration, "/etc/passwd has no user \(name): set User= in [Ready]")
+        }
+        guard own == 0 || own == id else {
+            throw Failure(.configuration, "cannot run commands as \(name): run this as root")
+        }
+        return own == id ? nil : name
+    }
+}
+
+/// Prepares this process to start commands, and returns the signals that it must handle.
+func prepareForChecks() throws(SystemError) -> SignalSource {
+    // If SIGCHLD was inherited as ignored, no exit status could be read.
+    signal(SIGCHLD, SIG_DFL)
+    // Otherwise a command such as systemctl(1) would speak for this service.
+    for name in ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"] { unsafe unsetenv(name) }
+    return try SignalSource([SIGTERM, SIGINT, SIGHUP, SIGCHLD])
 }

@@ -21,26 +21,46 @@ package struct Checker {
     private let units: (any UnitQuestions)?
     private let log: (String) -> Void
     private let notifier = Notifier(mayBeWrapped: true)
+    /// It has no effect, but its reply tells of a reload.
+    private static let noStatement = SetReady(name: "Unit=", isReady: true)
 
     /// - Parameter units: nil runs systemctl(1), for a static program that has no libsystemd.
     package init(units: (any UnitQuestions)? = nil, log: @escaping (String) -> Void) {
         (self.units, self.log) = (units, log)
     }
 
+    package static let nothingToCheck = "nothing to check: [Ready] has no Unit=, Link= or Command="
+
     /// Returns after SIGTERM or SIGINT, or at once if there is nothing to check.
-    package func run(_ configuration: Configuration) throws(Failure) {
-        let settings = configuration.ready
-        guard !settings.checks.isEmpty else {
+    ///
+    /// - Parameter read: called again at SIGHUP, and whenever electd has read its configuration.
+    package func run(read: () throws(Failure) -> Configuration) throws(Failure) {
+        let configuration = try read()
+        var checks = try self.checks(of: configuration, keeping: [])
+        guard !checks.isEmpty else {
             notifier.finishOnlyTurn()
-            return log("nothing to check: [Ready] has no Unit=, Link= or Command=")
+            return log(Self.nothingToCheck)
         }
-        let user = try Self.user(by: settings)
-        let checks = settings.checks.map { Check($0, settings, user: user, units: units) }
         defer { for check in checks { check.kill() } }
         do throws(SystemError) {
-            try run(checks, socket: configuration.socket)
+            try run(&checks, socket: configuration.socket, read: read)
         } catch {
             throw Failure(.failure, error.description)
+        }
+    }
+
+    /// A check that stays keeps its result, and its running test.
+    private func checks(
+        of configuration: Configuration,
+        keeping old: [Check]
+    ) throws(Failure) -> [Check] {
+        let (settings, user) = (configuration.ready, try configuration.userOfChecks())
+        for check in old where !settings.checks.contains(check.condition) { check.kill() }
+        return settings.checks.map { condition in
+            let kept = old.first { $0.condition == condition }
+            let check = kept ?? Check(condition, settings, units: units)
+            (check.settings, check.user) = (settings, user)
+            return check
         }
     }
 
@@ -51,50 +71,46 @@ package struct Checker {
         return max(.zero, Instant(page.validUntil) - Instant(page.writtenAt) - limit)
     }
 
-    /// The user of the commands; nil for that of this process.
-    private static func user(by settings: ReadySettings) throws(Failure) -> String? {
-        let own = effectiveUser()
-        if settings.values(of: .command).isEmpty || settings.user == nil && own != 0 { return nil }
-        let standard = Launch.userID(named: "electd-check") == nil ? "nobody" : "electd-check"
-        let name = settings.user ?? standard
-        guard let id = Launch.userID(named: name) else {
-            throw Failure(.configuration, "/etc/passwd has no user \(name): set User= in [Ready]")
-        }
-        guard own == 0 || own == id else {
-            throw Failure(.configuration, "cannot run commands as \(name): run this as root")
-        }
-        return own == id ? nil : name
-    }
-
-    private func run(_ checks: [Check], socket: String) throws(SystemError) {
+    private func run(
+        _ checks: inout [Check],
+        socket: String,
+        read: () throws(Failure) -> Configuration
+    ) throws(SystemError) {
         let reporter = ReadyReporter(socket: socket)
-        // If SIGCHLD was inherited as ignored, no exit status could be read.
-        signal(SIGCHLD, SIG_DFL)
-        // Otherwise a command such as systemctl(1) would speak for this service.
-        for name in ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"] { unsafe unsetenv(name) }
-        let signals = try SignalSource([SIGTERM, SIGINT, SIGCHLD])
+        let signals = try prepareForChecks()
         let links = try InterfaceChanges()
-        // So this process learns when the last process of a killed command has ended.
-        try Children.adoptOrphans()
         var page: LeasePageReader?
         var logged: String?
+        var configuredAt: UInt64?
         while true {
-            while let number = try signals.next() { if number != SIGCHLD { return } }
+            var mustRead = reporter.configuredAt != configuredAt
+            configuredAt = reporter.configuredAt
+            while let number = try signals.next() {
+                if number == SIGHUP { mustRead = true } else if number != SIGCHLD { return }
+            }
+            do throws(Failure) {
+                if mustRead { checks = try self.checks(of: read(), keeping: checks) }
+            } catch {
+                log("\(error.message); the old checks continue")
+            }
             while let news = try? Children.next() { for check in checks { check.note(news) } }
             while let (question, isActive) = units?.nextAnswer() {
                 for check in checks { check.note(answerTo: question, isActive: isActive) }
             }
             // The change only wakes this loop, which looks at every link.
             _ = try links.concern(0)
-            for check in checks { check.advance(at: .now()) }
-            reporter.state(checks.compactMap(\.statement))
-            let failure = reporter.failure?.description
-            if let failure, failure != logged { log("cannot report: \(failure)") }
-            logged = failure
             if page == nil {
                 page = try? LeasePageReader(path: LeasePageReader.path(beside: socket))
             }
-            notifier.finishTurn(extraTime: page?.lease() == nil ? .zero : extraTime(page?.read()))
+            let leads = page?.lease() != nil
+            for check in checks { check.advance(at: .now(), leads: leads) }
+            let statements = checks.compactMap(\.statement)
+            reporter.state(statements.isEmpty ? [Self.noStatement] : statements)
+            let failure = reporter.failure?.description
+            if let failure, failure != logged { log("cannot report: \(failure)") }
+            logged = failure
+            notifier.finishTurn(extraTime: leads ? extraTime(page?.read()) : .zero)
+            if reporter.configuredAt != configuredAt { continue }
             let due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
             let descriptors = [signals.descriptor.rawValue, links.descriptor.rawValue]
             waitForInput(at: descriptors + [units?.descriptor], timeout: due - .now())

@@ -125,7 +125,7 @@ extension Diagnosis {
             ).examined(),
             examine(versions: figures.hosts, daemon: status.version, program: Release.version),
         ]
-        if let ready = examine(readinessOf: status, configuration?.ready ?? ReadySettings()) {
+        if let ready = examine(readinessOf: status, configuration) {
             examinations.append(ready)
         }
         if let renewals = timing.examineRenewals(stopGuard: configuration?.stopGuard) {
@@ -162,6 +162,7 @@ extension Diagnosis {
         )
         figures.lookUpNames()
         figures.outdated = setup?.outdated ?? []
+        figures.lookForAbsent()
         if status.answer.role != .leader { figures.lookForFloating() }
         return figures.examined()
     }

@@ -13,6 +13,7 @@ enum AddressFinding: Finding, Equatable {
     case different(file: [String], agreed: [String])
     case unbindable(address: String, reason: String)
     case outdated(member: String, address: String)
+    case absent(member: String, host: String)
     case floating(host: String, interface: String)
 
     var word: String {
@@ -23,12 +24,16 @@ enum AddressFinding: Finding, Equatable {
         case .different: "address-different"
         case .unbindable: "address-unbindable"
         case .outdated: "address-outdated"
+        case .absent: "address-absent"
         case .floating: "address-floating"
         }
     }
 
     var isFault: Bool {
-        if case .different = self { false } else { true }
+        switch self {
+        case .different, .absent: false
+        default: true
+        }
     }
 
     var sentence: String {
@@ -45,6 +50,8 @@ enum AddressFinding: Finding, Equatable {
             "electd cannot listen on \(address): \(reason)"
         case .outdated(_, let address):
             "the cluster has the address \(address) for this host, but electd does not listen there"
+        case .absent(_, let host):
+            "the cluster has the address \(host) for this host, but no interface has it"
         case .floating(let host, let interface):
             "the floating address \(host) is on \(interface), but this host does not lead"
         }
@@ -58,6 +65,8 @@ enum AddressFinding: Finding, Equatable {
             "run 'electctl set \(member) address=HOST:PORT' with an address that all members can reach"
         case .different(let file, _):
             "if the file is right, run 'electctl set' with address=\(file.joined(separator: ","))"
+        case .absent(let member, _):
+            "unless a router forwards it (NAT), run 'electctl set \(member) address=HOST:PORT'"
         case .floating:
             "take it out of keepalived or the network configuration, then remove it with 'ip address delete'"
         case .unbindable:
@@ -74,6 +83,8 @@ struct AddressFigures {
     var unbindable: [(address: String, reason: String)] = []
     var listen: [String]
     var outdated: [String] = []
+    /// The addresses of this member that no interface has, without their ports.
+    var absent: [String] = []
     /// The floating addresses that this host has, if it does not lead.
     var floating: [InterfaceAddress] = []
 
@@ -82,6 +93,7 @@ struct AddressFigures {
             .unbindable(address: $0.address, reason: $0.reason)
         }
         findings += outdated.map { .outdated(member: selfName, address: $0) }
+        findings += absent.map { .absent(member: selfName, host: $0) }
         findings += floating.map { .floating(host: $0.address.host, interface: $0.interface) }
         // For a test, all members may run on one machine.
         let isOneMachine = members.allSatisfy { $0.addresses.allSatisfy(isLoopback) }
@@ -122,6 +134,12 @@ struct AddressFigures {
             let isKnown = Look.program("getent", "ahosts", endpoint.host) != nil
             if !isKnown { unknown.append(address) }
         }
+    }
+
+    mutating func lookForAbsent() {
+        let own = members.first { $0.name == selfName }?.addresses ?? []
+        absent = own.filter { !outdated.contains($0) }.compactMap { try? Endpoint($0).host }
+            .filter(InterfaceAddress.isAbsent)
     }
 
     /// Looks for the addresses of the enabled units `electd-address@ADDRESS-PREFIX.service`.

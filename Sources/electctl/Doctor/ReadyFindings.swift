@@ -3,27 +3,36 @@
 import Config
 import Control
 import ElectTypes
+import Linux
 
 enum ReadyFinding: Finding, Equatable {
     case host(reason: String)
+    case recovering(reason: String)
+    case user(String)
     case members([String])
     case leaderUnit(String)
 
     var word: String {
         switch self {
         case .host: "not-ready"
+        case .recovering: "ready-recovering"
+        case .user: "ready-user"
         case .members: "members-not-ready"
         case .leaderUnit: "ready-leader-unit"
         }
     }
 
     var isFault: Bool {
-        if case .members = self { false } else { true }
+        switch self {
+        case .members, .recovering: false
+        case .host, .user, .leaderUnit: true
+        }
     }
 
     var sentence: String {
         switch self {
-        case .host(let reason): "this host is not ready: \(reason)"
+        case .host(let reason), .recovering(let reason): "this host is not ready: \(reason)"
+        case .user(let sentence): sentence
         case .members(let names): "not ready: \(names.joined(separator: ", "))"
         case .leaderUnit(let unit):
             "Unit= in [Ready] names \(unit), which runs only on the leader, so no follower is ready"
@@ -32,16 +41,29 @@ enum ReadyFinding: Finding, Equatable {
 
     var step: String {
         switch self {
+        case .host(let reason) where reason.hasSuffix("no result from 'electctl check'"):
+            "run 'systemctl reload electd', which starts it; see 'journalctl -u electd-check'"
+        case .host(let reason) where reason.hasPrefix("Command="):
+            "run 'electctl check --once' as root to see the user and the output of the command"
         case .host: "correct that; for its history run 'journalctl -u electd -u electd-check'"
+        case .recovering: "wait; 'journalctl -u electd' says what had failed"
+        case .user: "no check runs until you have corrected it; then run 'systemctl reload electd'"
         case .members: "run 'electctl status' there to see why"
-        case .leaderUnit: "remove it from Unit=, and set MoveAfter= in [Switch] instead"
+        case .leaderUnit: "remove it from Unit=; electd-recipes(7) has a probe for such a job"
         }
     }
 }
 
 /// Returns nil if this host has no conditions and all members are ready.
-func examine(readinessOf status: Status, _ settings: ReadySettings) -> Examination? {
-    var findings = status.unreadyReasons.map { ReadyFinding.host(reason: $0) }
+func examine(readinessOf status: Status, _ configuration: Configuration?) -> Examination? {
+    let settings = configuration?.ready ?? ReadySettings()
+    var findings = status.unreadyReasons.map { reason -> ReadyFinding in
+        reason.hasPrefix("it has just recovered")
+            ? .recovering(reason: reason) : .host(reason: reason)
+    }
+    if let problem = configuration?.userProblem(exists: Launch.hasUser) {
+        findings.insert(.user(problem.description), at: 0)
+    }
     let others = status.unready.filter { $0 != status.selfName }
     if !others.isEmpty { findings.append(.members(others)) }
     for unit in settings.values(of: .unit) {

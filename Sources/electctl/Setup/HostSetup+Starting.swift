@@ -48,11 +48,7 @@ extension HostSetup {
         }
     }
 
-    /// Whether systemd runs here, and `electd.service` reads the configuration of this command.
-    private var hasService: Bool {
-        (try? FileIdentity("/run/systemd/system")) != nil && Configuration.variables.isEmpty
-            && [nil, Configuration.defaultPath].contains(options.file.config)
-    }
+    private var hasService: Bool { options.file.belongsToService }
 
     private func systemctl(_ verb: String) throws(Failure) {
         let words = ["systemctl", "--quiet", verb, "electd.service"]

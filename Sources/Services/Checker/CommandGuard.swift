@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Glibc
+import Linux
+import SystemPackage
+
+/// The process around one run of a command. It adopts everything that the command starts, also in
+/// another session, and kills it at the end. It exits, with the status of the command, only when
+/// nothing is left.
+struct CommandGuard {
+    let process: Int32
+
+    /// The caller must have a single thread, and must have blocked SIGTERM and SIGCHLD.
+    ///
+    /// - Parameter variables: added to the environment of the command.
+    init(_ launch: Launch, variables: [String: String]) throws(SystemError) {
+        let parent = getpid()
+        process = try Children.fork()
+        guard process == 0 else { return }
+        for (name, value) in variables { unsafe setenv(name, value, 1) }
+        _exit((try? Self.run(launch, for: parent)) ?? ExitCode.cannotRun.rawValue)
+    }
+
+    func killCommand() { kill(process, SIGTERM) }
+
+    /// Why the guard has not exited after `killCommand`.
+    var obstacle: String {
+        let left = ProcessStatus.all(below: process)
+        if let stuck = left.first(where: \.isWaiting) {
+            return "\(stuck.waitingText); \(ProcessStatus.advice)"
+        }
+        return left.first.map { "process \($0.process) (\($0.name)) of its last run has not ended" }
+            ?? "its last run has not ended"
+    }
+
+    private static func run(_ launch: Launch, for parent: Int32) throws(SystemError) -> Int32? {
+        let signals = try SignalSource([SIGTERM, SIGCHLD])
+        try Children.standGuard(name: "check-guard", signalAtParentEnd: SIGTERM)
+        try Children.adoptOrphans()
+        guard getppid() == parent else { return nil }
+        let command = try launch.start()
+        var status: Int32?
+        var isEnding = false
+        while true {
+            // A process can start while the others are killed, so that is repeated.
+            waitForInput(at: [signals.descriptor.rawValue], timeout: isEnding ? .seconds(1) : nil)
+            while let number = try signals.next() { if number == SIGTERM { isEnding = true } }
+            do throws(SystemError) {
+                while let news = try Children.next() {
+                    if news.process == command { status = news.status }
+                }
+            } catch {
+                // No descendant is left.
+                return status
+            }
+            isEnding = isEnding || status != nil
+            if isEnding { killDescendants(group: command) }
+        }
+    }
+
+    private static func killDescendants(group: Int32) {
+        let isFound =
+            Children.canBeFound
+            && (try? Children.signalAll(SIGKILL, group: group, shared: [getpid()])) == true
+        if !isFound { Children.killHidden() }
+    }
+}

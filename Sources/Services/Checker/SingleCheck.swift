@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import Config
+package import Control
+package import ElectTypes
+import Glibc
+import Linux
+import SystemPackage
+
+/// The result of one test of a condition, for `electctl check --once`.
+package struct SingleCheck {
+    package let condition: ReadySettings.Condition
+    /// Nil for the user of this process.
+    package let user: String?
+    package private(set) var time = Span.zero
+    /// Nil if the test has passed.
+    package private(set) var failure: String?
+    /// The end of standard output and standard error.
+    package private(set) var output: [UInt8] = []
+
+    private static let outputLimit = 4096
+
+    /// Tests each condition in turn, in the same way as `Checker`.
+    package static func runAll(
+        of configuration: Configuration,
+        show: (SingleCheck) -> Void
+    ) throws(Failure) {
+        let user = try configuration.userOfChecks()
+        for condition in configuration.ready.checks {
+            var single = SingleCheck(
+                condition: condition,
+                user: condition.kind == .command ? user : nil
+            )
+            let isComplete: Bool
+            do { isComplete = try single.run(configuration.ready) } catch {
+                throw Failure(.failure, error.description)
+            }
+            guard isComplete else { throw Failure(.failure, "a signal has ended the checks") }
+            show(single)
+        }
+    }
+
+    /// Returns false after a signal.
+    private mutating func run(_ settings: ReadySettings) throws(SystemError) -> Bool {
+        let signals = try prepareForChecks()
+        let pipe = try Launch.pipe()
+        defer { for end in [pipe.read, pipe.write] { close(end) } }
+        let check = Check(condition, settings, units: nil)
+        (check.user, check.output, check.settings.failures) = (user, pipe.write, 1)
+        defer { check.kill() }
+        let began = Instant.now()
+        check.advance(at: began)
+        // A killed command has a second to end.
+        var limit = Instant.never
+        while true {
+            if check.statement != nil, limit == .never {
+                (time, limit) = (.now() - began, .now() + .seconds(1))
+            }
+            let hasMore = read(pipe.read)
+            if limit <= .now() || !check.isTesting && !hasMore { break }
+            if check.isTesting {
+                let due = check.statement == nil ? check.due : limit
+                waitForInput(at: [signals.descriptor.rawValue, pipe.read], timeout: due - .now())
+            }
+            while let number = try signals.next() { if number != SIGCHLD { return false } }
+            while let news = try? Children.next() { check.note(news) }
+            if check.statement == nil { check.advance(at: .now()) }
+        }
+        failure = check.statement?.reason
+        return true
+    }
+
+    /// Returns false if the pipe is empty.
+    private mutating func read(_ pipe: Int32) -> Bool {
+        var input = pollfd(fd: pipe, events: Int16(POLLIN), revents: 0)
+        guard unsafe poll(&input, 1, 0) > 0 else { return false }
+        var chunk = [UInt8](repeating: 0, count: 1 << 16)
+        let count = unsafe Glibc.read(pipe, &chunk, chunk.count)
+        output = Array((output + chunk[..<max(0, count)]).suffix(Self.outputLimit))
+        return count > 0
+    }
+}
