@@ -156,6 +156,26 @@ def a_floating_address_is_not_the_hosts():
         assert b"prod 10.0.0.1:7377".hex() in token, token
 
 
+def addresses_are_compared_with_the_host():
+    """create ignores fe80::, refuses the name of an interface, and warns of an address that the host lacks"""
+    network = "ip link add one type veth peer two && for a in fd00::1 fe80::1; do ip address add $a/64 dev one; done"
+    inside = ["unshare", "--map-root-user", "--net", "sh", "-c"]
+    if subprocess.run([*inside, network], capture_output=True).returncode:
+        raise cases.Skipped("needs a network namespace with IPv6")
+    under = [*inside, f'{network} && exec "$@"', "sh", "env", "-u", "ELECTD_CONF_NODE_LISTEN"]
+    with new_hosts() as (first, second, third):
+        assert b"prod [fd00::1]:7377".hex() in run(first, "create prod", under=under).stdout
+        said = run(second, "create prod --address one", status=2, under=under).stderr
+        assert "one is a network interface" in said and "[fd00::1]:7377" in said and not files(second), said
+        said = run(second, "create prod --address [fd00::7]", under=under).stderr
+        assert "no interface of this host has fd00::7, only fd00::1;" in said, said
+        assert "cannot resolve db.invalid" in run(third, "create prod --address db.invalid", under=under).stderr
+        reinstall(third)
+        assert "warning" not in run(third, "create prod --address [fd00::1]", under=under).stderr
+        start(second)
+        eventually("the doctor names it", lambda: "fd00::7" in second.electctl("doctor")[1])
+
+
 def token_is_pasted():
     """a terminal needs no end of input; a damaged token, or one in an argument, is refused and not repeated"""
     with new_hosts() as (first, second, _):
@@ -244,6 +264,7 @@ CASES = [
     a_passing_observer_comes_and_goes,
     nothing_is_overwritten,
     a_floating_address_is_not_the_hosts,
+    addresses_are_compared_with_the_host,
     token_is_pasted,
     the_shell_gets_no_pasted_text,
     silence_is_explained,

@@ -102,6 +102,7 @@ struct HostSetup: ~Copyable {
                 "\(name) is a member with another address; see 'electctl set --help'"
             )
         }
+        for address in addresses { try check(address) }
         try want(.address, addresses.text, has: configuration.addresses.text)
         let ports = Set(addresses.map(\.port)).sorted()
         if configuration.places[.listen] == nil, ports != [Endpoint.defaultPort] {
@@ -150,8 +151,7 @@ struct HostSetup: ~Copyable {
         let listen = configuration.listen
         return ((try? InterfaceAddress.all()) ?? []).filter(fits).compactMap { found in
             var address = found.address
-            guard found.interface != "lo", address.scope == 0, !address.host.hasPrefix("169.254."),
-                !found.isFloating,
+            guard found.interface != "lo", !found.isLinkLocal, !found.isFloating,
                 let socket = listen.first(where: { ($0.kind == .ipv4) == found.address.isIPv4 })
             else { return nil }
             address.port = socket.port
