@@ -38,6 +38,20 @@ while True:
                 print(sent[struct.unpack("!H", bytes[6:8])[0]], flush=True)
 """
 
+# Asks a web server every 20 ms, and prints the time of each answer.
+GET = r"""
+import socket, sys, time
+while True:
+    try:
+        with socket.create_connection((sys.argv[1], 80), 0.05) as link:
+            link.sendall(b"GET /up HTTP/1.0\r\n\r\n")
+            if b" 200 " in link.recv(100):
+                print(time.time(), flush=True)
+    except OSError:
+        pass
+    time.sleep(0.02)
+"""
+
 
 class Answers:
     """The answers that a client gets from an address, which it asks all the time until the block ends."""

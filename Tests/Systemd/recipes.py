@@ -22,22 +22,9 @@ from address_cases import has, there_alone
 from example_cases import example
 from fleet import expect, fleet, page, status
 from hosts import ROOT, eventually
-from network_watch import Answers, Holders
-from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, everywhere, service_network
-
-# Asks HAProxy every 20 ms, and prints the time of each answer.
-GET = r"""
-import socket, sys, time
-while True:
-    try:
-        with socket.create_connection((sys.argv[1], 80), 0.05) as link:
-            link.sendall(b"GET /up HTTP/1.0\r\n\r\n")
-            if b" 200 " in link.recv(100):
-                print(time.time(), flush=True)
-    except OSError:
-        pass
-    time.sleep(0.02)
-"""
+from lab import command
+from network_watch import GET, Answers, Holders
+from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says, service_network
 
 # The operator runs this line of the recipe for Redis on only one host.
 CURRENT = "touch /run/redis/current"
@@ -150,6 +137,89 @@ def checks_beside_keepalived():
                 everywhere("systemctl stop keepalived", pair)
             for name, spans in zip(("electd", "keepalived"), zip(*rounds, strict=True), strict=True):
                 print(f"  {fault:20} {name:10} {statistics.median(spans):.2f} s ({min(spans):.2f} to {max(spans):.2f})")
+
+
+def probe_of_a_hung_job():
+    """a job that hangs is restarted, one that keeps failing its probe moves, and the probe runs only beside it"""
+
+    def answers(machine):
+        time.sleep(0.2)
+        return machine.run("curl", "-fsm", "1", "127.0.0.1").returncode == 0
+
+    def probes():
+        return [machine for machine in fleet.machines if machine.is_active("nginx-probe")]
+
+    site = "/etc/nginx/sites-enabled/probed"
+    with removed_afterwards("nginx nginx-probe"), configured("[Switch]\nMoveAfter=10s\n") as leader:
+        try:
+            everywhere(f"rm -f /etc/nginx/sites-enabled/*; echo 'server {{ listen 80; return 200; }}' >{site}")
+            follow("A probe", fleet.machines)
+            eventually("nginx answers", lambda: answers(leader))
+            process = leader.show("nginx", "MainPID")
+            time.sleep(3)
+            expect(probes() == [leader] and leader.show("nginx", "MainPID") == process, "a healthy job was killed")
+            everywhere("systemctl kill -s STOP nginx", [leader])
+            eventually("nginx answers again", lambda: answers(leader))
+            eventually("the probe runs again", lambda: probes() == [leader])
+            expect(fleet.agreed() is leader, "one hang has moved the job")
+            everywhere(f"sed -i s/200/500/ {site}; systemctl reload nginx", [leader])
+            eventually("the job moves", lambda: any(answers(m) for m in fleet.others(leader)), within=60)
+            eventually("the probe has moved too", lambda: probes() == [fleet.agreed()])
+        finally:
+            everywhere(f"rm {site}")
+
+
+def route_with_the_address():
+    """the route is only on the leader, returns with its address, and does not delay a move from a dead interface"""
+
+    def routed_on(machine):
+        def hosts():
+            time.sleep(0.2)
+            return [m for m in fleet.machines if "192.168.5.0/24" in m.run("ip", "route").stdout]
+
+        eventually(f"the route is on {machine.name} alone", lambda: hosts() == [machine])
+
+    with removed_afterwards(f"leader-route {UNIT}"):
+        follow("A route", fleet.machines)
+        leader = all_ready()
+        routed_on(leader)
+        for fault in (f"systemctl restart {UNIT}", f"systemctl kill -s KILL {UNIT}", "ip route del 192.168.5.0/24"):
+            everywhere(f"{fault}; sleep 0.5", [leader])
+            routed_on(leader)
+        try:
+            everywhere("ip link set eth1 down", [leader])
+            eventually("another host leads", lambda: fleet.agreed() is not leader)
+            routed_on(fleet.agreed())
+        finally:
+            everywhere("ip link set eth1 up", [leader])
+
+
+def gateway_behind_a_dead_port():
+    """the address leaves a port that has a carrier and forwards nothing, and stays if the gateway itself fails"""
+
+    def port(machine, *words):
+        command("ip", "-n", machine.lab.switch, "link", "set", f"{machine.name}s", *words)
+
+    with removed_afterwards(UNIT), Holders(fleet.machines, ADDRESS):
+        follow("A check of the gateway", fleet.machines)
+        everywhere(f"systemctl enable --now {UNIT}")
+        old = all_ready()
+        try:
+            port(old, "nomaster")
+            says(old, "Command=ping")
+            eventually("another host leads", lambda: fleet.agreed() is not old)
+            eventually("the client reaches it", lambda: not fleet.client.run("ping", "-c1", "-W1", ADDRESS).returncode)
+            # A follower that notices this later than the leader is still ready, and may take over once.
+            port(fleet.client, "nomaster")
+            for machine in fleet.machines:
+                says(machine, "Command=ping")
+            time.sleep(2)
+            leader = fleet.agreed()
+            time.sleep(3)
+            there_alone(leader, address=ADDRESS)
+        finally:
+            for machine in (old, fleet.client):
+                port(machine, "master", "br1")
 
 
 def redis(machine, *words):
@@ -309,8 +379,8 @@ def nginx_upstreams():
 
 
 CASES = [
-    haproxy_on_an_address, redis_with_promotion, worker_with_a_fence, second_job,
-    nginx_upstreams, autoscaling_group_with_a_hook,
+    haproxy_on_an_address, probe_of_a_hung_job, route_with_the_address, gateway_behind_a_dead_port,
+    redis_with_promotion, worker_with_a_fence, second_job, nginx_upstreams, autoscaling_group_with_a_hook,
 ]
 
 if __name__ == "__main__":
