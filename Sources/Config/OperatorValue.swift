@@ -62,9 +62,9 @@ public enum OperatorValue {
         throw OperatorValueError("\(text.quoted) is not a \(kind): write \(known)")
     }
 
-    /// Yes or no, in the words of systemd.syntax(7).
+    /// Yes or no, in the words of systemd.syntax(7). Templates write `True`, and systemd reads it.
     public static func boolean(_ text: String) throws(OperatorValueError) -> Bool {
-        switch text {
+        switch text.lowercased() {
         case "1", "yes", "true", "on": return true
         case "0", "no", "false", "off": return false
         default: throw OperatorValueError("\(text.quoted) is neither yes nor no")

@@ -19,7 +19,7 @@ struct WatchCommand: ParsableCommand {
     @OptionGroup var socket: SocketOption
     @Flag(help: "Print one JSON object per line, each with the whole status.") var json = false
     @Option(
-        name: [.customShort("n"), .long],
+        name: [.customShort("n", allowingJoined: true), .long],
         help: ArgumentHelp("Exit after this many lines.", valueName: "lines")
     )
     var count: Int?
@@ -81,7 +81,7 @@ struct HistoryCommand: ParsableCommand {
 
     @OptionGroup var socket: SocketOption
     @Option(
-        name: [.customShort("n"), .long],
+        name: [.customShort("n", allowingJoined: true), .long],
         help: ArgumentHelp("Print at most this many of the latest decrees.", valueName: "decrees")
     )
     var count: Int?

@@ -84,7 +84,7 @@ struct ConfigurationTests {
             Interval=2s
             Failures=3
             User=redis
-            Strict=yes
+            Strict=True
             [Paths]
             State=/srv/electd
             Runtime=/run/user/1000/electd

@@ -138,7 +138,7 @@ options() { # FILE...
                 long = substr(text, RSTART + 12, RLENGTH - 14)
             print verb, "--" long
             if (text ~ /shortAndLong/) print verb, "-" substr(name, 1, 1)
-            if (match(text, /customShort\("[a-z]"\)/)) print verb, "-" substr(text, RSTART + 13, 1)
+            if (match(text, /customShort\("[a-z]"/)) print verb, "-" substr(text, RSTART + 13, 1)
         }
         /struct [A-Za-z]+: ParsableArguments/ { verb = "*" }
         /commandName: "/ {
