@@ -138,7 +138,8 @@ struct PauseCommand: ParsableCommand {
         commandName: "pause",
         abstract: "Prevent automatic changes of the leader for a while.",
         discussion: """
-            If the leader fails meanwhile, there is no leader until it is back or the time is over. \
+            If the leader fails meanwhile, there is no leader until it is back, the time is over, or \
+            you run 'electctl resume'. \
             Commands still change the leader: transfer, drain, and a stop of electd.
             """
     )
@@ -163,8 +164,7 @@ struct ResumeCommand: ParsableCommand {
         commandName: "resume",
         abstract: "End a pause.",
         discussion: """
-            The leader executes it. If the leader has failed, start it again: no other host can lead \
-            until the time is over.
+            If the leader has failed, run it on a host that may lead. The voters then elect that host.
             """
     )
 

@@ -117,7 +117,7 @@ struct ChangeTests {
     func pausedWithoutLeader() throws {
         let server = try SocketUnderTest()
         let text =
-            "paused for another 56 s: only db1, which led last, may lead; next: start it, or wait"
+            "paused for another 56 s: only db1, which led last, may lead; next: start it, or run 'electctl resume'"
         server.reason = ("paused", text)
         let caller = try server.connect()
         try caller.send(Call(.transfer(Transfer(to: "db3"))))

@@ -202,7 +202,7 @@ struct StatusReport {
             return (
                 "paused",
                 "paused for another \(seconds) s: only \(leader), which led last, may lead; next: "
-                    + "start it, or wait"
+                    + "start it, or run 'electctl resume'"
             )
         }
         if view.reachable < view.needed {

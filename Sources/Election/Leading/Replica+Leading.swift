@@ -77,6 +77,9 @@ extension Replica {
         if let own = state.members.firstIndex(where: { $0.id == me }) {
             state.members[own].isUp = true
         }
+        if state.pause != nil, let id = candidate.resumedBy {
+            (state.askedBy, state.lastRequest) = (me.name, id)
+        }
         if pauseEnd(at: now) == nil { state.pause = nil }
         return Decree(ifAny: state, digest: Hash.self)
     }

@@ -125,7 +125,7 @@ struct CommandQueue: Hashable, Sendable {
         forwarded.append(Forwarded(ask: ask, leader: leader, until: now + patience, latest: latest))
     }
 
-    /// This host no longer leads, and waits for a decree that may carry out its own command.
+    /// This host does not lead, and waits for a decree that may carry out its own command.
     mutating func doubt(_ ask: Ask, of me: NodeID, until end: Instant) {
         forwarded.append(Forwarded(ask: ask, leader: me, until: end, latest: end, isInDoubt: true))
     }

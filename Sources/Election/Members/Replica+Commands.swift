@@ -29,18 +29,52 @@ extension Replica {
             // The list of members replaces the command, which has no effect here.
             let request = Ask(id: id, command: .resume, force: true)
             take(Order(ask: request, from: me, members: members), at: now)
-        case .command(let request):
-            if carriesOut(at: now) {
-                take(Order(ask: request, from: me), at: now)
-            } else if let objection = request.command.objection {
-                tell(.answered(request.id, .refused(objection)))
-            } else if let heard = heardLeader(at: now), !isHalted {
-                queue.forward(request, to: heard.leader, patience: forwardPatience, at: now)
-                ask(heard.leader, .ask, .ask(request), at: now)
-            } else {
-                tell(.answered(request.id, .noLeader))
-            }
+        case .command(let request): asked(request, at: now)
         }
+    }
+
+    private mutating func asked(_ request: Ask, at now: Instant) {
+        if carriesOut(at: now) { return take(Order(ask: request, from: me), at: now) }
+        let leader = isHalted ? nil : heardLeader(at: now)?.leader
+        do throws(Refused) {
+            if let objection = request.command.objection { throw Refused(objection) }
+            if request.command == .resume, try resume(by: request.id, under: leader, at: now) {
+                return queue.doubt(request, of: me, until: now + forwardPatience)
+            }
+        } catch {
+            return tell(.answered(request.id, .refused(error.sentence)))
+        }
+        guard let leader else { return tell(.answered(request.id, .noLeader)) }
+        queue.forward(request, to: leader, patience: forwardPatience, at: now)
+        ask(leader, .ask, .ask(request), at: now)
+    }
+
+    /// Lets this host become a candidate in spite of a pause, because even a leader that is still
+    /// heard may have died. No message is needed: a pause restrains only candidates, and the voter
+    /// guard (R8) protects a leader that lives.
+    ///
+    /// Returns whether only an election can carry out the command.
+    private mutating func resume(
+        by id: RequestID,
+        under leader: NodeID?,
+        at now: Instant
+    ) throws(Refused) -> Bool {
+        guard let decided = learner.decided, decided.leader != me, !isHalted else { return false }
+        candidate.resumedBy = nil
+        guard pauseEnd(at: now) != nil else { return false }
+        if mayStand(by: decided) {
+            candidate.resumedBy = id
+        } else if leader == nil {
+            let others = Succession.successors(of: decided).filter { $0 != me }.map(\.name)
+            guard !others.isEmpty else {
+                throw Refused("there is no leader, and only \(decided.leader) may lead; start it")
+            }
+            let names = others.joined(separator: " or ")
+            throw Refused(
+                "there is no leader, and \(me) may not lead; run 'electctl resume' on \(names)"
+            )
+        }
+        return leader == nil
     }
 
     // Commands from other hosts, and their answers.

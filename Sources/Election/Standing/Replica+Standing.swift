@@ -306,6 +306,8 @@ extension Replica {
 
     /// No node need be asked until a lease after `end`.
     mutating func noteLeader(until end: Instant) {
+        // Only this leader can end the pause now. A `resume` may still be on its way there.
+        if !queue.isForwarding { candidate.resumedBy = nil }
         let next = end + settings.lease
         guard candidate.contactRetry.leaderHeard(next: next, isResting: phase == .resting) else {
             return

@@ -206,7 +206,7 @@ struct LeaderFinding: Finding, Equatable {
             "set Join= to a running member, and copy the cluster key from it; its replies are in "
                 + "'journalctl -u electd'"
         case "not_member": "do what the answer says; 'journalctl -u electd' has the earlier ones"
-        case "paused": "start that host, or wait; see 'electctl resume --help'"
+        case "paused": "start that host, or run 'electctl resume'"
         default:
             "run 'electctl doctor' again in a moment, then on the other voters: at least one must be "
                 + "able to lead, with a priority above 0 and not drained"

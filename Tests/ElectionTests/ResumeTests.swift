@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Testing
+
+@testable import Election
+@testable import Scenarios
+
+@Suite("the end of a pause") struct ResumeTests {
+    private let stage = Stage()
+
+    private func pause(_ hosts: String = "n1 n2 n3") {
+        stage.run("founded \(hosts)", "ask n1 pause 3600s", "advance 200ms")
+        stage.lines = []
+    }
+
+    @Test(
+        "two voters end it by an election, even if they still hear the leader",
+        arguments: ["1ms", "5s"]
+    )
+    func withoutLeader(delay: String) {
+        pause()
+        stage.run("crash n1", "advance \(delay)", "ask n3 resume", "advance 600ms")
+        #expect(stage.leader == "n3" && stage.tells("n3 done: slot=3"))
+        #expect(stage.newest?.pause == nil && stage.decrees[3]?.state.askedBy == "n3")
+    }
+
+    @Test("a host that may not lead names those that may")
+    func witness() {
+        pause("n1 n2 n3:witness")
+        stage.run("crash n1", "advance 2s", "ask n3 resume", "advance 2s")
+        #expect(stage.tells("there is no leader, and n3 may not lead; run 'electctl resume' on n2"))
+        #expect(stage.leader == nil)
+    }
+
+    @Test("if no other host may lead, the refusal names the old leader")
+    func noCandidate() {
+        pause("n1 n2:0 n3:witness")
+        stage.run("crash n1", "advance 2s", "ask n2 resume")
+        #expect(stage.tells("there is no leader, and only n1 may lead; start it"))
+    }
+
+    @Test("a command that has failed on a host that was cut off leaves the pause in force")
+    func cutOff() {
+        pause()
+        stage.run("partition n3 | n1 n2", "advance 2s", "ask n3 resume", "advance 3s")
+        #expect(stage.tells("n3 not done"))
+        stage.run("heal", "advance 2s")
+        #expect(stage.leader == "n1" && stage.newest?.epoch == 1)
+        stage.run("crash n1", "advance 5s")
+        #expect(stage.leader == nil)
+    }
+}
