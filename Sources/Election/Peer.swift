@@ -6,6 +6,7 @@ import Paxos
 struct Peer: Hashable, Sendable {
     let id: NodeID
     var requests = Retransmission()
+    private(set) var recentTrip = RecentWorst()
     var copies = CopyDetector()
     var address = ObservedAddress()
 
@@ -86,6 +87,7 @@ struct Peer: Hashable, Sendable {
 
     mutating func acknowledged(_ ack: Ack, in epoch: UInt64, at now: Instant) {
         requests.roundTrip.sample(now - ack.sentAt)
+        recentTrip.note(now - ack.sentAt, at: now)
         holds(ack.durableSlot, at: now)
         (isReady, hasUnits, stoppedAt) = (ack.isReady, ack.hasUnits, nil)
         if hasUnits == false { lackedUnitsIn = epoch }
@@ -182,6 +184,7 @@ struct Peer: Hashable, Sendable {
 
     mutating func forgetIncidentals() {
         requests.forgetIncidentals()
+        recentTrip = RecentWorst()
         copies.forgetIncidentals()
         (address, heartbeatHistory) = (ObservedAddress(), HeartbeatHistory())
         (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)

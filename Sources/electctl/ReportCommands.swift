@@ -121,7 +121,7 @@ struct TimingCommand: ParsableCommand {
         abstract: "Show the longest times to expect, from the settings and as measured.",
         discussion: """
             Run it on the leader, because only the leader measures round trips. The sums use the \
-            longest delays that were measured so far.
+            longest delays of the last hour.
             """
     )
 

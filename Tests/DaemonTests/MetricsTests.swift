@@ -4,6 +4,7 @@ import Control
 @testable import Daemon
 import Election
 import Paxos
+import Linux
 import Testing
 
 @Suite("metrics")
@@ -112,6 +113,9 @@ struct TimingTests {
         #expect(many.worst == .milliseconds(1000))
         many.note(.milliseconds(2))
         #expect(many.worst == .milliseconds(2), "old measurements are dropped")
+        var idle = measured(1, 1)
+        idle.note(.seconds(9), at: Instant.now() + .seconds(-3600))
+        #expect(idle.worst == .milliseconds(1), "a stall is forgotten after an hour")
     }
 
     private func view(trips: [Int64?]) -> View {

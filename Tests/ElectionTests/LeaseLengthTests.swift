@@ -94,6 +94,35 @@ struct LeaseLengthTests {
         #expect(try settings(stage).lease > .milliseconds(500))
     }
 
+    @Test(
+        "a stall of a voter or of the disk keeps the lease long for 20 s at most",
+        arguments: [
+            ["pause n3", "advance 25s", "resume n3", "advance 10ms"],
+            ["sync 3s", "ask n1 set max-voters=5", "advance 10s", "sync 1ms"],
+        ]
+    )
+    func stall(commands: [String]) throws {
+        let stage = Stage()
+        stage.run("founded n1 n2 n3", "ask n1 set lease=60s heartbeat=12s", "advance 30s")
+        for command in commands { stage.run(command) }
+        stage.run("ask n1 set lease=2s heartbeat=200ms", "advance 20s")
+        #expect(stage.tells("is too short for what was measured"))
+        stage.run("ask n1 set lease=2s heartbeat=200ms", "advance 30s")
+        #expect(try settings(stage).lease == .milliseconds(2000) && stage.newest?.epoch == 1)
+    }
+
+    @Test("a lease that was granted runs to its end, although a shorter one is set")
+    func shortened() throws {
+        let stage = Stage()
+        stage.run("founded n1 n2 n3", "ask n1 set lease=60s", "advance 1s")
+        stage.run("ask n1 set lease=500ms", "advance 1s", "partition n1 | n2 n3", "advance 45s")
+        #expect(try settings(stage).lease == .milliseconds(500) && stage.leader == "n1")
+        stage.run("advance 13s")
+        #expect(stage.leader == nil)
+        stage.run("advance 2s")
+        #expect(stage.leader == "n2")
+    }
+
     @Test("a lease that an operator sets replaces a longer one that is in force")
     func setAnew() {
         var settings = Settings()

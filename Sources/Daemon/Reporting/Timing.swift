@@ -11,6 +11,7 @@
 internal import Control
 internal import ElectTypes
 internal import Election
+internal import Linux
 internal import Paxos
 
 struct TimingReport {
@@ -92,32 +93,40 @@ struct TimingReport {
 
 /// The newest measurements of one kind. They are only reported; no decision depends on them.
 struct Measurements {
-    private var spans: [Span] = []
+    private var samples: [(span: Span, at: Instant)] = []
     private var next = 0
     private(set) var histogram = Histogram()
 
-    /// Old outliers disappear after this many measurements.
+    /// An outlier disappears after this many measurements, or after this time: an idle cluster
+    /// has no syncs.
     static let count = 256
+    static let life = Span.seconds(3600)
 
-    mutating func note(_ span: Span) {
+    mutating func note(_ span: Span, at now: Instant = .now()) {
         histogram.note(span)
-        if spans.count < Self.count {
-            spans.append(span)
+        if samples.count < Self.count {
+            samples.append((span, now))
         } else {
-            spans[next] = span
+            samples[next] = (span, now)
             next = (next + 1) % Self.count
         }
     }
 
-    var worst: Span { spans.max() ?? .zero }
+    private var typical: Span? {
+        samples.isEmpty ? nil : samples.map(\.span).sorted()[samples.count / 2]
+    }
+
+    var worst: Span {
+        let now = Instant.now()
+        return samples.filter { now - $0.at < Self.life }.map(\.span).reduce(typical ?? .zero, max)
+    }
 
     func reply(_ name: String) -> Measured {
-        let sorted = spans.sorted()
-        return Measured(
+        Measured(
             name: name,
-            count: spans.count,
-            typical: spans.isEmpty ? nil : UInt64(sorted[spans.count / 2]),
-            worst: sorted.last.map(UInt64.init)
+            count: samples.count,
+            typical: typical.map(UInt64.init),
+            worst: samples.isEmpty ? nil : UInt64(worst)
         )
     }
 }

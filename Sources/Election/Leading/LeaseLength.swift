@@ -76,20 +76,27 @@ struct LeaseNeeds {
 // A leader returns to the lease that was set (R15), so that one bad hour does not slow down
 // every later failover.
 extension Replica {
-    /// - Parameter byAll: Whether every voter that is up must answer in time, not only a majority.
-    func leaseNeeds(byAll: Bool = false) -> LeaseNeeds {
-        let (trip, syncs) = (voterTrip(byAll: byAll), recordState.syncTime * 2)
-        return LeaseNeeds(trip: trip, syncs: syncs, total: own.clocks.grant(counting: trip + syncs))
+    func leaseNeeds() -> LeaseNeeds { leaseNeeds(trip: voterTrip(), sync: recordState.syncTime) }
+
+    /// The needs that a command must respect: those of every voter that is up, but not those of a
+    /// stall that has passed. If the new lease is too short after all, the leader makes it longer.
+    func presentLeaseNeeds(at now: Instant) -> LeaseNeeds {
+        let voters = learner.decided?.state.members.filter { $0.role.votes && $0.isUp } ?? []
+        let trips = voters.compactMap { peer($0.id) }.map {
+            min($0.roundTrip.worst, $0.recentTrip.value(at: now))
+        }
+        let sync = min(recordState.syncTime, recordState.recentSync.value(at: now))
+        return leaseNeeds(trip: trips.max() ?? .zero, sync: sync)
     }
 
-    private func voterTrip(byAll: Bool = false) -> Span {
-        guard let decided = learner.decided else { return .zero }
-        func trip(_ node: NodeID) -> Span { peer(node)?.roundTrip.worst ?? .zero }
-        guard byAll else {
-            return decided.quorum.voters.map(trip).sorted()[decided.quorum.needed - 1]
-        }
-        return decided.state.members.filter { $0.role.votes && $0.isUp }.map { trip($0.id) }.max()
-            ?? .zero
+    private func leaseNeeds(trip: Span, sync: Span) -> LeaseNeeds {
+        LeaseNeeds(trip: trip, syncs: sync * 2, total: own.clocks.grant(counting: trip + sync * 2))
+    }
+
+    /// The round trip within which a majority answers.
+    private func voterTrip() -> Span {
+        guard let quorum = learner.decided?.quorum else { return .zero }
+        return quorum.voters.map { peer($0)?.roundTrip.worst ?? .zero }.sorted()[quorum.needed - 1]
     }
 
     /// The length of the grants that an Accept asks for.

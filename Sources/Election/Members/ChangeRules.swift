@@ -427,7 +427,7 @@ struct ChangeRules {
                 + "\(needed.millisecondsUp) ms (\(new.heartbeatMilliseconds * 2) ms for 2 heartbeats, "
                 + "\(needs.trip.millisecondsUp) ms for the longest round trip, "
                 + "\(needs.syncs.millisecondsUp) ms for 2 syncs, \(forClocks.millisecondsUp) ms for "
-                + "slewed clocks); see 'electctl timing'"
+                + "slewed clocks); after a stall, try again in 20 s; see 'electctl timing'"
         )
     }
 

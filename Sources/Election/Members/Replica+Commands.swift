@@ -208,7 +208,7 @@ extension Replica {
             decided: decided,
             hosts: [host] + peers.map { health(of: $0, slot: decided.slot, at: now) },
             joiners: maintenance.joiners,
-            needs: leaseNeeds(byAll: true),
+            needs: presentLeaseNeeds(at: now),
             limits: own.limits
         )
     }

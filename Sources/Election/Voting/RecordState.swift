@@ -26,6 +26,7 @@ struct RecordState: Hashable, Sendable {
 
     private var began = Instant.zero
     private var syncTimes: [Span] = []
+    private(set) var recentSync = RecentWorst()
 
     private var messages: [Waiting<Envelope>] = []
     private var events: [Waiting<Event>] = []
@@ -69,6 +70,7 @@ struct RecordState: Hashable, Sendable {
         (written, decided, writing) = (id.number, writing?.decided, nil)
         syncTimes.append(min(now - began, RoundTrip.longestSample))
         if syncTimes.count > 3 { syncTimes.removeFirst() }
+        recentSync.note(now - began, at: now)
     }
 
     /// The median of the last three syncs, or the shorter of two. One slow sync does not change it.
@@ -109,7 +111,7 @@ struct RecordState: Hashable, Sendable {
     mutating func dropMessages() { messages = [] }
 
     mutating func forgetIncidentals() {
-        (began, syncTimes) = (.zero, [])
+        (began, syncTimes, recentSync) = (.zero, [], RecentWorst())
         for at in messages.indices { messages[at].what.forgetIncidentals() }
     }
 }

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The longest sample of the last 10 to 20 seconds. The estimates of round trips and syncs forget a
+/// stall only with later samples, and an idle cluster has no syncs.
+struct RecentWorst: Hashable, Sendable {
+    private var since = Instant.zero
+    private var present = Span.zero
+    private var previous = Span.zero
+
+    private static var period: Span { .milliseconds(10_000) }
+
+    mutating func note(_ sample: Span, at now: Instant) {
+        let age = now - since
+        if age >= Self.period * 2 {
+            (since, present, previous) = (now, .zero, .zero)
+        } else if age >= Self.period {
+            (since, present, previous) = (since + Self.period, .zero, present)
+        }
+        present = max(present, sample)
+    }
+
+    func value(at now: Instant) -> Span {
+        var aged = self
+        aged.note(.zero, at: now)
+        return max(aged.present, aged.previous)
+    }
+}
