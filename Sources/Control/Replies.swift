@@ -150,6 +150,8 @@ public struct HistoryEntry: Hashable, Sendable, Decodable {
     public var cause: String
     /// The member where an operator asked for the change; empty if it was automatic.
     public var askedBy: String
+    /// Why the leader has changed, if `cause` does not say it all: `priority`.
+    public var reason: String?
 
     public init(
         time: String,
@@ -178,7 +180,7 @@ public struct HistoryEntry: Hashable, Sendable, Decodable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case time, decree, epoch, leader, change, cause
+        case time, decree, epoch, leader, change, cause, reason
         case askedBy = "asked_by"
     }
 }
@@ -193,8 +195,13 @@ extension HistoryEntry: JSONWritable {
             writer.field("change", change)
             writer.field("cause", cause)
             writer.field("asked_by", askedBy)
+            if let reason { writer.field("reason", reason) }
         }
     }
+}
+
+extension HistoryEntry {
+    package var changeWithReason: String { change + (reason.map { " (\($0))" } ?? "") }
 }
 
 public struct HistoryReply: Hashable, Sendable, Decodable, JSONWritable {

@@ -27,6 +27,7 @@ extension Node: ControlHost {
         status.membersUntil = UInt64(view.membersUntil)
         status.unready = replica.unreadyMembers.map(\.name)
         status.unreadyReasons = reporter.readiness.reasons
+        status.text += reporter.history.leaderChange?.addition(to: status.answer) ?? ""
         return status
     }
 

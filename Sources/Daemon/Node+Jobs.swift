@@ -21,6 +21,7 @@ extension Node {
     /// Takes steps of `JobControl` until it has no effect left.
     func followJobs() {
         while true {
+            passUnreadyReason()
             let now = Instant.now()
             let effects = jobs.step(jobFacts(at: now), at: now)
             if effects.isEmpty { break }
@@ -65,7 +66,9 @@ extension Node {
                     + "\(jobs.holdLimit): continuing the hand-over"
             )
         case .held(let isHeld): step(.asked(.held(isHeld)), at: .now())
-        case .ready(let isReady): step(.asked(.ready(isReady)), at: .now())
+        case .ready(let isReady):
+            passUnreadyReason()
+            step(.asked(.ready(isReady)), at: .now())
         case .callOff: callOffHandover()
         case .stop:
             if jobs.isHeld, leads {
@@ -73,6 +76,11 @@ extension Node {
             }
             step(.asked(.stop), at: .now())
         }
+    }
+
+    private func passUnreadyReason() {
+        let reason = jobs.readiness.reasons.first
+        if reason != replica.unreadyReason { step(.asked(.unreadyReason(reason)), at: .now()) }
     }
 
     private func callOffHandover() {

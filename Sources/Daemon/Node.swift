@@ -365,6 +365,7 @@ struct CachedReplica: ~Copyable {
     var renewedAt: Instant { replica.renewedAt }
     var heartbeats: Bool { replica.heartbeats }
     var handsOver: Bool { replica.handsOver }
+    var unreadyReason: String? { replica.unreadyReason }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
     func view(at now: Instant) -> View { replica.view(at: now) }
     func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }

@@ -71,6 +71,8 @@ public enum Request: Hashable, Sendable {
     case units(Bool)
     /// The state of the job, if this host leads or would begin to. The replica sets `since`.
     case job(JobState)
+    /// Why this host is not ready, for the decree of a hand-over.
+    case unreadyReason(String?)
     /// The programs of this host have not ended in time. Every hand-over that waits for them is
     /// refused with this sentence.
     case callOff(String)

@@ -30,6 +30,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var isLeaving = false
     var isReady = true
     var job = OwnJob()
+    public internal(set) var unreadyReason: String?
 
     var random: SplitMix64
     var lastStep = Instant.zero

@@ -108,7 +108,7 @@ func page(of entries: [HistoryEntry], _ paint: Paint) -> [String] {
     for entry in entries {
         rows.append([
             entry.time, String(entry.decree), String(entry.epoch), entry.leader, entry.cause,
-            entry.askedBy.isEmpty ? "-" : entry.askedBy, entry.change,
+            entry.askedBy.isEmpty ? "-" : entry.askedBy, entry.changeWithReason,
         ])
     }
     let lines = table(rows, isNumber: [1, 2])

@@ -6,6 +6,7 @@ import Election
 import FakeElectd
 import FoundationEssentials
 import Linux
+import State
 import Testing
 
 @testable import Daemon
@@ -53,6 +54,46 @@ struct HistoryTests {
                 "change":"members db1 db2 db3","cause":"expired","asked_by":""}
                 """#
         )
+    }
+
+    private func decree(_ slot: UInt64, epoch: UInt64, _ cause: Cause, _ reason: String? = nil)
+        -> Decree
+    {
+        var state = Samples.decree(slot: slot).state
+        (state.epoch, state.cause, state.reason) = (epoch, cause, reason)
+        return Decree(state, digest: SHA256Digest.self)
+    }
+
+    @Test("the reason for the leader outlasts later decrees and a restart")
+    func reason() throws {
+        var history = try History(in: temporary.path)
+        let why = "unready: Unit=app: not active"
+        for decree in [
+            decree(1, epoch: 1, .elected), decree(2, epoch: 2, .transfer, why),
+            decree(3, epoch: 2, .down),
+        ] {
+            try history.note(decree, at: 0)()
+        }
+        let next = try History(in: temporary.path)
+        let found = next.leaderChange
+        let entry = try #require(found)
+        #expect(entry.decree == 2 && entry.reason == why && entry.askedBy.isEmpty)
+        let text = entry.addition(to: FakeElectd.Samples.answer(leader: "db1", epoch: 2))
+        #expect(text == "; it leads since decree 2: transfer (\(why))")
+    }
+
+    @Test(
+        "a host that has missed the change of the leader does not take a later cause for its reason"
+    )
+    func missed() throws {
+        var history = try History(in: temporary.path)
+        _ = history.note(decree(1, epoch: 1, .elected), at: 0)
+        _ = history.note(decree(3, epoch: 2, .down), at: 0)
+        let first = history.leaderChange
+        _ = history.note(decree(5, epoch: 3, .expired), at: 0)
+        let second = history.leaderChange
+        #expect(first?.reason?.hasPrefix("unknown") == true)
+        #expect(second?.decree == 5 && second?.reason == nil)
     }
 
     @Test("the times of a boot without a clock are corrected when the clock is set")

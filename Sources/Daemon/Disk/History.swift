@@ -17,13 +17,15 @@ struct History: ~Copyable {
     /// The oldest first, already encoded, so that repeated requests do not delay the loop.
     private(set) var lines: [[UInt8]] = []
     let remark: String?
+    /// The first entry of the newest epoch, unless it is the first one of all.
+    private(set) var leaderChange: HistoryEntry?
 
     /// The entries of this run, with their times. They are the last ones of `lines`.
     private var noted: [(entry: HistoryEntry, at: Instant)] = []
     /// By the wall clock, in Unix seconds.
     private var bootTime: Int?
     private var last: ClusterState?
-    private var newest: Slot?
+    private var newest: HistoryEntry?
     private var linesInFile = 0
     private var needsRewriting = false
     private var hasLostLines = false
@@ -34,11 +36,13 @@ struct History: ~Copyable {
 
     init(in path: String) throws(SystemError) {
         let file = HistoryFile(try Directory.open(path))
-        let (found, newest, isWhole, remark) = file.read()
+        let (found, isWhole, remark) = file.read()
         self.file = file
         self.remark = remark
-        self.newest = newest
-        lines = found.suffix(Self.count)
+        newest = found.last
+        leaderChange = zip(found, found.dropFirst()).filter { $0.epoch != $1.epoch }.last?.1
+        // They are encoded again, without unknown keys.
+        lines = found.suffix(Self.count).map(\.json)
         linesInFile = lines.count
         needsRewriting = !isWhole || found.count > Self.count
     }
@@ -47,7 +51,7 @@ struct History: ~Copyable {
     mutating func begin(_ decided: Decree?) -> Worker.Job? {
         guard let decided else { return needsRewriting ? rewrite() : nil }
         defer { last = decided.state }
-        guard newest.map({ $0 < decided.slot }) ?? true else {
+        guard newest.map({ $0.decree < decided.slot }) ?? true else {
             return needsRewriting ? rewrite() : nil
         }
         return note(decided, at: time(nil))
@@ -75,7 +79,7 @@ struct History: ~Copyable {
     }
 
     /// The differences that the last decree of this run has made.
-    var lastChange: String { noted.last?.entry.change ?? "" }
+    var lastChange: String { noted.last?.entry.changeWithReason ?? "" }
 
     /// Adds a decree, which must be on disk.
     mutating func note(
@@ -84,17 +88,24 @@ struct History: ~Copyable {
         _ now: Instant = .now()
     ) -> Worker.Job {
         setClock(seconds, at: now)
-        let entry = HistoryEntry(
+        var entry = HistoryEntry(
             time: timestamp(unixSeconds: seconds),
             decree: decree.slot,
             epoch: decree.epoch,
             leader: decree.leader.name,
             change: DecreeChange.text(from: last, to: decree.state),
             cause: decree.state.cause.description,
-            askedBy: decree.state.askedBy
+            askedBy: decree.state.reason == nil ? decree.state.askedBy : ""
         )
-        last = decree.state
-        newest = decree.slot
+        entry.reason = decree.state.reason
+        if let newest, newest.epoch != decree.epoch {
+            // A decree that this host has missed may have named the leader.
+            if newest.decree + 1 < decree.slot, !decree.state.cause.namesLeader {
+                entry.reason = "unknown: this host was away; see 'electctl history' on another one"
+            }
+            leaderChange = entry
+        }
+        (last, newest) = (decree.state, entry)
         let json = entry.json
         lines.append(json)
         noted.append((entry, now))
@@ -133,29 +144,20 @@ private final class HistoryFile: Sendable {
 
     init(_ directory: consuming Directory) { self.directory = directory }
 
-    func read() -> (lines: [[UInt8]], newest: Slot?, isWhole: Bool, remark: String?) {
+    func read() -> (entries: [HistoryEntry], isWhole: Bool, remark: String?) {
         let bytes: [UInt8]
         do throws(SystemError) {
-            guard try directory.contains(Self.name) else { return ([], nil, true, nil) }
+            guard try directory.contains(Self.name) else { return ([], true, nil) }
             bytes = try directory.contents(Self.name, limit: Self.limit)
         } catch {
-            return ([], nil, true, "\(error): the history cannot be read; nothing depends on it")
+            return ([], true, "\(error): the history cannot be read; nothing depends on it")
         }
-        var (isWhole, newest) = (true, Slot?.none)
-        var found: [[UInt8]] = []
+        var isWhole = true
         var lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         // After the last newline there is nothing, or an incomplete line.
         if let rest = lines.popLast(), !rest.isEmpty { isWhole = false }
-        for line in lines {
-            guard let entry = HistoryEntry(line: line) else {
-                isWhole = false
-                continue
-            }
-            // Encode it again, without unknown keys.
-            found.append(entry.json)
-            newest = entry.decree
-        }
-        return (found, newest, isWhole, nil)
+        let entries = lines.compactMap { HistoryEntry(line: $0) }
+        return (entries, isWhole && entries.count == lines.count, nil)
     }
 
     func append(_ line: [UInt8]) throws(SystemError) {
@@ -255,6 +257,13 @@ struct DecreeChange {
             }
             parts.append("\(setting.name) \(text(old[setting])) to \(text(new[setting]))")
         }
+    }
+}
+
+extension Cause {
+    /// Whether each decree with this cause begins an epoch.
+    fileprivate var namesLeader: Bool {
+        [.elected, .expired, .transfer, .stop, .unhealthy, .recovered].contains(self)
     }
 }
 

@@ -157,11 +157,11 @@ struct StatusReport {
     private func reason(for answer: Answer) -> (word: String, sentence: String)? {
         guard answer.standing != .unsure, let decree = answer.decree else { return nil }
         let verb = answer.standing == .leader ? "this host leads" : "\(decree.leader) leads"
-        let cause = decree.state.cause
+        let state = decree.state
+        let why = state.cause.explained(askedBy: state.askedBy, reason: state.reason)
         return (
-            cause.description,
-            "\(verb) under epoch \(decree.epoch); decree \(decree.slot): \(cause) "
-                + "(\(cause.sentence))"
+            state.cause.description,
+            "\(verb) under epoch \(decree.epoch); decree \(decree.slot): \(why)"
         )
     }
 
@@ -323,13 +323,34 @@ extension View {
     }
 }
 
+extension HistoryEntry {
+    /// The reason for this leader, if the cause in the status is that of a later decree.
+    func addition(to answer: LeaderReply) -> String {
+        guard answer.role != .unsure, answer.epoch == epoch, answer.decree > decree,
+            let known = Cause.allCases.first(where: { $0.description == cause })
+        else { return "" }
+        return
+            "; it leads since decree \(decree): \(known.explained(askedBy: askedBy, reason: reason))"
+    }
+}
+
 extension Cause {
     /// As in `expired (the lease of the previous leader expired)`.
+    fileprivate func explained(askedBy: String, reason: String?) -> String {
+        if let reason { return self == .transfer ? "\(self) (\(reason))" : reason }
+        guard !askedBy.isEmpty else { return "\(self) (\(sentence))" }
+        return switch self {
+        case .transfer: "\(self) (an operator on \(askedBy) moved the leader)"
+        case .expired: "\(self) (\(sentence), and an operator on \(askedBy) ended the pause)"
+        default: "\(self) (\(sentence))"
+        }
+    }
+
     var sentence: String {
         switch self {
         case .elected: "the first leader"
         case .expired: "the lease of the previous leader expired"
-        case .transfer: "a command, readiness or PreemptAfter= named this leader"
+        case .transfer: "the previous leader was not ready, or had a lower priority"
         case .stop: "electd was stopped on the previous leader"
         case .drain: "a member was drained"
         case .unhealthy: "the disk of the previous leader failed"

@@ -104,7 +104,7 @@ public struct ClusterState: Hashable, Sendable {
     public var members: [Member]
     public var cause: Cause
     /// The member on which the change was asked for; empty if the leader made it by itself. With
-    /// the cause `down`, it is the first of the members that have stopped cleanly.
+    /// the cause `down`, it is the first of the members that have stopped cleanly. See also `reason`.
     public var askedBy: String
     /// The last command that was carried out.
     public var lastRequest: RequestID?
@@ -135,6 +135,23 @@ public struct ClusterState: Hashable, Sendable {
         self.cause = cause
         self.askedBy = askedBy
         self.lastRequest = lastRequest
+    }
+
+    /// Why the leader has handed over without a command, such as `priority`.
+    ///
+    /// It is stored in `askedBy`, in parentheses, which no name has. A new field or cause would keep
+    /// a successor of an older release from leading (R11).
+    public var reason: String? {
+        get { askedBy.hasPrefix("(") ? String(askedBy.dropFirst().dropLast()) : nil }
+        set {
+            guard let newValue else { return askedBy = "" }
+            let plain = newValue.unicodeScalars.map {
+                (" "..."~").contains($0) ? Character($0) : "?"
+            }
+            let room = NodeID.nameLimit - 2
+            askedBy =
+                "(\(plain.count > room ? String(plain[..<(room - 3)]) + "..." : String(plain)))"
+        }
     }
 
     /// They decide the next slot.

@@ -127,6 +127,7 @@ extension Request: CustomStringConvertible {
         case .ready(let ready): ready ? "ready" : "not ready"
         case .units(let hasUnits): hasUnits ? "has units" : "has no units"
         case .job(let state): "job \(state.kind.rawValue)"
+        case .unreadyReason(let why): "reason: \(why ?? "none")"
         case .stop: "stop"
         case .callOff(let why): "hand-over called off: \(why)"
         case .restart(let grace): "restart, with \(grace)"

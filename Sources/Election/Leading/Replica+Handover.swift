@@ -118,6 +118,7 @@ extension Replica {
         }
         withPeer(better) { $0.nominated() }
         (state.leader, state.epoch, state.cause) = (better, state.epoch + 1, .transfer)
+        state.reason = isReady ? "priority" : "unready" + (unreadyReason.map { ": \($0)" } ?? "")
         return true
     }
 

@@ -23,6 +23,7 @@ extension Replica {
             hurryIfUnready(at: now)
         case .units(let hasUnits): noteUnits(hasUnits)
         case .job(let state): noteJob(state, at: now)
+        case .unreadyReason(let why): unreadyReason = why
         case .callOff(let why): callOffHandover(why, at: now)
         case .members(let members, let id):
             guard carriesOut(at: now) else { return tell(.answered(id, .noLeader)) }
