@@ -21,6 +21,10 @@ struct Reporter: ~Copyable {
     var sequence: UInt64 = 0
     /// Whether the answer has changed or was renewed in this turn.
     var hasNewAnswer = false
+    /// The end of the last answer that named a leader.
+    var sureUntil = Instant.zero
+    /// When a planned hand-over counts as the loss of the leader; nil if there is none.
+    var successorDue: Instant?
     private var known: KnownReply?
 
     init(
@@ -79,6 +83,9 @@ extension Node {
         let now = Instant.now()
         let before = reporter.publisher.published
         let (answer, renewedAt) = (replica.answer(at: now), replica.renewedAt)
+        if answer.standing != .unsure {
+            (reporter.sureUntil, reporter.successorDue) = (answer.validUntil, nil)
+        }
         reporter.renewals.note(answer, renewedAt: renewedAt, at: now)
         guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {
             if reporter.publisher.published != before { reporter.hasNewAnswer = true }
@@ -104,6 +111,10 @@ extension Node {
         let now = Instant.now()
         if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }
+        if let due = reporter.successorDue, due <= now {
+            reporter.successorDue = nil
+            say(Event.unsure.priority, Event.unsure.sentence(on: me), Event.unsure.fields)
+        }
         if let notice = joinNotice(at: now) { warn(notice) }
         if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
         guard reporter.hasNewAnswer else { return }
@@ -125,7 +136,13 @@ extension Node {
             writer.doAside(reporter.history.note(decree, at: time(nil)))
             change = ": \(reporter.history.lastChange)"
         }
-        say(event.priority, event.sentence(on: me) + change, event.fields)
+        if case .unsure = event, Instant.now() < reporter.sureUntil {
+            // The leader has given up a lease that had not ended.
+            reporter.successorDue = .now() + max(lease, .seconds(2))
+            say(.info, "\(me.name) waits for the next leader", event.fields)
+        } else {
+            say(event.priority, event.sentence(on: me) + change, event.fields)
+        }
         tell(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {
         case .answered(let id, let outcome): control?.answered(id, outcome)
