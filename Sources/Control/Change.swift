@@ -47,7 +47,7 @@ public enum JoinRule: String, CaseIterable, Hashable, Sendable, Decodable {
     case approve
 }
 
-/// Changes to the settings of the cluster. A field that is nil stays as it is.
+/// The settings of the cluster, or changes to them. A field that is nil stays as it is.
 public struct ClusterSettings: Hashable, Sendable {
     /// The same values by setting, for code that treats all settings alike.
     package var values: SettingsChange = [:]
@@ -106,6 +106,11 @@ public struct ClusterSettings: Hashable, Sendable {
         get { values[.protocolVersion].map { UInt8(clamping: $0) } }
         set { values[.protocolVersion] = newValue.map { UInt32($0) } }
     }
+    /// Whether the leader runs the job. With false, no host does.
+    public var jobs: Bool? {
+        get { values[.jobs].map { $0 != 0 } }
+        set { values[.jobs] = newValue.map { $0 ? 1 : 0 } }
+    }
 }
 
 public struct ChangeRequest: Hashable, Sendable {
@@ -157,7 +162,11 @@ extension MemberSettings {
     }
 }
 
-extension ClusterSettings {
+extension ClusterSettings: Decodable, JSONWritable {
+    public init(from decoder: any Decoder) throws { self = try clusterSettings(from: decoder) }
+
+    public func write(to writer: inout JSONWriter) { writer.object { writeFields(to: &$0) } }
+
     func writeFields(to writer: inout JSONWriter) {
         for setting in Setting.allCases {
             guard let value = values[setting] else { continue }

@@ -19,6 +19,9 @@ private struct Parameters {
 
     private let fields: KeyedDecodingContainer<Key>?
 
+    /// The keys of an object in a reply.
+    init(from decoder: any Decoder) throws { fields = try Object(from: decoder).fields }
+
     /// Other names are errors: a misspelled `timeot_ms` must not mean "wait forever".
     init(_ message: Data, names: [String]) throws(ControlError) {
         let top: KeyedDecodingContainer<Key>
@@ -138,6 +141,10 @@ func request(_ method: Method, _ message: Data) throws(ControlError) -> Request 
     case .resume: change(.resume)
     case .set: try change(.set(given.clusterSettings()))
     }
+}
+
+func clusterSettings(from decoder: any Decoder) throws -> ClusterSettings {
+    try Parameters(from: decoder).clusterSettings()
 }
 
 func demandNoParameters(in message: Data) throws(ControlError) {

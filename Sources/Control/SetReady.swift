@@ -4,7 +4,7 @@
 /// each `switch` over them in an application.
 package struct SetReady: Hashable, Sendable {
     package static let method = "io.electd.SetReady"
-    /// This file is in the runtime directory while `Strict=yes` forbids the leader's jobs.
+    /// This file is in the runtime directory while `Strict=yes` or `jobs=off` forbids the leader's jobs.
     package static let blockedFile = "blocked"
 
     package var name: String

@@ -37,6 +37,8 @@ public struct Status: Hashable, Sendable, Decodable {
     public var members: [Member]
     /// Until when `members` is current, on `CLOCK_BOOTTIME` in nanoseconds; nil before release 0.3.0.
     public var membersUntil: UInt64?
+    /// The settings as they were set; nil without a decree, and before release 0.3.0.
+    public var settings: ClusterSettings?
     /// The end of the pause on `CLOCK_BOOTTIME`, in nanoseconds; 0 if there is none.
     public var pausedUntil: UInt64
     /// The members that do not have the new cluster key yet, during a change of the key.
@@ -95,6 +97,7 @@ public struct Status: Hashable, Sendable, Decodable {
         quorum = try object.decode(Quorum.self, forKey: .quorum)
         members = try object.decode([Member].self, forKey: .members)
         membersUntil = try object.decodeIfPresent(UInt64.self, forKey: .membersUntil)
+        settings = try object.decodeIfPresent(ClusterSettings.self, forKey: .settings)
         pausedUntil = try object.decode(UInt64.self, forKey: .pausedUntil)
         withoutNewKey = try object.decodeIfPresent([String].self, forKey: .withoutNewKey) ?? []
         unready = try object.decodeIfPresent([String].self, forKey: .unready) ?? []
@@ -105,6 +108,7 @@ public struct Status: Hashable, Sendable, Decodable {
 
     private enum CodingKeys: String, CodingKey {
         case schema, version, cluster, since, quorum, members, unready, cause, text
+        case settings
         case clusterID = "cluster_id"
         case selfName = "self"
         case sequence = "seq"
@@ -144,6 +148,7 @@ extension Status: JSONWritable {
             }
             writer.field("members", members)
             if let membersUntil { writer.field("members_until_boottime_ns", moment: membersUntil) }
+            if let settings { writer.field("settings") { settings.write(to: &$0) } }
             writer.field("paused_until_boottime_ns", pausedUntil)
             if !withoutNewKey.isEmpty {
                 writer.field("without_new_key", withoutNewKey)

@@ -25,6 +25,10 @@ extension Node: ControlHost {
         )
         status.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
         status.membersUntil = UInt64(view.membersUntil)
+        if let decree = view.decree {
+            status.settings = ClusterSettings()
+            status.settings?.values = decree.state.settings.values
+        }
         status.unready = replica.unreadyMembers.map(\.name)
         status.unreadyReasons = reporter.readiness.reasons
         status.text += reporter.history.leaderChange?.addition(to: status.answer) ?? ""

@@ -42,7 +42,7 @@ extension Node {
                 validUntil: answer.validUntil
             )
         }
-        facts.handsOver = replica.handsOver
+        (facts.handsOver, facts.isOff) = (replica.handsOver, !replica.runsJobs)
         let isEnding = facts.handsOver || jobs.isStopping
         // Programs may call more often than once a millisecond. A hand-over needs the present state.
         if isEnding || now - units.seenAt >= .milliseconds(1) { units = (has(.units), now) }

@@ -365,6 +365,7 @@ struct CachedReplica: ~Copyable {
     var renewedAt: Instant { replica.renewedAt }
     var heartbeats: Bool { replica.heartbeats }
     var handsOver: Bool { replica.handsOver }
+    var runsJobs: Bool { replica.runsJobs }
     var unreadyReason: String? { replica.unreadyReason }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
     func view(at now: Instant) -> View { replica.view(at: now) }

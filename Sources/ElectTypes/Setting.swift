@@ -16,6 +16,7 @@ public enum Setting: UInt8, CaseIterable, Hashable, Sendable {
     case admission = 8
     case preemptAfter = 9
     case protocolVersion = 10
+    case jobs = 11
 
     /// The unit of a setting's value.
     public enum Unit: Sendable {
@@ -41,6 +42,7 @@ public enum Setting: UInt8, CaseIterable, Hashable, Sendable {
         case .admission: ("admission", .admission)
         case .preemptAfter: ("preempt-after", .milliseconds)
         case .protocolVersion: ("protocol", .count)
+        case .jobs: ("jobs", .yesOrNo)
         }
     }
 
@@ -84,9 +86,18 @@ public enum Setting: UInt8, CaseIterable, Hashable, Sendable {
         case .milliseconds: "\(value)ms"
         case .partsPerMillion: "\(value)ppm"
         case .count: "\(value)"
+        case .yesOrNo where self == .jobs: value == 0 ? "off" : "on"
         case .yesOrNo: value == 0 ? "no" : "yes"
         case .admission: Admission(number: value)?.rawValue ?? "\(value)"
         }
+    }
+}
+
+extension Setting {
+    /// Returns an argument of `electctl set`, with a time as a person writes it: `lease=1min30s`.
+    package func assignment(_ value: UInt32) -> String {
+        let time = Span.milliseconds(value).timeSpan.filter { $0 != " " }
+        return "\(name)=\(unit == .milliseconds ? time : text(value))"
     }
 }
 

@@ -177,7 +177,7 @@ private let settingsHelp: String = {
             case .milliseconds: "TIME"
             case .partsPerMillion: "PPM"
             case .count: "NUMBER"
-            case .yesOrNo: "yes|no"
+            case .yesOrNo: "\(setting.text(1))|\(setting.text(0))"
             case .admission: Admission.allCases.map(\.rawValue).joined(separator: "|")
             }
         return "\(setting.name)=\(value)"

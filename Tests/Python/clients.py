@@ -81,6 +81,7 @@ class Status:
     leader: str | None = None
     leader_address: str | None = None
     members_until_boottime_ns: int | None = None
+    settings: dict | None = None
 
 
 class Answer(typing.TypedDict):

@@ -28,6 +28,8 @@ public struct Settings: Hashable, Sendable {
     /// How long a better candidate must answer before it takes over; 0 means never.
     public var preemptAfterMilliseconds: UInt32 = 0
     public var protocolVersion: UInt8 = 1
+    /// Whether the leader runs the job. A host of release 0.2.0 cannot lead while this is false.
+    public var runsJobs = true
 
     public init(
         leaseMilliseconds: UInt32 = 500,
@@ -87,6 +89,14 @@ public struct Settings: Hashable, Sendable {
         return settings
     }
 
+    /// All values as they were set, even if a longer lease is in force.
+    public var values: SettingsChange {
+        let set = withConfiguredLease ?? self
+        var values: SettingsChange = [:]
+        for setting in Setting.allCases { values[setting] = set[setting] }
+        return values
+    }
+
     public func changed(by change: SettingsChange) -> Settings {
         var new = self
         if change[.lease] != nil { new.configuredLeaseMilliseconds = nil }
@@ -110,6 +120,7 @@ public struct Settings: Hashable, Sendable {
             case .admission: admission.number
             case .preemptAfter: preemptAfterMilliseconds
             case .protocolVersion: UInt32(protocolVersion)
+            case .jobs: runsJobs ? 1 : 0
             }
         }
         set {
@@ -124,6 +135,7 @@ public struct Settings: Hashable, Sendable {
             case .admission: admission = Admission(number: newValue) ?? admission
             case .preemptAfter: preemptAfterMilliseconds = newValue
             case .protocolVersion: protocolVersion = UInt8(clamping: newValue)
+            case .jobs: runsJobs = newValue != 0
             }
         }
     }

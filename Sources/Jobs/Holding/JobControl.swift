@@ -35,6 +35,8 @@ package struct JobControl {
         package var lease: Lease?
         /// Whether the replica waits to hand over.
         package var handsOver = false
+        /// Whether the cluster has agreed on `jobs=off`.
+        package var isOff = false
         /// Whether the file `units` exists.
         package var hasUnits = false
         /// Whether those units have ended, but one of them has failed to undo its promotion.
@@ -45,7 +47,7 @@ package struct JobControl {
         package init() {}
     }
 
-    /// The content of the file by which `Strict=yes` forbids the jobs. It outlasts a restart.
+    /// The content of the file by which `Strict=yes` or `jobs=off` forbids the jobs. It outlasts a restart.
     package enum Block: String {
         case stopping = "stopping\n"
         case stopped = ""
@@ -169,14 +171,15 @@ package struct JobControl {
         let (leads, wantsHandOver) = (facts.lease != nil, facts.handsOver || isStopping)
         readiness.update(staysLeader: leads && !wantsHandOver, at: now)
         let handsOver = wantsHandOver && holdersReturnBy == nil
-        let mustEnd = handsOver || (readiness.isBlocked && holdersReturnBy == nil)
+        let isBlocked = readiness.isBlocked || facts.isOff
+        let mustEnd = handsOver || (isBlocked && holdersReturnBy == nil)
         let mayReturn = holdersReturnBy != nil || formerWorkEndsBy != nil
 
         // The replica must know about a hold before the program does.
         if !isHeld, mayReturn || (leads && !mustEnd && claims.contains(where: \.isWaiting)) {
             return [setHeld(true)]
         }
-        let due: Block? = readiness.isBlocked ? (isHeld ? .stopping : .stopped) : nil
+        let due: Block? = isBlocked ? (isHeld ? .stopping : .stopped) : nil
         if block != due {
             block = due
             return [.block(due)]

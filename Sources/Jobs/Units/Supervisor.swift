@@ -346,11 +346,11 @@ package struct Supervisor {
 extension Observation {
     /// Nil if the units of the leader may run.
     fileprivate func reasonToStop(at now: Instant) -> String? {
+        if !mayRun { return "jobs=off or Strict=yes forbids the job" }
         if hold == .letGo || handsOver { return "this host is about to hand over leadership" }
         if isEnding { return "electd-switch stops" }
         guard let lease, hold != .lost else { return "this host no longer leads" }
-        if now >= lease.stopAt { return "the lease of this host was not renewed in time" }
-        return mayRun ? nil : "this host is not ready"
+        return now < lease.stopAt ? nil : "the lease of this host was not renewed in time"
     }
 
     /// Whether this host leads, and the units were started under another epoch.

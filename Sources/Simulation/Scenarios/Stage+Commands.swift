@@ -276,7 +276,8 @@ extension Stage {
                 throw Unplayable("there is no setting '\(pair[0])'")
             }
             let value = pair.last ?? ""
-            let named = ["no": 0, "yes": 1][value] ?? Admission(rawValue: value)?.number
+            let named =
+                ["no": 0, "yes": 1, "off": 0, "on": 1][value] ?? Admission(rawValue: value)?.number
             change[setting] =
                 try named ?? UInt32(value) ?? UInt32(span(value).millisecondsUp)
         }

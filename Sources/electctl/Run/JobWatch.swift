@@ -120,10 +120,9 @@ struct JobWatch: ~Copyable {
         case nil, .leftBehind: return record.status ?? Control.ExitCode.failure.rawValue
         case .notRenewed:
             throw Failure(.lost, "the lease was not renewed, so the command was ended")
-        case .handOver where isBlocked(beside: socket):
-            throw Failure(.lost, "this host is not ready, so the command was ended")
         case .handOver:
-            throw Failure(.lost, "leadership is handed over, so the command was ended")
+            let why = block(beside: socket) ?? "leadership is handed over"
+            throw Failure(.lost, "\(why), so the command was ended")
         case .lost: throw Failure(.lost, "this host no longer leads, so the command was killed")
         case .unguarded:
             throw Failure(.failure, "the guard process was killed, so the command was ended")

@@ -117,8 +117,8 @@ struct RunCommand: ParsableCommand {
                 if page.lease()?.epoch == epoch { return try run(epoch, page, hold, readiness) }
             }
             if noWait {
-                let state = isBlocked(beside: socket.path) ? "not ready" : "giving up leadership"
-                throw Failure(.no, "this host is \(state), so the command was not run")
+                let why = block(beside: socket.path) ?? "this host is giving up leadership"
+                throw Failure(.no, "\(why), so the command was not run")
             }
             sleep(for: .milliseconds(100))
         }
@@ -184,8 +184,15 @@ struct RunCommand: ParsableCommand {
     }
 }
 
-/// Whether `Strict=yes` forbids jobs on this host now.
-func isBlocked(beside socket: String) -> Bool {
+/// Why jobs are forbidden on this host now; nil if they are not.
+func block(beside socket: String) -> String? {
+    guard isBlocked(beside: socket) else { return nil }
+    var electd = try? Electd(socket: socket)
+    let isOff = (try? electd?.status())?.settings?.jobs == false
+    return isOff ? "the cluster has jobs=off" : "this host is not ready"
+}
+
+private func isBlocked(beside socket: String) -> Bool {
     let directory = socket.lastIndex(of: "/").map { socket[...$0] } ?? ""
     return unsafe access("\(directory)\(SetReady.blockedFile)", F_OK) == 0
 }

@@ -214,6 +214,7 @@ extension Layout {
                     5: Line("auto replace", .number), 6: Line("max voters", .number),
                     7: Line("down after, ms", .number), 8: Line("admission", .number),
                     9: Line("preempt after, ms", .number), 10: Line("protocol", .number),
+                    11: Line("jobs", .number),
                 ])
             )
         ),
