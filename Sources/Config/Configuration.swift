@@ -176,21 +176,6 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
         }
     }
 
-    /// After the cluster is founded, the members use what they have agreed on.
-    public var countsAtFounding: Bool {
-        switch self {
-        case .readyUnit, .readyLink, .readyCommand, .readyProgram, .readyInterval, .readyFailures,
-            .readyUser, .readyStrict:
-            false
-        case .clusterName, .address, .role, .priority, .label, .lease, .heartbeat, .admission,
-            .autoReplace, .maxVoters, .preemptAfter:
-            true
-        case .clusterKey, .join, .nodeName, .listen, .restartGrace, .state, .runtime, .holdLimit,
-            .stopGuard, .fence, .moveAfter:
-            false
-        }
-    }
-
     var isList: Bool { self == .join || self == .listen || self == .address || self == .fence }
 
     public static let sections = ["Cluster", "Node", "Election", "Ready", "Paths", "Switch"]

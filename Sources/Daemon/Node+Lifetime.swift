@@ -86,6 +86,7 @@ extension Node {
         jobs.holdLimit = configuration.holdLimit
         settings.restartGrace = configuration.restartGrace
         settings.stopGuard = configuration.stopGuard
+        settings.uncheckedFile = configuration
         configure(configuration.ready)
         connect(at: .now())
     }

@@ -108,6 +108,7 @@ extension Node {
     func finishTurn() {
         followJobs()
         reportReadiness()
+        reportIgnoredLines()
         let now = Instant.now()
         if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }

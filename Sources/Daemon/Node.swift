@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
@@ -338,6 +339,8 @@ struct NodeSettings {
     var diskPatience = Span.seconds(10)
     /// The files that the daemon uses, for `electctl doctor`; nil in tests.
     var setup: Setup?
+    /// The configuration, until it has been compared with the decree.
+    var uncheckedFile: Configuration?
 }
 
 /// The replica and its current answer. The answer changes only in a step or when it expires, so it

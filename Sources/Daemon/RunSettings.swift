@@ -150,7 +150,8 @@ final class Reload {
                     + "name back, because electd would not start again"
             )
         }
-        let founding = current.changes(from: old).filter(\.countsAtFounding)
+        // `reportIgnoredLines` names the other keys that the cluster has agreed on.
+        let founding = current.changes(from: old).filter { $0 == .clusterName || $0 == .address }
         if !founding.isEmpty {
             let keys = founding.map(\.description).joined(separator: ", ")
             node.say(

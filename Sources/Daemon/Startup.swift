@@ -195,6 +195,7 @@ struct Startup {
         )
         node.control = control
         node.configure(configuration.ready)
+        node.settings.uncheckedFile = configuration
         let files = WatchedFile.ofRun(
             state: configuration.stateDirectory,
             runtime: configuration.runtimeDirectory

@@ -36,7 +36,8 @@ struct Electctl: ParsableCommand {
                 subcommands: [
                     StatusCommand.self, LeaderCommand.self, IsLeaderCommand.self,
                     WaitLeaderCommand.self, WatchCommand.self, MembersCommand.self,
-                    HistoryCommand.self, TimingCommand.self, MetricsCommand.self,
+                    SettingsCommand.self, HistoryCommand.self, TimingCommand.self,
+                    MetricsCommand.self,
                     DoctorCommand.self,
                 ]
             ),

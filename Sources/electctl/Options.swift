@@ -76,6 +76,13 @@ extension Failure {
         self.init(error.exitCode, error.description)
     }
 
+    static func olderDaemon(cannot action: String) -> Failure {
+        Failure(
+            .failure,
+            "cannot \(action), because electd is older than electctl: run 'systemctl restart electd'"
+        )
+    }
+
     /// - Parameter isRefusal: whether electctl refuses, and not the operating system.
     init(_ sentence: String, isRefusal: Bool = false, errno: Int32? = nil) {
         let isForbidden = errno == EACCES || errno == EPERM
@@ -130,6 +137,9 @@ struct ChangeOptions: ParsableArguments {
                 case .setMember(let name, var settings) = change, settings.labelKeys.take() != nil
             {
                 return try make(.setMember(name: name, settings), force: force, done: done)
+            }
+            if error == .answered(.invalidParameter(Setting.jobs.key)) {
+                throw Failure.olderDaemon(cannot: "set jobs=")
             }
             throw Failure(error)
         }

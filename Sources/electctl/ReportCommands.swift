@@ -189,11 +189,7 @@ struct MetricsCommand: ParsableCommand {
         do {
             standardOutput(Array(try electd.metrics().utf8.dropLast()))
         } catch .answered(.methodNotFound) {
-            throw Failure(
-                .failure,
-                "cannot read metrics, because electd is older than electctl: run 'systemctl restart "
-                    + "electd'"
-            )
+            throw Failure.olderDaemon(cannot: "read metrics")
         } catch {
             throw Failure(error)
         }

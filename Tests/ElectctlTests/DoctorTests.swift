@@ -232,7 +232,31 @@ struct DoctorTests {
         #expect(examine(.success(file), status: status).findings.isEmpty)
         file.labels[0].value = "new"
         let steps = examine(.success(file), status: status).findings.map(\.step)
-        #expect(steps == ["if the file is right, run 'electctl set db1 label=web=new'"])
+        #expect(
+            steps == [
+                "if the file is right, run 'electctl set db1 label=web=new'; otherwise correct the line"
+            ]
+        )
+    }
+
+    @Test("a line that differs from the cluster is named, with the command that applies it")
+    func ignoredLines() throws {
+        var status = FakeElectd.Samples.status()
+        status.settings = ClusterSettings()
+        status.settings?.values = [.lease: 2000, .heartbeat: 200, .maxVoters: 5, .preemptAfter: 9]
+        let lines = "Role=witness\nPriority=7\n[Election]\nLease=30s\nHeartbeat=3s\nMaxVoters=5"
+        let found = examine(.success(try file(lines)), status: status)
+        #expect(found.saw == "db1, voter of prod-db" && !found.findings.contains { $0.isFault })
+        #expect(
+            found.findings.map { $0.step.split(separator: "'")[1] } == [
+                "electctl set db1 role=witness", "electctl set db1 priority=7",
+                "electctl set lease=30s heartbeat=3s", "electctl set lease=30s heartbeat=3s",
+            ]
+        )
+        let sentence = "electd.conf:8: Lease= has no effect, because the cluster has lease=2s"
+        #expect(found.findings.contains { $0.sentence == sentence })
+        (status.members[0].role, status.members[0].waitsFor) = (.observer, .voter)
+        #expect(examine(.success(try file("Role=voter")), status: status).findings.isEmpty)
     }
 
     @Test("without a leader, the reason and the advice are shown")

@@ -10,7 +10,7 @@ enum ConfigurationFinding: Finding, Equatable {
     case renamed(file: String, running: String)
     case hidden(path: String)
     case otherCluster(file: String, running: String)
-    case label(Configuration.Label, agreed: String?, member: String)
+    case ignored(IgnoredLine)
 
     var word: String {
         switch self {
@@ -18,23 +18,22 @@ enum ConfigurationFinding: Finding, Equatable {
         case .renamed: "configuration-renamed"
         case .hidden: "configuration-hidden"
         case .otherCluster: "configuration-cluster"
-        case .label: "configuration-label"
+        case .ignored(let line) where line.key == .label: "configuration-label"
+        case .ignored: "configuration-ignored"
         }
     }
 
-    /// `electctl set` may have changed a label on purpose.
+    /// `electctl set` may have changed a value on purpose.
     var isFault: Bool {
         switch self {
-        case .hidden, .label: false
+        case .hidden, .ignored: false
         case .wrong, .renamed, .otherCluster: true
         }
     }
 
     var sentence: String {
         switch self {
-        case .label(let label, let agreed, _):
-            "Label= has \(label.key)=\(label.value), but the cluster has "
-                + (agreed.map { "\(label.key)=\($0)" } ?? "no such label")
+        case .ignored(let line): line.sentence
         case .wrong(let sentence): sentence
         case .renamed(let file, let running):
             "Name= in [Node] is \(file), but this host is \(running) in its cluster"
@@ -46,8 +45,7 @@ enum ConfigurationFinding: Finding, Equatable {
 
     var step: String {
         switch self {
-        case .label(let label, _, let member):
-            "if the file is right, run 'electctl set \(member) label=\(label.key)=\(label.value)'"
+        case .ignored(let line): line.step
         case .wrong: "correct it, run 'electd --check-config', then 'systemctl reload electd'"
         case .renamed: "restore the old name, or electd will not start again"
         case .hidden: "run 'electctl doctor' as root to check it"
@@ -79,12 +77,19 @@ func examine(
         if let status, !status.clusterID.isEmpty, status.cluster != file.clusterName {
             findings.append(.otherCluster(file: file.clusterName, running: status.cluster))
         }
-        if let own = status?.members.first(where: { $0.name == status?.selfName }) {
-            findings += file.labels.filter { own.labels[$0.key] != $0.value }.map {
-                .label($0, agreed: own.labels[$0.key], member: own.name)
-            }
+        var role = file.role.rawValue
+        if let status, let own = status.members.first(where: { $0.name == status.selfName }) {
+            role = own.role.rawValue
+            let lines = file.ignoredLines(
+                of: own.name,
+                role: (own.waitsFor ?? own.role).rawValue,
+                priority: own.priority,
+                label: { own.labels[$0] },
+                settings: status.settings?.values ?? [:]
+            )
+            findings += lines.map { .ignored($0) }
         }
-        let saw = "\(file.nodeName), \(file.role.rawValue) of \(file.clusterName)"
+        let saw = "\(file.nodeName), \(role) of \(file.clusterName)"
         return Examination("configuration", saw: saw, findings)
     }
 }

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+/// A line of electd.conf that has no effect, because the cluster has agreed on another value.
+package struct IgnoredLine: Hashable, Sendable {
+    package let key: ConfigurationKey
+    package let sentence: String
+    /// The arguments of `electctl set` that apply the line.
+    package let arguments: String
+
+    package var step: String {
+        "if the file is right, run 'electctl set \(arguments)'; otherwise correct the line"
+    }
+}
+
+extension Configuration {
+    /// The lines that differ from the settings of the cluster, and from the entry of this host.
+    ///
+    /// - Parameter role: the role of the entry, or the one that it waits for.
+    package func ignoredLines(
+        of name: String,
+        role: String,
+        priority: Int,
+        label: (String) -> String?,
+        settings: SettingsChange
+    ) -> [IgnoredLine] {
+        var lines: [IgnoredLine?] = []
+        if self.role.rawValue != role {
+            lines.append(ignored(.role, "role=\(role)", "\(name) role=\(self.role.rawValue)"))
+        }
+        if self.priority != priority {
+            lines.append(
+                ignored(.priority, "priority=\(priority)", "\(name) priority=\(self.priority)")
+            )
+        }
+        return lines.compactMap { $0 } + ignoredLabels(of: name, agreed: label)
+            + ignoredLines(beside: settings)
+    }
+
+    private func ignoredLines(beside agreed: SettingsChange) -> [IgnoredLine] {
+        func milliseconds(_ span: Span) -> UInt32 { UInt32(clamping: span.wholeMilliseconds) }
+        let own: [(key: ConfigurationKey, setting: Setting, value: UInt32)] = [
+            (.lease, .lease, milliseconds(lease)),
+            (.heartbeat, .heartbeat, milliseconds(heartbeat)),
+            (.admission, .admission, admission.number),
+            (.autoReplace, .autoReplace, autoReplace ? 1 : 0),
+            (.maxVoters, .maxVoters, UInt32(maxVoters)),
+            (.preemptAfter, .preemptAfter, milliseconds(preemptAfter)),
+        ]
+        let differing = own.filter { places[$0.key] != nil && agreed[$0.setting] != $0.value }
+        // One of these two may be refused without the other.
+        let pair = differing.filter { $0.key == .lease || $0.key == .heartbeat }
+        return differing.compactMap { line in
+            let together = pair.contains { $0.key == line.key } ? pair : [line]
+            let arguments = together.map { $0.setting.assignment($0.value) }.joined(separator: " ")
+            return agreed[line.setting].flatMap {
+                ignored(line.key, line.setting.assignment($0), arguments)
+            }
+        }
+    }
+
+    /// The entry may have more labels than the file.
+    private func ignoredLabels(of name: String, agreed: (String) -> String?) -> [IgnoredLine] {
+        labels.filter { agreed($0.key) != $0.value }.map { label in
+            let text = "\(label.key)=\(label.value)"
+            let theirs = agreed(label.key).map { "\(label.key)=\($0)" } ?? "no such label"
+            return IgnoredLine(
+                key: .label,
+                sentence: "Label= has \(text), but the cluster has \(theirs)",
+                arguments: "\(name) label=\(text)"
+            )
+        }
+    }
+
+    private func ignored(_ key: ConfigurationKey, _ agreed: String, _ arguments: String)
+        -> IgnoredLine?
+    {
+        places[key].map { place in
+            let sentence = "\(place): \(key.name)= has no effect, because the cluster has \(agreed)"
+            return IgnoredLine(key: key, sentence: sentence, arguments: arguments)
+        }
+    }
+}

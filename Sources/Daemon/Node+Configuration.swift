@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Config
+internal import Control
+internal import Election
+internal import Linux
+
+extension Node {
+    /// Names the lines of the file that have no effect, once after each start and reload. It waits for
+    /// a leader, because the decree on disk may be old.
+    func reportIgnoredLines() {
+        guard let file = settings.uncheckedFile, reporter.publisher.published.standing != .unsure
+        else { return }
+        let status = status(at: .now())
+        guard let own = status.members.first(where: { $0.name == name }) else { return }
+        settings.uncheckedFile = nil
+        let lines = file.ignoredLines(
+            of: own.name,
+            role: (own.waitsFor ?? own.role).rawValue,
+            priority: own.priority,
+            label: { own.labels[$0] },
+            settings: status.settings?.values ?? [:]
+        )
+        for line in lines { warn("\(line.sentence); \(line.step)") }
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Control
+import ElectClient
+import ElectTypes
+
+struct SettingsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "settings",
+        abstract: "Print the settings that the cluster has agreed on.",
+        discussion: "Each line is an argument of 'electctl set'."
+    )
+
+    @OptionGroup var socket: SocketOption
+    @Flag(help: "Print the settings as JSON, the same as in status.json.") var json = false
+
+    func run() throws {
+        var electd = try socket.connect()
+        let status: Status
+        do { status = try electd.status() } catch { throw Failure(error) }
+        guard let settings = status.settings else {
+            if status.clusterID.isEmpty { throw Failure(.unknown, status.text) }
+            throw Failure.olderDaemon(cannot: "read the settings")
+        }
+        if json { return standardOutput(settings.json) }
+        standardOutput(
+            lines: Setting.allCases.compactMap { settings.values[$0].map($0.assignment) }
+        )
+    }
+}
