@@ -46,6 +46,7 @@ package enum Fault: Int, CaseIterable, Sendable {
     case fullRun
     case check
     case ripple
+    case control
 
     /// All faults except copied disks and older images, which the protocol does not survive (R23,
     /// copies and old images), and replayed datagrams, which only real sessions reject. Readiness and
@@ -56,7 +57,9 @@ package enum Fault: Int, CaseIterable, Sendable {
     }
 
     /// Only the profile `jobs` has these, and `ripple`.
-    static let ofJobs: [Fault] = [.helper, .halfAction, .unit, .systemd, .fullRun, .check]
+    static let ofJobs: [Fault] = [
+        .helper, .halfAction, .unit, .systemd, .fullRun, .check, .control,
+    ]
 
     var sentence: String {
         switch self {
@@ -100,6 +103,7 @@ package enum Fault: Int, CaseIterable, Sendable {
         case .systemd: "systemd falls silent"
         case .fullRun: "/run fills up"
         case .check: "checks fail"
+        case .control: "operators switch the job off, and pause elections for a day"
         case .ripple: "the leader is disturbed for less than the promised silence"
         }
     }

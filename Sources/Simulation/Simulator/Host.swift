@@ -131,6 +131,8 @@ final class Process {
 
     var handsOver: Bool { inspect { $0.handsOver } }
 
+    var runsJobs: Bool { inspect { $0.runsJobs } }
+
     var deadline: Instant? { inspect { $0.deadline } }
 
     func answer(at now: Instant) -> Answer { inspect { $0.answer(at: now) } }

@@ -11,7 +11,7 @@ extension Fault {
         case .cut, .crash, .power, .pause, .drift, .blackout, .rot, .wipe, .transfer, .stop,
             .membership, .clone, .rollback, .move, .recovery, .upgrade, .readiness, .helper, .unit,
             .systemd, .fullRun, .check, .ripple, .turnover,
-            .upkeep:
+            .upkeep, .control:
             true
         case .loss, .duplication, .delay, .damage, .halfStep, .halfPause, .slowSync, .failedSync,
             .hangingSync, .tornWrite, .lateTimer, .hint, .replay, .overtake, .midRound, .halfAction:
@@ -70,6 +70,7 @@ extension World {
         case .upkeep: maintain()
         case .helper, .unit, .systemd, .fullRun, .check: strikeJob(fault, on: host)
         case .ripple: ripple()
+        case .control: takeControl()
         default: break
         }
     }

@@ -23,6 +23,7 @@ extension World {
             if process.isPaused { wake(host, process.run) }
             freeDisk(of: host)
         }
+        if plan.has(.control) { return queue.plan(.control(.look), at: now + bound) }
         if plan.profile == .jobs { return expectJob() }
         queue.plan(.deadline, at: now + bound)
         observe()

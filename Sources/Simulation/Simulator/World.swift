@@ -92,6 +92,7 @@ struct World {
         case look
         case job(Part, host: Int)
         case watchJob
+        case control(ControlStep)
         case request(ClientRequest)
         case fault(Fault)
         case mend(Int)
@@ -215,6 +216,7 @@ struct World {
         case .look: look()
         case .job(let part, let host): turn(of: part, on: host)
         case .watchJob: watchJob()
+        case .control(let step): giveBackControl(step)
         case .request(let request): arrive(request)
         case .fault(let fault): if calmSince == nil { strike(fault) }
         case .mend(let at): mend(mendings[at])

@@ -57,6 +57,7 @@ extension World {
             (facts.handsOver, facts.hasUnits) = (process.handsOver, machine.files.listed != nil)
             facts.hasFailedDemotion = machine.files.hasObjected
             facts.hasGuardStopped = machine.hasEndedFile
+            facts.isOff = !process.runsJobs
             let effects = process.jobs.step(facts, at: local(host))
             if effects.isEmpty { return rest(.daemon, on: host, until: process.jobs.deadline) }
             for effect in effects where hosts[host].process === process {
@@ -137,6 +138,7 @@ extension World {
         case .run(let until):
             if !machine.isCommandRunning {
                 guard machine.block == nil else { return endProgram(host) }
+                jobsStayOff(host)
                 machine.isCommandRunning = true
                 jobStarts(host)
             }

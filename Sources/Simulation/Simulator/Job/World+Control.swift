@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The fault `control`: an operator switches the job off, or pauses elections for a day. After the
+// last fault the operator gives control back, and the job must run again:
+//
+//      paused? ── resume ──▶ a leader, in time      off? ── the job ends ── jobs=on ──▶ `expectJob`
+
+import ElectTypes
+import Election
+import Paxos
+
+enum ControlStep {
+    case look
+    case awaitLeader(until: Moment)
+    case awaitEnd(until: Moment)
+}
+
+extension World {
+    mutating func takeControl() {
+        switch faultDice.below(6) {
+        case 0, 1: order(.settings([.jobs: 0]))
+        case 2: order(.settings([.jobs: 1]))
+        case 3, 4: order(.pause(milliseconds: Settings.longestMilliseconds))
+        default: order(.resume)
+        }
+    }
+
+    /// Called when a host decides to start the job.
+    mutating func jobsStayOff(_ host: Int) {
+        guard let decree = hosts[host].page.decree, !decree.state.settings.runsJobs else { return }
+        violate("jobsStayOff", "\(hosts[host].node) starts the job by slot \(decree.slot)")
+    }
+
+    mutating func giveBackControl(_ step: ControlStep) {
+        let soon = now + plan.lease / 4
+        switch step {
+        case .look: lookAtControl()
+        case .awaitLeader where leader != nil: queue.plan(.control(.look), at: now + bound)
+        case .awaitLeader(let end) where now < end: queue.plan(.control(step), at: soon)
+        case .awaitLeader: violate("resumeBringsLeader", "no host leads; " + activities)
+        case .awaitEnd(let end):
+            guard let host = hosts.indices.first(where: { runsJob($0) }) else {
+                order(.settings([.jobs: 1]), on: leader)
+                return queue.plan(.control(.look), at: now + bound)
+            }
+            if now < end { return queue.plan(.control(step), at: soon) }
+            violate("jobsStayOff", "\(hosts[host].node) still runs the job")
+        }
+    }
+
+    private mutating func lookAtControl() {
+        guard let state = history.newest?.state, isElectable,
+            state.pause != nil || !state.settings.runsJobs
+        else {
+            calmSince = now
+            return expectJob()
+        }
+        if now > plan.safety + 1200 * Self.second {
+            return violate(
+                "jobRunsAgain",
+                "the commands of the operator have no effect; " + activities
+            )
+        }
+        if state.pause != nil { return resume(after: state) }
+        // A part of a host may still be away, and a unit may hang.
+        let time = 20 * Self.second + setup.holdLimit.nanoseconds + Self.unitTimeout * 2
+        giveBackControl(.awaitEnd(until: now + time))
+    }
+
+    /// If the others are a majority, the leader dies first.
+    private mutating func resume(after state: ClusterState) {
+        if let leader {
+            hosts[leader].staysDown = true
+            if isElectable { crash(leader, power: true) } else { hosts[leader].staysDown = false }
+        }
+        let able = hosts.indices.filter {
+            !hosts[$0].staysDown && state.member(hosts[$0].node)?.mayLead == true
+        }
+        order(.resume, on: faultDice.choose(able))
+        queue.plan(.control(.awaitLeader(until: now + bound)), at: now + plan.lease / 4)
+    }
+}
