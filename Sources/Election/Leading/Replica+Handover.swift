@@ -109,8 +109,9 @@ extension Replica {
         after decided: Decree,
         at now: Instant
     ) -> Bool {
+        let withJob = successorWithJob(by: decided, at: now)
         let best =
-            successorWithJob(by: decided, at: now)
+            withJob
             ?? (isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now))
         let wanted = pauseEnd(at: now) == nil ? best : nil
         guard let better = maintenance.handOver(to: wanted, isHeld: leader.isHeld) else {
@@ -118,7 +119,8 @@ extension Replica {
         }
         withPeer(better) { $0.nominated() }
         (state.leader, state.epoch, state.cause) = (better, state.epoch + 1, .transfer)
-        state.reason = isReady ? "priority" : "unready" + (unreadyReason.map { ": \($0)" } ?? "")
+        let unready = "unready" + (unreadyReason.map { ": \($0)" } ?? "")
+        state.reason = withJob != nil ? "no job" : isReady ? "priority" : unready
         return true
     }
 

@@ -91,7 +91,8 @@ extension Replica {
     mutating func beginJob(at now: Instant) {
         job.state?.since = now
         guard let state = learner.decided?.state else { return }
-        let isChosenByOperator = state.cause == .transfer && !state.askedBy.isEmpty
+        let isChosenByOperator =
+            state.cause == .transfer && !state.askedBy.isEmpty && state.reason == nil
         if isChosenByOperator { job.settledEpoch = state.epoch }
     }
 
