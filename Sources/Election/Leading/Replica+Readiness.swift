@@ -39,8 +39,9 @@ extension Replica {
     /// The hosts that have answered this leader, and can take over now.
     func liveSuccessors(by decided: Decree, at now: Instant) -> [Peer] {
         Succession.successors(of: decided).compactMap { peer($0) }.filter { peer in
-            peer.heartbeatHistory.answeredAt != nil
-                && health(of: peer, slot: decided.slot, at: now).isLive
+            let health = health(of: peer, slot: decided.slot, at: now)
+            return peer.heartbeatHistory.answeredAt != nil && health.isLive
+                && health.understands(settings)
         }
     }
 

@@ -25,6 +25,12 @@ struct HostHealth: Hashable, Sendable {
     var hasUnits: Bool?
     var lacksJob = false
 
+    /// Whether its release is known to be older than `jobs=off`.
+    var isOlder: Bool { versions != nil && hasUnits == nil }
+
+    /// Whether it could lead by these settings (R11).
+    func understands(_ settings: Settings) -> Bool { settings.runsJobs || !isOlder }
+
     /// The place of such a host in the choice of a leader, from 0.
     static func choice(isReady: Bool, lacksJob: Bool) -> Int {
         (lacksJob ? 2 : 0) + (isReady ? 0 : 1)
@@ -55,6 +61,14 @@ struct Refused: Error, Hashable {
     }
 }
 
+extension Refused {
+    init(olderHost host: NodeID) {
+        self = Refused(
+            "\(host) has an older release, which cannot lead with jobs=off; upgrade or drain it"
+        )
+    }
+}
+
 struct ChangeRules {
     let leader: NodeID
     let decided: Decree
@@ -74,6 +88,7 @@ struct ChangeRules {
     /// The first of these hosts that can take over. The job counts first, then readiness.
     private func best(of nodes: [NodeID]) -> NodeID? {
         let able = nodes.filter { health(of: $0).isLive }
+            .filter { health(of: $0).understands(decided.state.settings) }
         return able.min { health(of: $0).choice < health(of: $1).choice }
     }
 
@@ -107,6 +122,7 @@ struct ChangeRules {
         if let objection = state.objection { throw Refused(objection) }
         guard fits(state) else { throw Refused("the decree would be too long; use fewer labels") }
         try demandVersion(of: state)
+        try demandRelease(for: state)
         try demandQuorum(for: state, force: force)
         if !force { try demandSuccessor(for: state) }
         return state
@@ -360,6 +376,16 @@ struct ChangeRules {
                 )
             }
         }
+    }
+
+    /// A host of an older release cannot lead while the job is off, and so could not switch it on.
+    private func demandRelease(for state: ClusterState) throws(Refused) {
+        let isNew = state.settings.runsJobs != decided.state.settings.runsJobs
+        let leaders = state.members.filter { isNew ? $0.mayLead : $0.id == state.leader }
+        let older = leaders.first {
+            $0.id != leader && !health(of: $0.id).understands(state.settings)
+        }
+        if let older { throw Refused(olderHost: older.id) }
     }
 
     /// Voters without a live majority could choose no further decree (hazard 7). Without `force`,

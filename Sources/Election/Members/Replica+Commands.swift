@@ -39,6 +39,12 @@ extension Replica {
         let leader = isHalted ? nil : heardLeader(at: now)?.leader
         do throws(Refused) {
             if let objection = request.command.objection { throw Refused(objection) }
+            // Such a leader could not read the command, and would never reply.
+            if case .settings(let change) = request.command, change[.jobs] != nil, let leader,
+                peer(leader)?.hasUnits == nil
+            {
+                throw Refused(olderHost: leader)
+            }
             if request.command == .resume, try resume(by: request.id, under: leader, at: now) {
                 return queue.doubt(request, of: me, until: now + forwardPatience)
             }
