@@ -22,6 +22,9 @@ struct Maintenance: Hashable, Sendable {
     /// When a hand-over without a command was last called off. The next one must wait, or the
     /// programs of this host would be stopped and started again and again.
     private(set) var calledOffAt: Instant?
+    /// How long an unready leader waits then. It doubles each time, because the service is down
+    /// meanwhile, and a stop command that has failed once often succeeds at the next attempt.
+    private(set) var reliefPause = Span.zero
     private(set) var joiners: [Joiner] = []
     private(set) var applicants: [Applicant] = []
     /// When the heartbeats were sent that may still be answered, the newest last.
@@ -94,7 +97,9 @@ struct Maintenance: Hashable, Sendable {
     }
 
     mutating func callOff(at now: Instant) {
-        if waitsForHolders { (waitsForHolders, calledOffAt) = (false, now) }
+        guard waitsForHolders else { return }
+        (waitsForHolders, calledOffAt) = (false, now)
+        reliefPause = min(max(reliefPause * 2, .seconds(2)), .seconds(60))
     }
 
     /// Notes a request to join. A host with a new name is admitted at once, as an observer.

@@ -8,8 +8,6 @@ public import Paxos
 //     member ── ack: not ready ──▶ leader ── heartbeat: these are not ready ──▶ all members
 
 extension Replica {
-    /// The time from a hand-over that was called off to the next attempt of an unready leader.
-    private static var reliefPause: Span { .milliseconds(60_000) }
     /// For this time a former leader is the last choice of an unready one.
     private static var formerLeaderTime: Span { .milliseconds(600_000) }
 
@@ -60,7 +58,7 @@ extension Replica {
 
     /// The host to which this unready leader hands over; nil if it stays the leader for now.
     func relief(by decided: Decree, at now: Instant) -> NodeID? {
-        if let last = maintenance.calledOffAt, now - last < Self.reliefPause { return nil }
+        if let last = maintenance.calledOffAt, now - last < maintenance.reliefPause { return nil }
         let ready = readySuccessors(by: decided, at: now).filter { mayNominate($0, at: now) }
         // Some failures show only while a host leads. Two such hosts must not take turns forever.
         func rest(_ peer: Peer) -> Span {
