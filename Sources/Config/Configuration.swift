@@ -52,7 +52,10 @@ public struct Configuration: Hashable, Sendable {
     /// At most a minute. It has no effect if it is no longer than the lease.
     public var restartGrace = Span.seconds(3)
     /// At most an hour.
-    public var holdLimit = Span.seconds(90)
+    public var holdLimit = defaultHoldLimit
+    /// Longer than systemd's default `TimeoutStopSec=` of 90 s after the wait for a promotion, so a
+    /// unit that hangs is killed before the hand-over is called off.
+    public static let defaultHoldLimit = Span.seconds(120)
     public var ready = ReadySettings()
     /// An absolute path.
     public var stateDirectory = "/var/lib/electd"

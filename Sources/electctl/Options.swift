@@ -114,7 +114,7 @@ struct PatienceOption: ParsableArguments {
         let own = (try? Configuration(readingFrom: nil)).flatMap {
             $0.isForeign(socket: socket) ? nil : $0
         }
-        return Duration((own?.holdLimit ?? .seconds(90)) + .seconds(10))
+        return Duration((own?.holdLimit ?? Configuration.defaultHoldLimit) + .seconds(10))
     }
 }
 
