@@ -107,6 +107,19 @@ def three_commands_make_a_cluster():
         assert run(first, "join", token).stderr.endswith("n1 is a voter of prod: 1 of 3 hosts may fail\n")
 
 
+def new_hosts_move_a_failing_job():
+    """create and join write MoveAfter= and say so, unless the host has that key or is already set up"""
+    with new_hosts() as (first, second, third):
+        created = run(first, "create prod")
+        third.configuration.write_text("[Switch]\nMoveAfter=0\n")
+        for host, done in ((first, created), (second, run(second, "join", created.stdout))):
+            assert "MoveAfter=30s" in done.stderr and "MoveAfter=30s" in host.configuration.read_text(), done
+        second.configuration.write_text(second.configuration.read_text().replace("MoveAfter=30s", ""))
+        for host in (second, third):
+            assert "MoveAfter" not in run(host, "join", created.stdout).stderr
+            assert not any(b"MoveAfter=30s" in text for text, *_ in files(host).values())
+
+
 def a_passing_observer_comes_and_goes():
     """a passing observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
     with new_hosts() as (first, second, _):
@@ -261,6 +274,7 @@ def join_is_killed_at_every_step():
 
 CASES = [
     three_commands_make_a_cluster,
+    new_hosts_move_a_failing_job,
     a_passing_observer_comes_and_goes,
     nothing_is_overwritten,
     a_floating_address_is_not_the_hosts,

@@ -16,6 +16,8 @@ extension HostSetup {
     func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
         if hasService {
             try systemctl("enable")
+            // The companion reads its section only when it starts.
+            if state?.member == nil { try systemctl("try-restart", "electd-switch.service") }
             // A daemon that has not found its cluster may still have the key of an earlier attempt.
             try systemctl(state?.member == nil ? "restart" : "start")
         } else if status() == nil {
@@ -50,8 +52,8 @@ extension HostSetup {
 
     private var hasService: Bool { options.file.belongsToService }
 
-    private func systemctl(_ verb: String) throws(Failure) {
-        let words = ["systemctl", "--quiet", verb, "electd.service"]
+    private func systemctl(_ verb: String, _ unit: String = "electd.service") throws(Failure) {
+        let words = ["systemctl", "--quiet", verb, unit]
         let child: Int32
         do {
             var launch = Launch(words)
@@ -64,7 +66,7 @@ extension HostSetup {
         if result == 0 { return }
         throw Failure(
             .failure,
-            "cannot \(verb) electd.service; correct that, and repeat this command"
+            "cannot \(verb) \(unit); correct that, and repeat this command"
         )
     }
 

@@ -129,6 +129,14 @@ struct HostSetup: ~Copyable {
         )
     }
 
+    /// Lets a failing job leave a new host. The default stays off, because an upgrade must not begin
+    /// to move databases.
+    mutating func wantToMove() {
+        guard keys == nil, usesFiles, configuration.places[.moveAfter] == nil else { return }
+        additions.append((.moveAfter, "30s"))
+        standardError("with MoveAfter=30s, a job that keeps failing here moves to another host")
+    }
+
     /// Adds a setting unless the configuration has it. Another value there is refused.
     mutating func want(_ key: ConfigurationKey, _ value: String, has: String) throws(Failure) {
         guard let place = configuration.places[key] else { return additions.append((key, value)) }

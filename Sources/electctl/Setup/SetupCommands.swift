@@ -53,6 +53,7 @@ struct CreateCommand: ParsableCommand {
     func run() throws {
         var host = try HostSetup.begin(cluster, options)
         if host.state?.cluster == nil { try prepare(&host) }
+        host.wantToMove()
         // The key comes last, so a key without state is never left by an interrupted run.
         try host.write(keys: [.make()])
         let outcome = try host.startAndWait()
@@ -158,6 +159,7 @@ struct JoinCommand: ParsableCommand {
                 host.additions.append((.address, near.text))
             }
         }
+        host.wantToMove()
         try host.write(keys: token.keys)
         standardError(try host.startAndWait(asking: token.addresses))
     }
