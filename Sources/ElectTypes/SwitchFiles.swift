@@ -4,6 +4,10 @@
 package enum SwitchFile: String, Sendable {
     /// The gates: units of the leader, or of a follower, may start while the file exists.
     case permitted, following
+    /// The next `permitted`, while the companion checks the lease once more.
+    case opening
+    /// What the companion has seen of each unit since the gate opened.
+    case notes
     case leaderEnvironment = "leader.env"
     case followerEnvironment = "follower.env"
     /// The units that may still run. A hand-over waits while this file exists.

@@ -116,7 +116,9 @@ extension UnitReport {
     /// The unit that has not ended. One that is still active only waits for its turn.
     fileprivate var awaited: String? {
         let lines = all(.stopping)
-        return (lines.first { $0.detail != "is active" } ?? lines.first)?.unit
+        return
+            (lines.first { !["is active", Observation.waiting].contains($0.detail) } ?? lines.first)?
+            .unit
     }
 
     fileprivate var failures: (since: Instant, movesAt: Instant?)? {

@@ -49,7 +49,10 @@ public enum BusValue: Equatable, Sendable {
 }
 
 public enum UnitEvent: Equatable, Sendable {
-    case changed(unit: String)
+    /// `state` is nil unless the event has the `ActiveState`. `job` is 0 without one.
+    case changed(unit: String, state: String?, job: UInt64)
+    /// A job has succeeded. The last `changed` of its unit has the state in which it has left it.
+    case jobDone(UInt64, unit: String)
     case jobQueued(unit: String)
     /// The service manager begins or ends a reload.
     case reload
@@ -107,6 +110,11 @@ public enum UnitEvent: Equatable, Sendable {
 
     /// Cancels a job that stops the unit.
     public func start(_ unit: String) throws(BusError) { try send("StartUnit", [unit, "replace"]) }
+
+    /// Does nothing unless the unit is active.
+    public func restart(_ unit: String) throws(BusError) {
+        try send("TryRestartUnit", [unit, "replace"])
+    }
 
     /// Cancels a job that starts the unit.
     ///
@@ -187,8 +195,15 @@ public enum UnitEvent: Equatable, Sendable {
                 _ = (message.read(), message.read())
                 return .jobQueued(unit: message.read()?.text ?? "")
             case "PropertiesChanged":
-                if let unit = message.object(below: "\(Self.path)/unit") {
-                    return .changed(unit: unit)
+                guard let unit = message.object(below: "\(Self.path)/unit") else { continue }
+                let isOfUnit = message.read()?.text == "\(Self.service).Unit"
+                let values = isOfUnit ? message.readDictionary(keys: ["ActiveState", "Job"]) : [:]
+                let job = values["Job"]?[0].number ?? 0
+                return .changed(unit: unit, state: values["ActiveState"]?.text, job: job)
+            case "JobRemoved":
+                let values = BusValue.list((0..<4).compactMap { _ in message.read() })
+                if values[3].text == "done" {
+                    return .jobDone(values[0].number, unit: values[2].text)
                 }
             default: break
             }

@@ -67,13 +67,13 @@ struct Companion: ~Copyable {
             try observe()
             let actions = supervisor.step(seen, at: .now())
             for action in actions { try perform(action) }
+            readiness.update(seen, isSystemdSilent: units.isMissed, at: .now())
             if seen.isCurrent, actions.isEmpty || actions.contains(.exit) { try publish() }
             if actions.contains(.exit) {
                 // Requests that the service manager has not read are lost with the connection.
                 _ = units.update(files.state)
                 return
             }
-            readiness.update(seen, isSystemdSilent: units.isMissed, at: .now())
             if seen.isEnding { notifier.say("EXTEND_TIMEOUT_USEC=10000000") }
             notifier.finishTurn()
             if actions.isEmpty { wait() }
@@ -93,7 +93,8 @@ struct Companion: ~Copyable {
             say(4, "cannot read the state of the units: \(error)")
         }
         readHold()
-        seen.handsOver = unsafe access("\(runtime)/\(HandOver.file)", F_OK) == 0
+        let handOver = contents(of: "\(runtime)/\(HandOver.file)")
+        (seen.handsOver, seen.isFinal) = (handOver != nil, handOver == HandOver.final.rawValue)
         seen.mayRun = unsafe access("\(runtime)/\(SetReady.blockedFile)", F_OK) != 0
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
         seen.lease = lease.times()
@@ -147,9 +148,12 @@ struct Companion: ~Copyable {
         case .list(let names?): try files.write(.units, lines: names)
         case .list(nil): try files.remove(.units)
         case .setEnvironment(let side, let text): try files.write(side.environment, text)
-        case .open(let side, let epoch): try files.open(side, epoch: epoch)
-        case .close(let side): try files.remove(side.gate)
+        case .prepare(let epoch): try files.prepare(epoch: epoch)
+        case .open(let side): try files.open(side)
+        case .close(let side): try files.close(side)
+        case .note(let notes): try files.write(notes)
         case .start(let unit): units.start(unit)
+        case .restart(let unit): units.restart(unit)
         case .stop(let unit, let alone): units.stop(unit, alone: alone)
         case .terminate(let unit): ControlGroups(of: [unit]).terminate()
         case .kill(let names):
@@ -173,7 +177,8 @@ struct Companion: ~Copyable {
 
     private mutating func publish() throws(SystemError) {
         stuck.update(seen, at: .now())
-        let new = UnitReport(seen.targetLine + seen.states + stuck.lines + limits)
+        let states = seen.targetLine + seen.states
+        let new = UnitReport(states + stuck.lines + readiness.failures.lines + limits)
         if new != report {
             report = new
             try files.write(.report, new.text)

@@ -71,7 +71,7 @@ struct Guard: ~Copyable {
     private mutating func perform(_ actions: [GuardRules.Action]) throws(SystemError) {
         for action in actions {
             switch action {
-            case .close: try files.remove(.permitted)
+            case .close: try files.close(.leader)
             case .readFiles: try perform(rules.end(files.state))
             case .kill(let units, let due): kill(units, due: due)
             case .removeAddresses(let units):
@@ -98,7 +98,7 @@ struct Guard: ~Copyable {
     private func stop(_ units: [String]) -> [UnitState]? {
         guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return nil }
         let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital, .link).isEmpty
-        // This process may be late. A stop behind an open gate would count as an administrator's.
+        // This process may be late, and the gate open again.
         guard !files.has(.permitted) else { return nil }
         for unit in units { try? bus.stop(unit, alone: reachesVital) }
         // Requests that the service manager has not read are lost with the connection.

@@ -26,7 +26,46 @@ struct SupervisorTests {
 
     private func step(_ seen: Observation) -> [Supervisor.Action] {
         var supervisor = Supervisor(holdLimit: .seconds(90))
-        return supervisor.step(seen, at: .zero)
+        return supervisor.step(seen, at: .zero).withoutNotes
+    }
+
+    @Test("the gate opens only if the lease is still there after it was prepared")
+    func opening() {
+        var seen = leading(["a.service": UnitFacts()])
+        (seen.files, seen.units, seen.environments) = (SwitchState(), [:], [.leader: ""])
+        #expect(step(seen).last == .prepare(epoch: 7))
+        seen.files.opening = Grant(epoch: 7, since: 1)
+        #expect(step(seen).prefix(2) == [.open(.leader), .start(target)])
+        seen.lease?.epoch = 8
+        #expect(step(seen) == [.close(.leader)])
+        seen.lease = nil
+        #expect(step(seen) == [.close(.leader)])
+    }
+
+    @Test("a companion that starts during a hand-over kills when electd would have told it to")
+    func lateCompanionKills() {
+        var seen = leading(["a.service": UnitFacts()])
+        (seen.hold, seen.handsOver, seen.files.grants) = (.none, true, [:])
+        func firstKill(limit: Int) -> Int? {
+            var supervisor = Supervisor(holdLimit: .seconds(limit))
+            return (0..<9).first {
+                supervisor.step(seen, at: second($0)).contains(.kill([target, "a.service"]))
+            }
+        }
+        #expect(firstKill(limit: 0) == 0)
+        #expect(firstKill(limit: 3) == nil)
+        seen.isFinal = true
+        #expect(firstKill(limit: 3) == 3)
+    }
+
+    @Test("the list begins with the unit that delays a hand-over, not with one that waits for it")
+    func culprit() {
+        var seen = leading(["a.service": UnitFacts(), "b.service": UnitFacts()])
+        (seen.hold, seen.files.grants, seen.units[target]) = (.letGo, [:], nil)
+        seen.units["a.service"]?.job = "stop"
+        seen.units["b.service"] = UnitState(active: "deactivating", job: "stop")
+        #expect(step(seen) == [.list(["b.service", "a.service"])])
+        #expect(seen.states.map(\.detail) == ["stops after another unit", "is deactivating"])
     }
 
     @Test("a companion that starts during a hand-over stops the units without being asked")
@@ -117,11 +156,11 @@ struct SupervisorTests {
     @Test("a unit that was stopped before it joined starts once, but a finished task does not")
     func joined() {
         var supervisor = Supervisor(holdLimit: .seconds(90))
-        #expect(supervisor.step(leading([:]), at: .zero) == [])
+        #expect(supervisor.step(leading([:]), at: .zero).withoutNotes == [])
         var seen = leading(["a.service": UnitFacts(), "task.service": UnitFacts(isOneshot: true)])
         for unit in seen.set.leader.units { seen.units[unit]?.active = "inactive" }
-        #expect(supervisor.step(seen, at: second(1)) == [.start("a.service")])
-        #expect(supervisor.step(seen, at: second(9)) == [])
+        #expect(supervisor.step(seen, at: second(1)).withoutNotes == [.start("a.service")])
+        #expect(supervisor.step(seen, at: second(9)).withoutNotes == [])
     }
 
     @Test("a follower stops a stray unit, unless it ran before an upgrade")
@@ -144,4 +183,8 @@ struct SupervisorTests {
         seen.set = UnitSet(["a.service": UnitFacts(neededBy: ["multi-user.target"])])
         #expect(step(seen) == [.list([target])])
     }
+}
+
+extension [Supervisor.Action] {
+    fileprivate var withoutNotes: Self { filter { if case .note = $0 { false } else { true } } }
 }

@@ -29,6 +29,34 @@ import Testing
         #expect(unready { _ in UnitState(active: "failed") } == Array(3..<33))
     }
 
+    @Test("a job that fails whenever this host leads returns ever more rarely, but every hour")
+    func relapses() {
+        var failures = UnitFailures(moveAfter: .seconds(30))
+        var seen = Observation()
+        seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
+        (seen.isCurrent, seen.units["job.service"]) = (true, UnitState(active: "failed"))
+        var pauses = [0]
+        for time in stride(from: 0, to: 12_500, by: 30) {
+            let isReady = failures.step(seen, at: .zero + .seconds(time)) == nil
+            if !isReady { pauses[pauses.count - 1] += 30 }
+            if isReady, pauses.last != 0 { pauses.append(0) }
+            seen.files.grants[.leader] = isReady ? Grant(epoch: 1, since: 0) : nil
+        }
+        #expect(pauses.prefix(6) == [300, 600, 1_200, 2_400, 3_600, 3_600])
+    }
+
+    @Test("the report says since when a unit fails, and when the job moves", arguments: [0, 3])
+    func line(moveAfter: Int) {
+        var failures = UnitFailures(moveAfter: .seconds(moveAfter))
+        var seen = Observation()
+        seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
+        (seen.isCurrent, seen.units["job.service"]) = (true, UnitState(active: "failed"))
+        seen.files.grants[.leader] = Grant(epoch: 1, since: 0)
+        for time in 1...2 { #expect(failures.step(seen, at: .zero + .seconds(time)) == nil) }
+        let moves = moveAfter == 0 ? "0" : "4000000000"
+        #expect(failures.lines == [.init(.failing, "job.service", "1000000000 \(moves)")])
+    }
+
     @Test("restarts count even if the unit is always seen running, unless they are rare")
     func restarts() {
         #expect(unready { UnitState(active: "active", restarts: UInt64($0 / 8)) }.first == 16)

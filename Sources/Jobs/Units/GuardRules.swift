@@ -6,7 +6,7 @@ package import ElectTypes
 /// it works even if the daemon, the companion and the service manager hang.
 package struct GuardRules {
     package enum Action: Equatable {
-        /// Removes `permitted`.
+        /// Removes `opening`, and then `permitted`.
         case close
         /// Reads all files, and continues with the actions of `end`.
         case readFiles
@@ -76,7 +76,9 @@ package struct GuardRules {
         ]
         if !files.promoted.isEmpty { actions.append(.fence) }
         if !hasStopped { actions.append(.stop(units)) }
-        return actions
+        // If the guard is late, the gate may be open again, and the companion would take its stop for
+        // an administrator's. After this it opens the gate once more, and starts what is down.
+        return actions + [.close]
     }
 
     package mutating func noteStop() { hasStopped = true }

@@ -3,7 +3,25 @@
 package import ElectTypes
 
 /// The state of a unit: what systemd says, and what the kernel says.
+@dynamicMemberLookup
 package struct UnitState: Equatable {
+    package struct Details: Equatable {
+        /// When systemd last tried to start it, and when it last ceased to be active. Both are on
+        /// the clock of `Grant.since`.
+        package var triedAt: UInt64 = 0
+        package var leftAt: UInt64 = 0
+        package var result = "success"
+        package var restarts: UInt64 = 0
+        /// Whether only its stop command has failed, as after `pg_ctl stop`: nothing was left to stop.
+        package var hasExitedCleanly = false
+        /// Whether `RestartPreventExitStatus=` names its last exit.
+        package var isRestartPrevented = false
+        /// Whether a service in the state `exited` was `running` before.
+        package var hadProcesses = false
+
+        package init() {}
+    }
+
     package var active: String
     package var sub: String
     /// The type of the queued job, such as `start`; empty without one.
@@ -11,11 +29,10 @@ package struct UnitState: Equatable {
     /// Whether its control group has processes. Only read if systemd expects none.
     package var hasProcesses = false
     package var hasAddress = false
-    /// When systemd last tried to start it, on the clock of `Grant.since`. Like the next two, it is
-    /// only read for a unit that should run.
-    package var triedAt: UInt64 = 0
-    package var result = "success"
-    package var restarts: UInt64 = 0
+    /// Whether the companion has seen a stop job end it. It may have failed while it stopped.
+    package var wasStopped = false
+    /// Only read for a unit that should run, and for its dependencies.
+    package var details = Details()
     /// Only read for a promotion.
     package var lastStart = LastStart()
 
@@ -23,10 +40,17 @@ package struct UnitState: Equatable {
         (self.active, self.sub, self.job) = (active, sub, job)
     }
 
+    package subscript<Value>(dynamicMember path: WritableKeyPath<Details, Value>) -> Value {
+        get { details[keyPath: path] }
+        set { details[keyPath: path] = newValue }
+    }
+
     package var isDown: Bool { active == "inactive" || active == "failed" }
     package var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
     /// systemd 257 waits forever in this state if a dependency of the restart has failed.
     var hasLostRestart: Bool { sub == "auto-restart-queued" && job.isEmpty }
+    /// Its stop waits until the units that are ordered after it have ended.
+    var awaitsStop: Bool { active == "active" && job == "stop" }
     package var runs: Bool { !isDown || hasProcesses || hasAddress }
     package var hasEnded: Bool { !runs && job.isEmpty }
 }
@@ -58,6 +82,8 @@ package struct Grant: Equatable {
 /// The contents of the companion's directory; see `SwitchFile`.
 package struct SwitchState: Equatable {
     package var grants: [Side: Grant] = [:]
+    package var opening: Grant?
+    package var notes: [String: UnitNote] = [:]
     package var environments: [Side: String] = [:]
     package var listed: [String]?
     package var markers: [String: Marker] = [:]
@@ -103,6 +129,8 @@ package struct Observation {
     package var environments: [Side: String] = [:]
     /// Whether the file of a hand-over exists. A hold that begins during one gets no `letGo`.
     package var handsOver = false
+    /// Whether that hand-over is a stop of electd.
+    package var isFinal = false
     /// False stops the units of the leader although this host leads.
     package var mayRun = true
     /// Whether the companion has got SIGTERM.

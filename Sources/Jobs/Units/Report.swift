@@ -6,6 +6,7 @@ package import ElectTypes
 
 extension Observation {
     private static let stopped = "inactive stopped"
+    static let waiting = "stops after another unit"
 
     /// One line for the state of each unit.
     package var states: [UnitReport.Line] {
@@ -25,24 +26,41 @@ extension Observation {
 
     private func line(of unit: String, _ side: Side) -> UnitReport.Line {
         let (state, facts) = (self[unit], set[unit])
-        guard let grant = files.grants[side] else { return line(ofClosed: unit, side) }
+        guard files.grants[side] != nil else { return line(ofClosed: unit, side) }
         guard set[side].expected.contains(unit), facts.load != "masked" else {
             return .init(state.isDown ? .idle : .running, unit)
         }
         if state.awaitsRestart { return .init(.missing, unit, "restarting \(state.result)") }
-        if !state.isDown {
-            let isAtWork = state.active != "activating" || facts.isTask
+        if state.job == "stop" { return .init(.missing, unit, Self.stopped) }
+        if state.active == "deactivating" {
+            // It ends by itself, or for a restart.
+            guard state.job.isEmpty, state.result != "success" else {
+                return .init(.starting, unit)
+            }
+            return .init(.missing, unit, "deactivating \(state.result)")
+        }
+        guard let outage = outage(of: unit, side) else {
+            let isAtWork = !state.isDown && (state.active != "activating" || facts.isTask)
             return .init(isAtWork ? .running : .starting, unit)
         }
-        if !state.job.isEmpty { return .init(.starting, unit) }
-        if facts.load != "loaded" { return .init(.missing, unit, "\(state.active) \(facts.load)") }
-        if state.triedAt < grant.since {
-            return .init(.missing, unit, "\(state.active) not-started")
+        let reason: String
+        switch outage {
+        case _ where facts.load != "loaded": reason = facts.load
+        case .notStarted: reason = "not-started"
+        case .noProcess: reason = "no-process"
+        case .failed where !unit.isService: reason = "start-failed"
+        case .failed: reason = state.result == "success" ? "exited" : state.result
+        case .stopped where facts.isTask: return .init(.idle, unit)
+        case .stopped(let other?) where hasFailed(other, side): reason = "dependency"
+        case .stopped: return .init(.missing, unit, Self.stopped)
         }
-        if state.active == "failed" {
-            return .init(.missing, unit, "failed \(unit.isService ? state.result : "start-failed")")
-        }
-        return facts.isTask ? .init(.idle, unit) : .init(.missing, unit, Self.stopped)
+        return .init(.missing, unit, "\(state.active) \(reason)")
+    }
+
+    /// Whether a dependency has failed that has no line of its own.
+    private func hasFailed(_ unit: String, _ side: Side) -> Bool {
+        !set[side].expected.contains(unit)
+            && (self[unit].active == "failed" || self[unit].awaitsRestart)
     }
 
     private func line(ofClosed unit: String, _ side: Side) -> UnitReport.Line {
@@ -55,6 +73,7 @@ extension Observation {
             var what = state.hasAddress ? "has left its address" : "has a queued job"
             if state.hasProcesses { what = "has left processes" }
             if !state.isDown { what = unit.isMount ? "is still mounted" : "is \(state.active)" }
+            if state.awaitsStop { what = Self.waiting }
             return .init(.stopping, unit, what)
         }
         if state.runs {
@@ -102,7 +121,8 @@ extension UnitSet {
                     if let other = facts.bootTarget {
                         lines.append(.init(.alsoEnabled, unit, "\(other) \(group.target)"))
                     }
-                } else if facts.dropIns.contains(DropIn.memberName(side)) {
+                } else if facts.dropIns.contains(DropIn.memberName(side)), unit == unit.template {
+                    // Any instance that systemd has ever loaded has the lines of its template.
                     lines.append(.init(.notEnabled, unit))
                 }
             }
@@ -118,7 +138,8 @@ extension UnitSet {
         if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
         if let escape = facts.escape { lines.append(.init(.escapes, unit, escape)) }
         if let repetition = facts.repetition { lines.append(.init(.repeats, unit, repetition)) }
-        if facts.isPromotion, fence.isEmpty { lines.append(.init(.unfenced, unit)) }
+        let isUsed = leader.expected.contains(unit) || !facts.triggeredBy.isEmpty
+        if facts.isPromotion, isUsed, fence.isEmpty { lines.append(.init(.unfenced, unit)) }
         if unit.isMount { lines.append(.init(.mount, unit)) }
         return lines
     }

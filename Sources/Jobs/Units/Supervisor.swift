@@ -5,7 +5,7 @@ package import ElectTypes
 // Decides when units start, stop and are killed. It has no clock, no bus and no file: observations
 // and time go in, and actions come out in the order in which they must be done.
 //
-//              list, open               close                  all have ended: no list
+//          list, prepare, open          close                  all have ended: no list
 //      down ───────────────▶ up ─────────────────▶ stopping ───────────────────────────▶ down
 //                             ◀─── called off ────────┘
 //
@@ -14,15 +14,26 @@ package import ElectTypes
 //
 // The lease page is enough to stop the units. To start them, electd must also have said that this
 // companion holds the leadership.
+//
+// The companion can stall at any point, so the leader's gate opens in two steps: it writes `opening`,
+// reads the lease again, and renames the file. At the end of the lease the guard removes the file,
+// and a late rename fails.
 
 package struct Supervisor {
     package enum Action: Equatable {
         /// Writes the units that may still run. With nil there are none, and a hand-over continues.
         case list([String]?)
         case setEnvironment(Side, String)
-        case open(Side, epoch: UInt64)
+        /// Writes `opening`.
+        case prepare(epoch: UInt64)
+        /// For the leader, renames `opening` if that still exists.
+        case open(Side)
+        /// For the leader, removes `opening` first.
         case close(Side)
         case start(String)
+        /// Stops the unit and starts it again, unless it is down.
+        case restart(String)
+        case note([String: UnitNote])
         /// With `alone`, systemd ignores the order and the units that depend on this one.
         case stop(String, alone: Bool)
         case terminate(String)
@@ -62,6 +73,8 @@ package struct Supervisor {
     private var actions: [Action] = []
     private var attempts: [Attempt: Instant] = [:]
     private var terminatedAt: [String: Instant] = [:]
+    /// Since when each unit has waited for the companion to start it again.
+    private var deadSince: [String: Instant] = [:]
     private var stoppingSince: Instant?
     private var endingSince: Instant?
     private var leadingSince: Instant?
@@ -81,6 +94,10 @@ package struct Supervisor {
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
         endingSince = seen.isEnding ? endingSince ?? now : nil
         leadingSince = seen.lease == nil ? nil : leadingSince ?? now
+        if let grant = seen.files.opening {
+            finishOpening(seen, grant, at: now)
+            return actions
+        }
         var seen = seen
         if seen.isCurrent { updateMarkers(&seen) }
         stepFollower(seen, at: now)
@@ -114,20 +131,22 @@ package struct Supervisor {
             seen.set.follower.units.isEmpty
                 || seen.all(.follower).allSatisfy({ !seen[$0].runs || isGivenUp($0, at: now) })
         else { return }
-        let target = seen.set.leader.target
         // List and markers come first, so that the guard and a hand-over know every unit that starts.
         actions += [.list(seen.names(.leader)), .clearDemotion]
         var opened = seen
         opened.files.grants[.leader] = Grant(epoch: lease.epoch, since: 0)
         if seen.files.isFenced { opened.files.markers = [:] }
         updateMarkers(&opened)
-        actions += [
-            .setEnvironment(.leader, environment), .open(.leader, epoch: lease.epoch),
-            .start(target),
-        ]
-        actions += ranBefore.map { .start($0) }
-        actions.append(.log("this host leads under epoch \(lease.epoch): starting \(target)"))
-        (attempts, stoppingSince, ranBefore) = ([.start(.leader): now], nil, [])
+        actions += [.setEnvironment(.leader, environment), .prepare(epoch: lease.epoch)]
+    }
+
+    private mutating func finishOpening(_ seen: Observation, _ grant: Grant, at now: Instant) {
+        guard seen.reasonToStop(grant, at: now) == nil else { return actions = [.close(.leader)] }
+        let target = seen.set.leader.target
+        actions = [.open(.leader)] + ([target] + ranBefore).map { .start($0) }
+        actions.append(.log("this host leads under epoch \(grant.epoch): starting \(target)"))
+        (attempts, deadSince) = ([.start(.leader): now], [:])
+        (stoppingSince, ranBefore) = (nil, [])
     }
 
     /// A busy mount of a follower cannot be killed, and must not keep the job from starting.
@@ -136,11 +155,7 @@ package struct Supervisor {
     }
 
     private mutating func stepWhileUp(_ seen: Observation, _ grant: Grant, at now: Instant) {
-        var reason = seen.reasonToStop(at: now)
-        if seen.lease?.epoch != grant.epoch || seen.files.isFenced {
-            reason = reason ?? "the lease of this host was interrupted"
-        }
-        if let reason {
+        if let reason = seen.reasonToStop(grant, at: now) {
             ranBefore = seen.set.leader.units.filter { !seen[$0].isDown }
             actions.append(.close(.leader))
             var closed = seen
@@ -165,7 +180,10 @@ package struct Supervisor {
         let since = stoppingSince ?? now
         stoppingSince = since
         let all = seen.all(.leader)
-        let left = all.filter { !seen[$0].hasEnded }
+        // electd names the first of the list if the hand-over is called off.
+        let left =
+            all.filter { !seen[$0].hasEnded && !seen[$0].awaitsStop }
+            + all.filter { seen[$0].awaitsStop }
         let promoted = all.filter { seen.files.markers[$0] != nil }
         let mustFence =
             !seen.files.promoted.isEmpty && !seen.files.isFenced && !seen.set.fence.isEmpty
@@ -176,8 +194,11 @@ package struct Supervisor {
             endingSince = endingSince.map { _ in now }
         }
         let overdue = endingSince.map { now - $0 - holdLimit } ?? .zero
+        // A hold that began during the hand-over gets no `lost`, which electd sends at this time.
+        let isLate = holdLimit == .zero || (seen.isFinal && now - since >= holdLimit)
         // Another host may lead now, or will do so without waiting any longer.
-        let isOver = seen.lease == nil || seen.hold == .lost || seen.hasNewEpoch || overdue > .zero
+        let isLost = seen.hold == .lost || (seen.handsOver && seen.hold == .none && isLate)
+        let isOver = seen.lease == nil || isLost || seen.hasNewEpoch || overdue > .zero
 
         if seen.isCurrent, seen.hold == .held, seen.reasonToStop(at: now) == nil {
             // Under a new epoch or after a fence, all units must start afresh. A busy mount cannot.
@@ -284,10 +305,10 @@ package struct Supervisor {
         }
         if left.isEmpty, mayFollow, let environment {
             actions += [
-                .setEnvironment(.follower, environment), .open(.follower, epoch: 0), .start(target),
+                .setEnvironment(.follower, environment), .open(.follower), .start(target),
                 .log("this host follows: starting \(target)"),
             ]
-            attempts = [.start(.follower): now]
+            (attempts, deadSince) = ([.start(.follower): now], [:])
         }
     }
 
@@ -301,9 +322,24 @@ package struct Supervisor {
         where seen[unit].hasEnded && !seen.set[unit].isTask {
             actions.append(.start(unit))
         }
-        let missing = seen.all(side).filter { seen.needsStart($0, side) }
-        if !missing.isEmpty, !seen.isShuttingDown, isDue(.start(side), at: now) {
-            actions += missing.map { .start($0) }
+        let notes = seen.dueNotes
+        if notes != seen.files.notes { actions.append(.note(notes)) }
+        var (due, waiting) = ([String](), [String: Instant]())
+        for unit in seen.all(side) {
+            guard let pause = seen.pauseBeforeStart(of: unit, side) else { continue }
+            let since = deadSince[unit] ?? now
+            waiting[unit] = since
+            if since + pause <= now { due.append(unit) }
+        }
+        deadSince = waiting
+        guard !due.isEmpty, !seen.isShuttingDown, isDue(.start(side), at: now) else { return }
+        for unit in due {
+            deadSince[unit] = nil
+            guard seen[unit].active == "active" else {
+                actions.append(.start(unit))
+                continue
+            }
+            actions += [.warn("\(unit) has no process left: restarting it"), .restart(unit)]
         }
     }
 
@@ -353,6 +389,13 @@ extension Observation {
         return now < lease.stopAt ? nil : "the lease of this host was not renewed in time"
     }
 
+    /// The same for the units of one opening of the gate.
+    fileprivate func reasonToStop(_ grant: Grant, at now: Instant) -> String? {
+        let isUnbroken = lease?.epoch == grant.epoch && !files.isFenced
+        return reasonToStop(at: now)
+            ?? (isUnbroken ? nil : "the lease of this host was interrupted")
+    }
+
     /// Whether this host leads, and the units were started under another epoch.
     fileprivate var hasNewEpoch: Bool {
         guard let new = environments[.leader], let old = files.environments[.leader] else {
@@ -366,19 +409,5 @@ extension Observation {
             self.set[unit].isPromotion
                 && (!isCurrent || (self[unit].active == "activating" && !self[unit].awaitsRestart))
         }
-    }
-
-    /// systemd restarts failed services. The companion starts other failed members, and units that
-    /// were enabled later, were skipped before the gate opened, or waited for a failed unit.
-    fileprivate func needsStart(_ unit: String, _ side: Side) -> Bool {
-        let (group, state) = (set[side], self[unit])
-        if state.hasLostRestart { return true }
-        guard state.isDown, state.job.isEmpty, let grant = files.grants[side],
-            unit == group.target || group.expected.contains(unit), set[unit].load == "loaded"
-        else { return false }
-        if state.triedAt < grant.since { return true }
-        let hasRestartRule = unit.isService && set[unit].dropIns.contains(DropIn.memberName(side))
-        return state.active == "failed" && group.members.contains(unit) && !hasRestartRule
-            && self[group.target].runs
     }
 }

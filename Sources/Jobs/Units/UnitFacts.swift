@@ -26,6 +26,8 @@ package struct UnitFacts: Equatable {
     package var neededBy: [String] = []
     /// The units without which its start fails, if it is ordered after them.
     package var requires: [String] = []
+    /// `BindsTo=`
+    package var boundTo: [String] = []
     package var triggeredBy: [String] = []
     package var before: [String] = []
     package var after: [String] = []
@@ -36,7 +38,11 @@ package struct UnitFacts: Equatable {
     /// False for a transient unit, and for a file system that was mounted by hand.
     package var hasFile = true
     package var isOneshot = false
+    package var isForking = false
     package var remainsAfterExit = false
+    /// `Restart=`; nil if no file sets it.
+    package var restart: String?
+    package var restartPause = Span.zero
     package var hasStopCommand = false
     /// Its only program is true(1), as in a service that stands for its instances.
     package var isPlaceholder = false

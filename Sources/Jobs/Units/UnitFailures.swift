@@ -7,33 +7,45 @@ package import ElectTypes
 ///     fails ── restarts ── fails ── restarts ── fails ────────────────────────────────▶ ready
 ///       '────────── MoveAfter= ──────────────────'──── unready, ten times as long ────'
 ///
-/// Only a leader can see whether the units work, so the verdict must expire.
+/// Only a leader can see whether the units work, so the verdict must expire. Each relapse doubles its
+/// time, or a job that fails on every host would move from one to the next forever at the same pace.
 package struct UnitFailures {
     private let moveAfter: Span
     private var grant: Grant?
     private var restarts: [String: UInt64] = [:]
     /// The first of the present failures, and when they are forgotten unless another one follows.
-    private var series: (since: Instant, until: Instant)?
-    private var verdict: (reason: String, until: Instant)?
+    private var series: (unit: String, since: Instant, until: Instant)?
+    /// It stays after its end, so that a relapse is known.
+    private var verdict: (reason: String, length: Span, until: Instant)?
+
+    /// The limit of the doubling. A failure that begins later after a verdict is not a relapse.
+    private static let longest = Span.seconds(3_600)
 
     package init(moveAfter: Span) { self.moveAfter = moveAfter }
 
     /// A service that crashes again and again runs in between.
     private var memory: Span { max(moveAfter, .seconds(60)) }
 
+    /// The line of the report, while failures are counted.
+    package var lines: [UnitReport.Line] {
+        guard let (unit, since, _) = series else { return [] }
+        let moves = moveAfter > .zero ? since + moveAfter : .zero
+        return [.init(.failing, unit, "\(since.nanoseconds) \(moves.nanoseconds)")]
+    }
+
     /// Returns why this host is not ready; nil if it is.
     package mutating func step(_ seen: Observation, at now: Instant) -> String? {
         if seen.files.grants[.leader] != grant {
             (grant, restarts, series) = (seen.files.grants[.leader], [:], nil)
         }
-        if moveAfter > .zero, grant != nil, seen.isCurrent { count(seen, at: now) }
+        if grant != nil, seen.isCurrent { count(seen, at: now) }
         return verdict.flatMap { now < $0.until ? $0.reason : nil }
     }
 
     private mutating func count(_ seen: Observation, at now: Instant) {
         var failure = seen.failure
         var isStarting = false
-        for unit in seen.set.leader.members where !seen[unit].isDown {
+        for unit in seen.set.leader.expected.sorted() where !seen[unit].isDown {
             // The pause before a restart may be too short to be seen.
             if let before = restarts[unit], seen[unit].restarts > before {
                 failure = failure ?? "\(unit) restarting"
@@ -45,17 +57,26 @@ package struct UnitFailures {
             let since = series?.since ?? now
             // Each unit is in this state for a moment after the gate has opened.
             let until = failure.hasSuffix(" not-started") ? series?.until ?? now : now + memory
-            series = (since, until)
-            guard now - since >= moveAfter else { return }
-            let unit = failure.prefix { $0 != " " }
+            let unit = String(failure.prefix { $0 != " " })
+            series = (unit, since, until)
+            guard moveAfter > .zero, now - since >= moveAfter else { return }
             let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"
-            verdict = (reason, now + moveAfter * 10)
+            let length = lengthOfVerdict(failingSince: since, at: now)
+            verdict = (reason, length, now + length)
         } else if let until = series?.until, until <= now {
-            (series, verdict) = (nil, nil)
+            // A moment without a start proves nothing about the units.
+            if now - (series?.since ?? now) >= memory { verdict = nil }
+            series = nil
         } else if isStarting {
             // This start may still time out.
             let until = now + memory
             series?.until = until
         }
+    }
+
+    private func lengthOfVerdict(failingSince since: Instant, at now: Instant) -> Span {
+        guard let verdict, since < verdict.until + Self.longest else { return moveAfter * 10 }
+        if now < verdict.until { return verdict.length }
+        return max(verdict.length, min(verdict.length * 2, Self.longest))
     }
 }

@@ -8,7 +8,7 @@ import SystemPackage
 /// Tells electd while this host cannot run the units of the leader.
 struct HostReadiness: ~Copyable {
     private let reporter: ReadyReporter
-    private var failures: UnitFailures
+    private(set) var failures: UnitFailures
     /// Only open while there are addresses.
     private var links: InterfaceChanges?
     /// The last known interface of each address unit. A network manager may remove the addresses of

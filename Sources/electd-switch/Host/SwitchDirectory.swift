@@ -37,10 +37,38 @@ struct SwitchDirectory: ~Copyable {
         }
         for side in Side.allCases {
             state.environments[side] = read(side.environment)
-            guard let numbers = read(side.gate)?.words.compactMap({ UInt64($0) }) else { continue }
-            state.grants[side] = Grant(epoch: numbers.first ?? 0, since: numbers.last ?? 0)
+            state.grants[side] = grant(in: side.gate)
         }
+        (state.opening, state.notes) = (grant(in: .opening), notes)
         return state
+    }
+
+    private func grant(in file: SwitchFile) -> Grant? {
+        guard let numbers = read(file)?.words.compactMap({ UInt64($0) }) else { return nil }
+        return Grant(epoch: numbers.first ?? 0, since: numbers.last ?? 0)
+    }
+
+    private var notes: [String: UnitNote] {
+        var notes: [String: UnitNote] = [:]
+        for line in read(.notes)?.split(separator: "\n") ?? [] {
+            let words = String(line).words
+            guard words.count >= 4, let grant = UInt64(words[1]) else { continue }
+            var note = UnitNote(grant: grant)
+            (note.hasRun, note.isDaemon) = (words[2] == "true", words[3] == "true")
+            note.stop = words.dropFirst(4).first.flatMap { UInt64($0) }.map {
+                .init(start: $0, dependency: words.dropFirst(5).first)
+            }
+            notes[words[0]] = note
+        }
+        return notes
+    }
+
+    func write(_ notes: [String: UnitNote]) throws(SystemError) {
+        let lines = notes.map { unit, note in
+            let stop = note.stop.map { " \($0.start) \($0.dependency ?? "")" } ?? ""
+            return "\(unit) \(note.grant) \(note.hasRun) \(note.isDaemon)\(stop)"
+        }
+        try write(.notes, lines: lines.sorted())
     }
 
     private var markers: [String: Marker] {
@@ -59,8 +87,22 @@ struct SwitchDirectory: ~Copyable {
         return markers
     }
 
-    func open(_ side: Side, epoch: UInt64) throws(SystemError) {
-        try write(side.gate, "\(epoch) \(monotonicMicroseconds())\n")
+    func prepare(epoch: UInt64) throws(SystemError) {
+        try write(.opening, "\(epoch) \(monotonicMicroseconds())\n")
+    }
+
+    func open(_ side: Side) throws(SystemError) {
+        guard side == .leader else { return try write(side.gate, "0 \(monotonicMicroseconds())\n") }
+        do {
+            try directory.rename(SwitchFile.opening.rawValue, to: side.gate.rawValue)
+        } catch {
+            if has(.opening) { throw error }
+        }
+    }
+
+    func close(_ side: Side) throws(SystemError) {
+        if side == .leader { try remove(.opening) }
+        try remove(side.gate)
     }
 
     func mark(_ unit: String, _ marker: Marker?) throws(SystemError) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Jobs
 import Systemd
 
@@ -16,7 +17,7 @@ extension UnitFacts {
             "Id", "LoadState", "Triggers", "TriggeredBy", "Accept", "Before", "After",
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName", "Persistent",
-            "TimersMonotonic", "Environment", "EnvironmentFiles",
+            "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart", "RestartUSec",
         ]
     )
 
@@ -37,6 +38,7 @@ extension UnitFacts {
         dependsOn = names(Self.stopsWith)
         (needs, neededBy) = (names(Self.starts), names(Self.startedBy))
         requires = names(["Requires", "Requisite", "BindsTo"])
+        boundTo = value("BindsTo").texts
         triggeredBy = value("TriggeredBy").texts
         (before, after) = (value("Before").texts, value("After").texts)
         dropIns = value("DropInPaths").texts.map(\.fileName)
@@ -46,6 +48,15 @@ extension UnitFacts {
         hasFile =
             load == "loaded" && value("FragmentPath").text != "" && value("Transient").number == 0
         isOneshot = value("Type").text == "oneshot"
+        isForking = value("Type").text == "forking"
+        restart = values["Restart"]?.text
+        if restart == "no" {
+            // That is also the default, and the generator for SysV scripts writes it.
+            let isScript = value("SourcePath").text.contains("/init.d/")
+            let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
+            restart = UnitText(files: files)["Restart"]
+        }
+        restartPause = .microseconds(value("RestartUSec").number)
         remainsAfterExit = value("RemainAfterExit").number == 1
         hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty
         variables = value("Environment").texts

@@ -33,8 +33,14 @@ struct UnitWatch: ~Copyable {
     private var watched: Set<String> = []
     /// Units outside the set that got a job. systemd may have loaded them only now.
     private var newcomers: Set<String> = []
-    private var details: [String: UnitState] = [:]
+    /// The units whose end stops one that should run. They need not be in the set.
+    private var dependencies: Set<String> = []
+    /// The job of each unit that is down, and the units that a job has left down. No property says
+    /// whether a failed unit was asked to stop.
+    private var jobsWhileDown: [String: UInt64] = [:]
+    private var stopped: Set<String> = []
     /// Each with the state in which it was read, because a state can arrive before its event.
+    private var details: [String: (sub: String, details: UnitState.Details)] = [:]
     private var lastStarts: [String: (sub: String, start: LastStart)] = [:]
     private var grants: [Side: Grant] = [:]
     private var isSetStale = true
@@ -66,6 +72,11 @@ struct UnitWatch: ~Copyable {
         (areStatesStale, readAt) = (true, .now())
     }
 
+    mutating func restart(_ unit: String) {
+        try? bus?.restart(unit)
+        areStatesStale = true
+    }
+
     mutating func stop(_ unit: String, alone: Bool) {
         try? bus?.stop(unit, alone: alone)
         areStatesStale = true
@@ -84,6 +95,7 @@ struct UnitWatch: ~Copyable {
         bus?.setLimit(limit)
         if files.grants != grants {
             (grants, details, lastStarts, areStatesStale) = (files.grants, [:], [:], true)
+            stopped = []
         }
         do throws(BusError) {
             let isCurrent = try read(files)
@@ -123,6 +135,7 @@ struct UnitWatch: ~Copyable {
         }
         readAt = .now()
         try readEvents()
+        for unit in stopped { states[unit]?.wasStopped = true }
         return true
     }
 
@@ -133,20 +146,31 @@ struct UnitWatch: ~Copyable {
             while let event = try bus?.nextEvent() {
                 switch event {
                 case .reload: forget()
-                case .changed(let unit), .jobQueued(let unit):
-                    if watched.contains(unit) || watched.contains(unit.template) {
-                        (details[unit], lastStarts[unit], areStatesStale) = (nil, nil, true)
-                        // The next reload erases the result of a demotion.
-                        if set[unit].isPromotion { readAt = .zero }
-                    } else if event == .jobQueued(unit: unit), facts[unit] == nil {
-                        newcomers.insert(unit)
-                    }
+                case .changed(let unit, let state, let job):
+                    guard noteChange(of: unit), let state else { continue }
+                    let isDown = UnitState(active: state).isDown
+                    jobsWhileDown[unit] = isDown && job != 0 ? job : nil
+                    if !isDown { stopped.remove(unit) }
+                case .jobDone(let job, let unit):
+                    if jobsWhileDown[unit] == job, noteChange(of: unit) { stopped.insert(unit) }
+                case .jobQueued(let unit):
+                    if !noteChange(of: unit), facts[unit] == nil { newcomers.insert(unit) }
                 }
             }
         } catch {
             bus = nil
             throw error
         }
+    }
+
+    /// Returns whether the unit is watched.
+    private mutating func noteChange(of unit: String) -> Bool {
+        let isWatched = watched.contains(unit) || watched.contains(unit.template)
+        guard isWatched || dependencies.contains(unit) else { return false }
+        (details[unit], lastStarts[unit], areStatesStale) = (nil, nil, true)
+        // The next reload erases the result of a demotion.
+        if set[unit].isPromotion { readAt = .zero }
+        return isWatched
     }
 
     private mutating func beginTurn() { turnEnd = .now() + Self.turn }
@@ -174,6 +198,8 @@ struct UnitWatch: ~Copyable {
             generation += 1
             watched = Set([new.leader, new.follower].flatMap { [$0.target] + $0.units })
             watched.formUnion(listed + [Observation.shutdown])
+            let expected = [new.leader, new.follower].flatMap { [$0.target] + $0.expected }
+            dependencies = Set(expected.flatMap(new.dependencies))
             return true
         }
     }
@@ -217,7 +243,9 @@ struct UnitWatch: ~Copyable {
     }
 
     private mutating func readStates() throws(BusError) {
-        let patterns = watched.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
+        let patterns = watched.union(dependencies).map {
+            $0.isTemplate ? $0.with(instance: "*") : $0
+        }
         let units = try bus?.units(matching: patterns) ?? []
         (states, areStatesStale) = ([:], false)
         for unit in units {
@@ -228,7 +256,8 @@ struct UnitWatch: ~Copyable {
 
     /// Asks the kernel what the units without a main process have left.
     private mutating func readEvidence() {
-        let quiet = watched.union(states.keys).sorted().filter { unit in
+        let quiet = watched.union(Set(states.keys).subtracting(dependencies)).sorted().filter {
+            unit in
             states[unit].map { $0.isDown || $0.sub == "exited" } ?? true
         }
         let populated = ControlGroups(of: quiet).populated
@@ -257,32 +286,36 @@ struct UnitWatch: ~Copyable {
 
     private mutating func readDetails() throws(BusError) -> Bool {
         for side in grants.keys {
-            for unit in set[side].expected.union([set[side].target]) {
-                guard var state = states[unit],
-                    state.isDown ? state.job.isEmpty : unit.isService
+            for unit in set[side].expected.union(dependencies + [set[side].target]) {
+                guard let state = states[unit],
+                    state.job != "start" || !state.isDown
+                        || dependencies.contains(unit)
                 else { continue }
-                if let known = details[unit], known.sub == state.sub {
-                    (state.triedAt, state.result) = (known.triedAt, known.result)
-                    state.restarts = known.restarts
-                } else {
+                if details[unit]?.sub != state.sub {
                     guard hasTime() else { return false }
-                    try readDetails(of: unit, into: &state)
+                    details[unit] = (state.sub, try readDetails(of: unit, state))
                 }
-                (states[unit], details[unit]) = (state, state)
+                states[unit]?.details = details[unit]?.details ?? .init()
             }
         }
         return true
     }
 
-    private mutating func readDetails(of unit: String, into state: inout UnitState) throws(BusError)
+    /// Reading all properties is slow, and must not delay the start of the job.
+    private mutating func readDetails(of unit: String, _ state: UnitState) throws(BusError)
+        -> UnitState.Details
     {
-        if state.isDown {
-            state.triedAt = try bus?.value("ConditionTimestampMonotonic", of: unit).number ?? 0
+        let hasEnded = state.isDown || state.awaitsRestart || state.active == "deactivating"
+        if hasEnded || (state.sub == "exited" && set[unit].isForking) {
+            return .init(try bus?.values(UnitState.Details.properties, of: unit) ?? [:])
         }
-        guard unit.isService else { return }
-        state.restarts = try bus?.value("NRestarts", in: "Service", of: unit).number ?? 0
-        if state.isDown || state.awaitsRestart {
-            state.result = try bus?.value("Result", in: "Service", of: unit).text ?? ""
+        var details = UnitState.Details()
+        if unit.isService {
+            details.restarts = try bus?.value("NRestarts", in: "Service", of: unit).number ?? 0
         }
+        if dependencies.contains(unit) {
+            details.leftAt = try bus?.value("ActiveExitTimestampMonotonic", of: unit).number ?? 0
+        }
+        return details
     }
 }

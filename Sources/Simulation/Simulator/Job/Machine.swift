@@ -24,14 +24,23 @@ struct JobSetup {
     static let follower = "follow.service"
     static let check = ReadySettings.Condition(kind: .command, value: "check")
 
+    /// What systemd does when the service has lost its processes.
+    enum Kind {
+        /// `Restart=always`, and the unit's own `Restart=no`.
+        case restarting, never
+        /// It leaves the unit down, because no file has `Restart=`, as for an instance.
+        case instance
+        /// It keeps the unit active, as for a SysV script.
+        case script
+    }
+
     /// The members of the leader's target. Without any, the job is a command of `electctl run`.
     var members: [String] = []
     var set = UnitSet([:])
     var holdLimit = Span.seconds(90)
     var moveAfter = Span.zero
     var ready = ReadySettings()
-    /// False for a service with its own `Restart=no`.
-    var restarts = true
+    var kind = Kind.restarting
     var parts = [Part.daemon, .program]
 
     init(_ plan: Plan) {
@@ -46,12 +55,14 @@ struct JobSetup {
     private mutating func addUnits(_ dice: inout Dice) {
         parts = [.daemon, .companion, .guardian, .systemd]
         members = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
-        (moveAfter, restarts) = (.seconds(dice.one(in: 2) ? 3 : 0), !dice.one(in: 4))
+        moveAfter = .seconds(dice.one(in: 2) ? 3 : 0)
+        kind = dice.choose([.restarting, .restarting, .never, .instance, .script]) ?? kind
         var facts: [String: UnitFacts] = [:]
         facts[Side.leader.target, default: .init()].needs = members
         facts[Side.follower.target, default: .init()].needs = dice.one(in: 2) ? [Self.follower] : []
         facts[Self.service, default: .init()].dependents = [Self.timed]
-        facts[Self.service]?.dropIns = [DropIn.memberName(.leader)]
+        facts[Self.service]?.restart = [.restarting: "always", .never: "no"][kind]
+        facts[Self.service]?.isForking = kind == .script
         var promotion = UnitFacts()
         (promotion.isOneshot, promotion.remainsAfterExit) = (true, true)
         promotion.hasStopCommand = true
@@ -118,8 +129,10 @@ final class Machine {
     var starts = 0
     /// Whether the service of the promotion accepts writes.
     var isPrimary = false
-    /// Whether the service has ended by itself or was killed, and `Restart=no` keeps it down.
+    /// Whether the service has ended by itself or was killed, and its rules keep it down.
     var isLeftDown = false
+    /// Whether an administrator has stopped the service since the gate opened.
+    var isStoppedByHand = false
 
     subscript(part: Part) -> Turns {
         get { turns[part.rawValue] }

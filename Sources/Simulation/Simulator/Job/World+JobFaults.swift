@@ -30,17 +30,20 @@ extension World {
 
     private mutating func disturbUnits(on host: Int) {
         let (machine, promotion) = (hosts[host].machine, JobSetup.promotion)
-        switch faultDice.below(5) {
+        switch faultDice.below(6) {
         case 0: kill([JobSetup.service], on: host, isClean: faultDice.one(in: 2))
         case 1 where machine[promotion].active == "active" && machine[promotion].job.isEmpty:
             request("restart", of: promotion, on: host)
         // A reload erases the result of a demotion.
         case 2 where machine[promotion].lastStart.hasBegun:
             machine[promotion].lastStart.isUndone = false
+        case 3: stopByHand(on: host)
         default:
             // Administrators and timers start units on any host.
             let units = setup.set.leader.units + setup.set.follower.units
-            if let unit = faultDice.choose(units) { request("start", of: unit, on: host) }
+            guard let unit = faultDice.choose(units) else { return }
+            if unit == JobSetup.service { machine.isStoppedByHand = false }
+            request("start", of: unit, on: host)
         }
     }
 
@@ -93,6 +96,7 @@ extension World {
         case .program: endProgram(host)
         case .companion:
             (machine.supervisor, machine.companionRest) = (nil, [])
+            machine.forgetStops()
             hosts[host].process?.jobs.close(Self.reportConnection)
             letGo(host)
         case .guardian: (machine.guardRules, machine.guardRest) = (GuardRules(), [])
@@ -137,6 +141,7 @@ extension World {
     /// Ends the faults of the job. In half of the worlds one host stays broken.
     mutating func endJobFaults() {
         for host in hosts { host.machine.isCheckFailing = false }
+        for host in hosts.indices { startByHand(on: host) }
         let host = victim()
         guard !plan.has(.ripple), faultDice.one(in: 2), mayFail(.companion, on: host),
             let defect = faultDice.choose(Machine.Defect.allCases),

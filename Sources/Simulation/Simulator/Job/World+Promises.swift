@@ -94,7 +94,8 @@ extension World {
                 host,
                 "a failed demotion is ignored"
             )
-        case .open(let side, _):
+        case .open(let side):
+            guard side == .follower || machine.files.opening != nil else { return }
             require(machine.files.grants.isEmpty, host, "both gates are open")
             for unit in [JobSetup.service, JobSetup.timed, JobSetup.follower]
             where machine[unit].hasProcesses {

@@ -53,7 +53,7 @@ extension World {
         (machine.seen.handsOver, machine.seen.mayRun) = (
             machine.handOver != nil, machine.block == nil
         )
-        machine.seen.lease = leaseTimes(host)
+        (machine.seen.isFinal, machine.seen.lease) = (machine.handOver == .final, leaseTimes(host))
         let page = hosts[host].page
         if let lease = machine.seen.lease {
             machine.seen.environments = [.leader: "\(lease.epoch)"]
@@ -94,13 +94,23 @@ extension World {
             machine.files.listed = names
             for part in [Part.daemon, .guardian] { schedule(part, on: host) }
         case .setEnvironment(let side, let text): machine.files.environments[side] = text
-        case .open(let side, let epoch):
-            machine.files.grants[side] = Grant(epoch: epoch, since: UInt64(now))
+        case .prepare(let epoch): machine.files.opening = Grant(epoch: epoch, since: UInt64(now))
+        case .open(let side):
+            guard
+                let grant = side == .leader
+                    ? machine.files.opening.take() : Grant(epoch: 0, since: UInt64(now))
+            else { return }
+            if side == .leader { gateOpensWithinLease(host, hasLease: leaseTimes(host) != nil) }
+            machine.files.grants[side] = grant
+            machine.forgetStops()
             schedule(.guardian, on: host)
-        case .close(let side):
-            if side == .leader { jobIsAskedToEnd(host) }
-            machine.files.grants[side] = nil
-        case .start(let unit): request("start", of: unit, on: host)
+        case .close(.leader): closeGate(host)
+        case .close(.follower): machine.files.grants[.follower] = nil
+        case .note(let notes): machine.files.notes = notes
+        case .start(let unit):
+            stopIsRespected(host, against: unit)
+            request("start", of: unit, on: host)
+        case .restart(let unit): request("restart", of: unit, on: host)
         case .stop(let unit, _): request("stop", of: unit, on: host)
         case .terminate(let unit): if jobDice.one(in: 2) { kill([unit], on: host) }
         case .kill(let units): kill(units, on: host)
@@ -116,6 +126,12 @@ extension World {
             letGo(host)
         case .inherit, .log, .warn, .exit: break
         }
+    }
+
+    private mutating func closeGate(_ host: Int) {
+        let machine = hosts[host].machine
+        (machine.files.opening, machine.isStoppedByHand) = (nil, false)
+        if machine.files.grants.removeValue(forKey: .leader) != nil { jobIsAskedToEnd(host) }
     }
 
     private func fence(_ machine: Machine) {
@@ -149,13 +165,17 @@ extension World {
         let machine = hosts[host].machine
         trace.note(now, host, 56, 0, "guard: \(action)")
         switch action {
-        case .close:
-            if machine.files.grants.removeValue(forKey: .leader) != nil { jobIsAskedToEnd(host) }
+        case .close: closeGate(host)
         case .readFiles: machine.guardRest += machine.guardRules.end(readFiles(machine))
         case .kill(let units, _): kill(units, on: host)
         case .removeAddresses: break
         case .fence: fence(machine)
-        case .stop(let units): if stop(units, on: host) { machine.guardRules.noteStop() }
+        case .stop(let units):
+            if stop(units, on: host) { return machine.guardRules.noteStop() }
+            // It may have stalled after its look at the gate. It does not also die before it ends.
+            guard machine.files.grants[.leader] != nil, jobDice.one(in: 2) else { return }
+            for unit in units { request("stop", of: unit, on: host) }
+            while !machine.guardRest.isEmpty { perform(machine.guardRest.removeFirst(), on: host) }
         case .stopForCompanion:
             let units = machine.files.listed ?? []
             if stop(units, on: host), units.allSatisfy({ machine[$0].isDown }) {
@@ -176,7 +196,8 @@ extension World {
 extension Supervisor.Action {
     fileprivate var needsSpace: Bool {
         switch self {
-        case .list(.some), .setEnvironment, .open, .object, .mark(_, .undone), .mark(_, .finished):
+        case .list(.some), .setEnvironment, .prepare, .open(.follower), .note, .object,
+            .mark(_, .undone), .mark(_, .finished):
             true
         default: false
         }

@@ -4,7 +4,7 @@
 //
 //      inactive, failed ── start, if the gate is open ──▶ activating ──▶ active
 //             ▲                                               ▲            │ dies
-//             └───────── deactivating ◀── stop                └─ auto-restart
+//             └───────── deactivating ◀── stop                └─ auto-restart, or see `JobSetup.Kind`
 
 import Election
 import Jobs
@@ -22,7 +22,7 @@ extension World {
         for one in [unit] + setup.set[unit].needs {
             let state = machine[one]
             if state.job.isEmpty,
-                job == "stop" ? state.isDown : job == "start" && state.active == "active"
+                job == "start" ? state.active == "active" : state.isDown
             {
                 continue
             }
@@ -53,8 +53,16 @@ extension World {
         let machine = hosts[host].machine
         for unit in machine.dueAt.filter({ $1 <= now }).keys.sorted() {
             machine.dueAt[unit] = nil
+            let wasActive = machine[unit].active == "active"
+            let wasStopping = machine[unit].job == "stop"
             advance(unit, on: host)
             let state = machine[unit]
+            if wasActive, state.active != "active" { machine[unit].leftAt = UInt64(now) }
+            // Only a companion that is connected receives the event.
+            if !state.isDown { machine[unit].wasStopped = false }
+            if state.isDown, wasStopping, state.job.isEmpty, !machine[.companion].isDead {
+                machine[unit].wasStopped = true
+            }
             machine[unit].lastStart.isComplete = state.sub == "exited"
             machine[unit].lastStart.isOver = state.isDown
             trace.note(now, host, 54, 0, "\(unit) is \(state.active) \(state.sub) \(state.job)")
@@ -124,6 +132,7 @@ extension World {
             return endUnasked(unit, on: host)
         }
         (machine[unit].active, machine[unit].sub) = ("active", "running")
+        machine[unit].hadProcesses = unit == JobSetup.service
         if unit == JobSetup.promotion {
             (machine[unit].sub, machine[unit].hasProcesses) = ("exited", false)
         }
@@ -135,6 +144,7 @@ extension World {
         machine[unit].active = fails ? (unit.isMount ? "active" : "failed") : "inactive"
         (machine[unit].sub, machine[unit].hasProcesses) = ("dead", unit == JobSetup.timed)
         machine[unit].job = machine[unit].job == "stop" ? "" : "start"
+        if fails { machine[unit].result = "exit-code" }
         if unit == JobSetup.promotion, !fails {
             (machine.isPrimary, machine[unit].lastStart.isUndone) = (false, true)
         }
@@ -144,15 +154,18 @@ extension World {
         let machine = hosts[host].machine
         let state = machine[unit]
         let wasStopping = state.job == "stop" || state.active == "deactivating"
+        if unit == JobSetup.service, setup.kind == .script, state.active == "active" {
+            return (machine[unit].sub, machine[unit].result) = ("exited", "success")
+        }
         machine[unit].active = state.result == "success" ? "inactive" : "failed"
         machine[unit].sub = "dead"
         if state.active == "activating", !wasStopping { machine[unit].job = "" }
         guard unit == JobSetup.service, !wasStopping else { return }
-        if setup.restarts {
+        if setup.kind == .restarting {
             (machine[unit].active, machine[unit].sub) = ("activating", "auto-restart")
             machine.dueAt[unit] = now + Self.second
         } else {
-            machine.isLeftDown = true
+            machine.isLeftDown = setup.kind == .never || state.result == "success"
         }
     }
 

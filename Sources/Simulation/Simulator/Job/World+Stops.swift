@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// An administrator stops the service, and the checks on what the companion may start.
+
+import Jobs
+
+extension Machine {
+    /// The companion knows of a stop job only from an event, and only until the next gate opens.
+    func forgetStops() {
+        for unit in units.keys { units[unit]?.wasStopped = false }
+    }
+}
+
+extension World {
+    /// `systemctl stop`, when the job runs and the companion has seen that.
+    mutating func stopByHand(on host: Int) {
+        let machine = hosts[host].machine
+        let units = [Side.leader.target, JobSetup.service]
+        guard isJobUp(host), systemdAnswers(host), !machine[.companion].isDead,
+            machine.companionRest.isEmpty, machine.seen.isCurrent,
+            machine.seen.files.grants == machine.files.grants,
+            units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].job.isEmpty }),
+            machine[Side.leader.target].active == "active"
+        else { return }
+        trace.note(now, host, 50, 0, "an administrator stops the service")
+        machine.isStoppedByHand = true
+        request("stop", of: JobSetup.service, on: host)
+    }
+
+    mutating func startByHand(on host: Int) {
+        let machine = hosts[host].machine
+        guard machine.isStoppedByHand else { return }
+        machine.isStoppedByHand = false
+        machine[JobSetup.service].job = "start"
+        machine.dueAt[JobSetup.service] = machine.dueAt[JobSetup.service] ?? now
+        schedule(.systemd, on: host)
+    }
+
+    /// Called when the companion starts a unit.
+    mutating func stopIsRespected(_ host: Int, against unit: String) {
+        let machine = hosts[host].machine
+        guard machine.isStoppedByHand, [Side.leader.target, JobSetup.service].contains(unit) else {
+            return
+        }
+        // A stop that fails while no companion runs looks like a crash.
+        let state = machine[JobSetup.service]
+        guard state.result == "success" || state.wasStopped else {
+            return machine.isStoppedByHand = false
+        }
+        violate("stopIsRespected", "\(hosts[host].node) starts what an administrator has stopped")
+    }
+
+    /// A guard that has had its turn at the end of the lease leaves no way to open the gate.
+    mutating func gateOpensWithinLease(_ host: Int, hasLease: Bool) {
+        let guardian = hosts[host].machine[.guardian]
+        guard !hasLease, !guardian.isDead, guardian.absentUntil < now,
+            guardian.next ?? .max > now + Self.reaction
+        else { return }
+        violate("gateOpensWithinLease", "\(hosts[host].node) opens the gate after its lease")
+    }
+}

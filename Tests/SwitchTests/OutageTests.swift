@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import Jobs
+
+/// A leader whose companion keeps its notes. Times of systemd are whole seconds here, and the gate
+/// has opened at 10.
+private struct Leader {
+    static let (target, job) = (Side.leader.target, "job.service")
+    var seen = Observation()
+    private var supervisor = Supervisor(holdLimit: .seconds(90))
+    private var now = Instant.zero
+
+    /// The job is not a member, like an instance of PostgreSQL.
+    init(_ change: (inout [String: UnitFacts]) -> Void = { _ in }) {
+        var facts = [
+            Self.target: UnitFacts(needs: ["all.service"]),
+            "all.service": UnitFacts(dependents: [Self.job], needs: [Self.job]),
+            Self.job: UnitFacts(),
+        ]
+        change(&facts)
+        (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .held)
+        (seen.set, seen.isCurrent) = (UnitSet(facts), true)
+        seen.units = facts.mapValues { _ in UnitState(active: "active", sub: "running", job: "") }
+        seen.files.grants[.leader] = Grant(epoch: 7, since: 10_000_000)
+        seen.files.listed = seen.names(.leader)
+    }
+
+    mutating func end(
+        _ unit: String = job,
+        as active: String = "failed",
+        result: String = "signal",
+        started: UInt64 = 11,
+        at left: UInt64 = 20
+    ) {
+        var state = UnitState(active: active, triedAt: started * 1_000_000)
+        (state.result, state.leftAt) = (result, left * 1_000_000)
+        seen.units[unit] = state
+    }
+
+    /// The starts and restarts within that many seconds.
+    mutating func starts(within seconds: Int = 1) -> [Supervisor.Action] {
+        (0...seconds).flatMap { _ in
+            now = now + .seconds(1)
+            return supervisor.step(seen, at: now).filter { action in
+                if case .note(let notes) = action { seen.files.notes = notes }
+                switch action {
+                case .start, .restart: return true
+                default: return false
+                }
+            }
+        }
+    }
+
+    mutating func restartCompanion() {
+        supervisor = Supervisor(holdLimit: .seconds(90))
+        for unit in seen.units.keys { seen.units[unit]?.wasStopped = false }
+    }
+
+    var detail: String? { seen.states.first { $0.unit == Self.job }?.detail }
+}
+
+@Suite("a unit that does not run on the leader")
+struct OutageTests {
+    private let job = Leader.job
+
+    @Test("a crash is followed by a start unless the unit has its own rule, and always counts")
+    func crash() {
+        for rule in [nil, "no", "on-abort"] {
+            var host = Leader { $0[job]?.restart = rule }
+            host.end()
+            #expect(host.starts() == (rule == nil ? [.start(job)] : []))
+            #expect(host.seen.failure == "job.service failed signal")
+        }
+    }
+
+    @Test("RestartSec= and RestartPreventExitStatus= count without Restart=")
+    func ownRules() {
+        var host = Leader { $0[job]?.restartPause = .seconds(5) }
+        host.end()
+        #expect(host.starts(within: 4) == [])
+        #expect(host.starts(within: 0) == [.start(job)])
+        host.seen.units[job]?.isRestartPrevented = true
+        #expect(host.starts(within: 9) == [])
+    }
+
+    @Test("a clean exit is a stop, even if the stop command fails after it")
+    func cleanExit() {
+        var host = Leader()
+        host.end(result: "exit-code")
+        host.seen.units[job]?.hasExitedCleanly = true
+        #expect(host.starts() == [])
+        #expect(host.detail == "inactive stopped")
+    }
+
+    @Test("a restart that failed with a dependency is made up for")
+    func cancelledRestart() {
+        var host = Leader { $0[job]?.restart = "always" }
+        host.end(as: "inactive")
+        #expect(host.starts() == [.start(job)])
+    }
+
+    @Test(
+        "a forking service has failed when it has lost its processes, but not if it never had any"
+    )
+    func forking() {
+        var host = Leader { $0[job]?.isForking = true }
+        host.seen.units[job]?.sub = "exited"
+        #expect(host.starts() == [])
+        #expect(host.seen.failure == nil)
+        host.seen.units[job]?.hadProcesses = true
+        #expect(host.starts() == [.restart(job)])
+
+        // Once it was seen to run, a start that leaves no process has failed too.
+        host.seen.units[job] = UnitState(active: "active", sub: "running", job: "")
+        #expect(host.starts() == [])
+        host.seen.units[job]?.sub = "exited"
+        host.restartCompanion()
+        #expect(host.starts() == [.restart(job)])
+        #expect(host.seen.failure == "job.service active no-process")
+    }
+
+    @Test("a stop counts even if the unit fails in it, also for the next companion")
+    func failedStop() {
+        var host = Leader()
+        host.end(result: "timeout")
+        host.seen.units[job]?.wasStopped = true
+        #expect(host.starts() == [])
+        host.restartCompanion()
+        #expect(host.starts() == [])
+        #expect(host.detail == "inactive stopped")
+        #expect(host.seen.failure == nil)
+        host.end(started: 30, at: 31)
+        #expect(host.starts() == [.start(job)])
+    }
+
+    @Test("the first stop of a unit that ran before the gate opened counts, until it opens again")
+    func firstStop() {
+        var host = Leader()
+        #expect(host.starts() == [])
+        host.end(as: "inactive", result: "success", started: 5)
+        host.restartCompanion()
+        #expect(host.starts() == [])
+        #expect(host.detail == "inactive stopped")
+        host.seen.files.grants[.leader]?.since = 30_000_000
+        #expect(host.starts(within: 0) == [.start(job)])
+    }
+
+    @Test("a unit that stopped with its dependency starts with it, but not one that stopped alone")
+    func dependency() {
+        for left: UInt64 in [15, 20] {
+            var host = Leader { $0[job]?.dependsOn = ["db.service"] }
+            host.end("db.service", at: left)
+            host.end(as: "inactive", result: "success")
+            #expect(host.starts() == [])
+            #expect(host.detail == (left == 20 ? "inactive dependency" : "inactive stopped"))
+            host.seen.units["db.service"] = UnitState(active: "active", job: "")
+            #expect(host.starts(within: 0) == (left == 20 ? [.start(job)] : []))
+        }
+    }
+
+    @Test("with BindsTo= in the target all starts again after a crash, but not after a stop")
+    func boundTarget() {
+        for isCrash in [true, false] {
+            var host = Leader { facts in
+                facts[Leader.target] = UnitFacts(dependsOn: [job], needs: [job])
+                facts[Leader.target]?.boundTo = [job]
+                facts[job]?.restart = "always"
+            }
+            host.end(as: "inactive", at: isCrash ? 20 : 21)
+            host.end(Leader.target, as: "inactive", result: "success")
+            host.seen.units[Leader.target]?.leftAt += 1
+            for unit in [job, Leader.target] { host.seen.units[unit]?.wasStopped = true }
+            #expect(host.starts() == (isCrash ? [.start(job)] : []))
+            host.seen.units[job] = UnitState(active: "active", job: "")
+            #expect(host.starts(within: 0) == [.start(Leader.target)])
+        }
+    }
+}
