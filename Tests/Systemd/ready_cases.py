@@ -105,6 +105,20 @@ def checks_need_no_second_service():
     everywhere("systemctl stop backend", others[1:])
 
 
+def once_runs_as_the_service():
+    """`check --once` has the user and the environment of the service; a reload refuses an unknown user"""
+    fleet.ready()
+    with configured("[Ready]\nCommand=id -un; echo proxy=$http_proxy; [ -z $http_proxy ]\n") as leader:
+        for _ in ("with the service", "without it"):
+            done = leader.run("env", "http_proxy=terminal", "electctl", "check", "--once")
+            expect(done.returncode == 0 and "output  electd-check\n          proxy=\n" in done.stdout, f"{done}")
+            everywhere("systemctl stop electd-check", [leader])
+        everywhere(f"systemctl start electd-check; echo User=nobdy >>{DROP_IN}", [leader])
+        expect(leader.run("systemctl", "reload", "electd").returncode != 0, "the reload succeeds")
+        expect("no user 'nobdy'" in leader.journal("-u", "electd", "-n", "10"), "the journal does not name the user")
+        expect(leader.is_active("electd-check"), "the old checks have ended")
+
+
 def address_needs_a_carrier():
     """without any configuration, an address leaves an interface without a carrier, and avoids another such one"""
     leader = fleet.ready()
@@ -162,6 +176,7 @@ def unready_without_systemd():
 
 CASES = [
     checks_need_no_second_service,
+    once_runs_as_the_service,
     address_needs_a_carrier,
     failing_job_reaches_the_third_host,
     unready_without_systemd,
