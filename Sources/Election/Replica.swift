@@ -53,8 +53,10 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     /// Before the first decree, this host's own settings.
     var settings: Settings { learner.decided?.state.settings ?? own.settings }
 
-    /// False if the newest decree says `jobs=off`. That is known before this host leads by it.
-    public var runsJobs: Bool { learner.decided?.state.settings.runsJobs ?? true }
+    /// False from when this host learns of `jobs=off`, until it has published `jobs=on`.
+    public var runsJobs: Bool {
+        settings.runsJobs && recordState.decided?.state.settings.runsJobs ?? true
+    }
 
     /// Takes one input and returns the things to do now.
     ///
