@@ -58,6 +58,21 @@ class Member:
 
 
 @dataclasses.dataclass
+class Settings:
+    lease_ms: int
+    heartbeat_ms: int
+    drift_ppm: int
+    auto_promote: bool
+    auto_replace: bool
+    max_voters: int
+    down_after_ms: int
+    admission: str
+    preempt_after_ms: int
+    protocol: int
+    jobs: bool
+
+
+@dataclasses.dataclass
 class Status:
     schema: int
     version: str
@@ -81,7 +96,7 @@ class Status:
     leader: str | None = None
     leader_address: str | None = None
     members_until_boottime_ns: int | None = None
-    settings: dict | None = None
+    settings: Settings | None = None
 
 
 class Answer(typing.TypedDict):
