@@ -80,12 +80,12 @@ extension Sessions {
         let outcome = peers[place.peer].reassembly.add(fragment, at: now, dropped: &dropped)
         drops[.incomplete] += dropped
         switch outcome {
-        case .waiting: break
+        case .waiting: return nil
         case .contradiction: return .badFragment
         case .complete(let message):
             effects.events.append(.message(message, over: session, from: source))
+            return nil
         }
-        return nil
     }
 
     func place(ofSession index: UInt32) -> (peer: Int, session: Int)? {
