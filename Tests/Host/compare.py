@@ -9,6 +9,7 @@ Exits with 1 if this build fails a trial.
 
 import concurrent.futures
 import pathlib
+import subprocess
 import sys
 from collections.abc import Callable
 
@@ -26,6 +27,8 @@ def play(trial: Callable[[Setting], None], setting: Setting) -> str:
         trial(setting)
     except Failed as what:
         return str(what)
+    except subprocess.TimeoutExpired:
+        return "a command did not end"
     return ""
 
 
