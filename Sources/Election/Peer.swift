@@ -29,7 +29,8 @@ struct Peer: Hashable, Sendable {
     private(set) var durableAt: Instant?
     private var offeredSlot: Slot = 0
     private var offeredAt = Instant.zero
-    private var missedSlot: Slot = 0
+    /// The slot that it showed when it began to miss a long decree, and that time.
+    private var missedSlot: Slot?
     private var missedAt = Instant.zero
     /// When it was last told that this host lags.
     private var pulledAt: Instant?
@@ -158,10 +159,11 @@ struct Peer: Hashable, Sendable {
         return true
     }
 
-    /// Whether this long decree, which it lacks, may still be on its way from the leader.
+    /// Whether this long decree, which it lacks, may still be on its way from the leader. Only
+    /// progress renews the time, or frequent decrees would hide a member that gets none.
     mutating func awaits(_ decree: Decree, at now: Instant) -> Bool {
-        if missedSlot != decree.slot { (missedSlot, missedAt) = (decree.slot, now) }
-        return now - missedAt < decree.transferTime
+        if missedSlot != shownSlot { (missedSlot, missedAt) = (shownSlot, now) }
+        return now - missedAt < Decree.transferTime(length: decree.bytes.count)
     }
 
     /// Whether to ask it for its decree now. If that decree was refused, the pause is at least
@@ -189,7 +191,7 @@ struct Peer: Hashable, Sendable {
         (address, heartbeatHistory) = (ObservedAddress(), HeartbeatHistory())
         (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)
         (alsoHears, joinRefusal, contradictedAt) = ([], RepeatedNotice(), nil)
-        (silentSince, downSince, stoppedAt) = (nil, nil, nil)
+        (silentSince, downSince, stoppedAt, missedSlot, missedAt) = (nil, nil, nil, nil, .zero)
         if heardAt != nil { heardAt = .never }
         if durableAt != nil { durableAt = .never }
     }

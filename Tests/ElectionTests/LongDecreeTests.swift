@@ -73,6 +73,34 @@ import Testing
         #expect(copies.map(\.isUrgent) == copies.indices.map { $0 == 0 })
     }
 
+    @Test("each further ballot gets twice the room, up to the time that the decree needs")
+    func contest() {
+        var contest = Contest()
+        let rooms = (0..<6).map { _ in
+            contest.newBallot(
+                isOwn: false,
+                lease: .seconds(1),
+                transferTime: .seconds(5),
+                at: .zero
+            )
+            return contest.room
+        }
+        #expect(rooms == [0, 1, 2, 4, 5, 5].map { Span.seconds($0) })
+    }
+
+    @Test("further decrees give no more time to a member that gets none of them")
+    func stuck() {
+        var state = Self.decree(ofBytes: 10_000, cluster: nil).state
+        var peer = Peer(ThreeVoters.n3)
+        let awaits = (0..<3).map { second in
+            state.slot += 1
+            let now = Instant.zero + .seconds(second + 1)
+            peer.heard(showing: 5, newest: state.slot, at: now)
+            return peer.awaits(Decree(state, digest: ToyDigest.self), at: now)
+        }
+        #expect(awaits == [true, true, false])
+    }
+
     @Test("a candidate whose own decree is too long takes a ballot, and does not lead")
     func candidate() {
         let decree = Self.decree(ofBytes: Decree.lengthLimit - 5, cluster: nil)

@@ -35,7 +35,7 @@ def play(trial: Callable[[Setting], None], setting: Setting) -> str:
 def main() -> int:
     need("ip", "nft", "tc")
     columns = [(programs, is_control) for programs in [PROGRAMS, *sys.argv[1:]] for is_control in (False, True)]
-    print(f"{'':32}" + f"{'this build':12}{'control':12}" + f"{'other':12}{'control':12}" * len(sys.argv[1:]))
+    print(f"{'':34}" + f"{'this build':12}{'control':12}" + f"{'other':12}{'control':12}" * len(sys.argv[1:]))
     has_failed = False
     # Processes, because the names of network namespaces contain the process ID.
     with concurrent.futures.ProcessPoolExecutor(len(columns)) as pool:
@@ -49,7 +49,7 @@ def main() -> int:
         for row, cells in table.items():
             reasons = [cell.result() for cell in cells]
             verdicts = "".join(f"{'FAILS' if reason else 'ok':12}" for reason in reasons)
-            print(f"{row:32}{verdicts}{next(filter(None, reasons), '')[:100]}".rstrip(), flush=True)
+            print(f"{row:34}{verdicts}{next(filter(None, reasons), '')[:100]}".rstrip(), flush=True)
             has_failed |= any(reasons[:2])
     return int(has_failed)
 

@@ -303,6 +303,22 @@ def small_mtu_is_named(setting: Setting) -> None:
         same(doctor(leader), "way-narrow", "way-behind")
 
 
+def candidates_behind_small_mtu(setting: Setting) -> None:
+    """the first two candidates get promises, but their long Accepts never arrive; another host is elected"""
+    with hosts(setting, 5) as (network, cluster):
+        leader = lead_from_first(cluster)
+        label(leader, [host.name for host in cluster.hosts], 4)
+        for host in cluster.hosts[1:3]:
+            ask(leader, "set", host.name, "priority=200")
+        slot = leader.status()["decree"]
+        eventually("all have the decree", lambda: all(host.status()["decree"] >= slot for host in cluster.hosts))
+        for index in [] if setting.is_control else [1, 2]:
+            network.filter(index, "output", "udp dport 7377 meta length > 1000 drop")
+        epoch = leader.page().epoch
+        leader.kill()
+        cluster.agreed(cluster.others(leader), above=epoch)
+
+
 def firewalls_forget(setting: Setting) -> None:
     """the job survives when the firewalls of both followers, which allow only outgoing flows, lose their state"""
     with hosts(setting, 3) as (network, cluster):
@@ -362,6 +378,7 @@ TRIALS: list[Callable[[Setting], None]] = [
     carrier_lost,
     busy_uplink,
     small_mtu_is_named,
+    candidates_behind_small_mtu,
     firewalls_forget,
     mute_member,
     foreign_address,

@@ -24,11 +24,14 @@ public final class Decree: Chained {
     /// The rest is for changes that must always be possible, such as a hand-over or a pause.
     public static let roomLimit = 64_000
 
-    /// Whether it takes more datagrams than every link can queue. Its repetitions are then paced.
-    var isLong: Bool { bytes.count >= 1900 }
+    /// From this length on it takes more datagrams than every link can queue. Its repetitions are
+    /// then paced.
+    static let longLength = 1900
+
+    var isLong: Bool { bytes.count >= Self.longLength }
 
     /// The time in which a long one crosses the narrowest link twice (hazard 12).
-    var transferTime: Span { .milliseconds(128) * (bytes.count / 1000) }
+    static func transferTime(length: Int) -> Span { .milliseconds(128) * (length / 1000) }
 
     private init(state: ClusterState, bytes: [UInt8], id: DecreeID, isUnderstood: Bool) {
         self.state = state

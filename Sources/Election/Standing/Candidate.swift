@@ -17,6 +17,7 @@ struct Candidate: Hashable, Sendable {
     private(set) var departureCause = Cause.stop
     private(set) var successor: NodeID?
     var contactRetry = ContactRetry()
+    var contest = Contest()
     private var pause = PauseSeen()
 
     mutating func note(_ ballot: Ballot) { highestRound = max(highestRound, ballot.round) }
@@ -43,12 +44,14 @@ struct Candidate: Hashable, Sendable {
     }
 
     /// A majority has served this host's ballot.
-    mutating func succeeded() { setbacks = 0 }
+    mutating func succeeded() { (setbacks, contest) = (0, Contest()) }
 
     /// Another node's decree names this host, so it need not wait for a ballot (R18, R21).
-    mutating func nominated() { backoffUntil = .zero }
+    mutating func nominated() { (backoffUntil, contest) = (.zero, Contest()) }
 
-    mutating func leaderHeard() { (departedLeader, successor, setbacks) = (nil, nil, 0) }
+    mutating func leaderHeard() {
+        (departedLeader, successor, setbacks, contest) = (nil, nil, 0, Contest())
+    }
 
     /// The leader has released nothing, so its lease must expire first.
     mutating func leaderCrashed(_ node: NodeID) {
@@ -66,7 +69,7 @@ struct Candidate: Hashable, Sendable {
         } else {
             backoffUntil = .zero
         }
-        successor = release.successor
+        (successor, contest) = (release.successor, Contest())
     }
 
     /// This host may lead again, but until `end` the other candidates go first.

@@ -10,6 +10,8 @@ struct Founding: Hashable, Sendable {
     private(set) var digest: Digest?
     private(set) var members: [Member] = []
     private var complaints: [NodeID] = []
+    /// The most bytes that the labels of another founder take.
+    private var labelBytes = 0
 
     init() {}
 
@@ -21,6 +23,14 @@ struct Founding: Hashable, Sendable {
 
     var names: [String] { list?.names ?? [] }
     var ids: [NodeID] { members.map(\.id) }
+
+    /// An estimate of the first decree. Labels are what makes it long.
+    var expectedLength: Int { labelBytes * (list?.entries.count ?? 0) }
+
+    mutating func note(_ founder: Member) {
+        let bytes = founder.labels.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
+        labelBytes = max(labelBytes, bytes)
+    }
 
     func blank(_ own: Member) -> Blank? {
         digest.map { Blank(member: own, list: $0, names: names) }
@@ -104,8 +114,9 @@ extension Replica {
     func foundingDue(_ canvassing: Canvassing) -> Instant? {
         guard let (members, complete) = founding.answers(to: canvassing, own: own.member),
             commonVersion(of: members.map(\.id)) != nil,
-            let rank = members.filter(\.mayLead).firstIndex(where: { $0.id == me })
+            let place = members.filter(\.mayLead).firstIndex(where: { $0.id == me })
         else { return nil }
+        let rank = place + placesLost
         let wait = rank == 0 ? .zero : settings.lease + successionStep * (rank - 1)
         return max(complete + wait, candidate.backoffUntil)
     }
@@ -162,6 +173,7 @@ extension Replica {
             if peer(node)?.shownSlot == 0 { complain(of: node, .notBlank(node)) }
             return
         }
+        founding.note(blank.member)
         checkList(blank.list, blank.names, of: node)
         checkVersions(of: node)
     }

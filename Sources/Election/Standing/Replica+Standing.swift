@@ -14,11 +14,12 @@ extension Replica {
 
     private var trips: [RoundTrip] { electorate.compactMap { peer($0)?.roundTrip } }
 
-    /// How long a ballot has to get a lease before it is given up (R17).
+    /// How long a ballot has to get a lease before it is given up (R17). It outlasts the room that
+    /// others leave it, so they get their turn if its Accept never arrives.
     var patience: Span {
         let trip = trips.map(\.worst).max() ?? .zero
         return max(settings.lease, trip * 2 + recordState.syncTime * 4)
-            * (1 << candidate.setbacks)
+            * (1 << candidate.setbacks) + candidate.contest.room * 2
     }
 
     /// The voters; before the first decree, every founder that has greeted this run.
@@ -50,7 +51,7 @@ extension Replica {
     /// When this node may canvass: as soon as its own voter would promise it a ballot (R8).
     var canvassDue: Instant? {
         guard mayStand else { return nil }
-        var due = candidate.backoffUntil
+        var due = max(candidate.backoffUntil, candidate.contest.end)
         // A host that has just become a voter has granted nothing yet, but knows the leader.
         if let heard = heardLeader, heard.leader == learner.decided?.leader, heard.leader != me {
             due = max(due, heard.until)
@@ -121,7 +122,7 @@ extension Replica {
             askAgain: candidate.askAgainAfter(settings)
         )
         guard let free else { return nil }
-        let rank = candidate.rank(of: me, by: decided, canvassing)
+        let rank = candidate.rank(of: me, by: decided, canvassing) + placesLost
         let wait = successionStep * rank + waitForReadyHosts(by: decided)
         return max(free + wait, candidate.backoffUntil)
     }
@@ -144,6 +145,7 @@ extension Replica {
             return abandonBallots()
         }
         voter.take(ballot, &recordState)
+        noteNewBallot(of: me, at: now)
         leader.begin(ballot, after: learner.decided, at: now)
         if case .canvassing(let canvassing) = phase,
             let answers = founding.answers(to: canvassing, own: own.member)

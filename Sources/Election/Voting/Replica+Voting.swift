@@ -42,6 +42,7 @@ extension Replica {
         if let refusal = voter.refusal(of: ballot, wait: wait) {
             return send(to: node, .refuse(refusal))
         }
+        if ballot > voter.promised { noteNewBallot(of: node, at: now) }
         let answer = voter.promise(
             request.prepare,
             preference: successionStep * 2,
