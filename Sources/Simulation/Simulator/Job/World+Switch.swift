@@ -36,7 +36,7 @@ extension World {
             observe(machine, on: host)
             machine.companionRest = machine.supervisor?.step(machine.seen, at: local(host)) ?? []
             if machine.companionRest.isEmpty { return pauseCompanion(host) }
-            for case .open(.leader, _) in machine.companionRest { jobsStayOff(host) }
+            for case .open(.leader) in machine.companionRest { jobsStayOff(host) }
         }
         violate("hostsComeToRest", "the supervisor of \(hosts[host].node) never rests")
     }
