@@ -43,6 +43,10 @@ public struct Status: Hashable, Sendable, Decodable {
     public var pausedUntil: UInt64
     /// The members that do not have the new cluster key yet, during a change of the key.
     public var withoutNewKey: [String] = []
+    /// The members whose last message named another cluster, as after a recovery.
+    public var inOtherCluster: [String] = []
+    /// A fixed word for what electd lacks to start, such as `cluster_key`; nil if it has started.
+    public var prerequisite: String?
     /// The members that are up, but cannot do the leader's work.
     public var unready: [String] = []
     /// Why this host is not ready; empty if it is ready.
@@ -100,6 +104,8 @@ public struct Status: Hashable, Sendable, Decodable {
         settings = try object.decodeIfPresent(ClusterSettings.self, forKey: .settings)
         pausedUntil = try object.decode(UInt64.self, forKey: .pausedUntil)
         withoutNewKey = try object.decodeIfPresent([String].self, forKey: .withoutNewKey) ?? []
+        inOtherCluster = try object.decodeIfPresent([String].self, forKey: .inOtherCluster) ?? []
+        prerequisite = try object.decodeIfPresent(String.self, forKey: .prerequisite)
         unready = try object.decodeIfPresent([String].self, forKey: .unready) ?? []
         unreadyReasons = try object.decodeIfPresent([String].self, forKey: .unreadyReasons) ?? []
         cause = try object.decode(String.self, forKey: .cause)
@@ -115,6 +121,8 @@ public struct Status: Hashable, Sendable, Decodable {
         case sinceBoottime = "since_boottime_ns"
         case membersUntil = "members_until_boottime_ns"
         case pausedUntil = "paused_until_boottime_ns"
+        case inOtherCluster = "in_other_cluster"
+        case prerequisite
         case withoutNewKey = "without_new_key"
         case unreadyReasons = "unready_reasons"
     }
@@ -153,6 +161,8 @@ extension Status: JSONWritable {
             if !withoutNewKey.isEmpty {
                 writer.field("without_new_key", withoutNewKey)
             }
+            if !inOtherCluster.isEmpty { writer.field("in_other_cluster", inOtherCluster) }
+            if let prerequisite { writer.field("prerequisite", prerequisite) }
             if !unready.isEmpty { writer.field("unready", unready) }
             if !unreadyReasons.isEmpty { writer.field("unready_reasons", unreadyReasons) }
             writer.field("cause", cause)

@@ -300,6 +300,8 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
     public var listen: [String]
     /// The addresses of this host to which the other members send.
     public var own: [OwnAddress]
+    /// An address that has sent with another cluster key in the last minute.
+    public var otherKey: String?
 
     public init(
         configuration: String,
@@ -319,6 +321,7 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
 
     private enum CodingKeys: String, CodingKey {
         case configuration, key, listen, own
+        case otherKey = "other_key"
         case keyIsCredential = "key_is_credential"
         case stateDirectory = "state_dir"
         case runtimeDirectory = "runtime_dir"
@@ -333,6 +336,7 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("listen", listen)
             writer.field("own", own)
             if let keyIsCredential { writer.field("key_is_credential", keyIsCredential) }
+            if let otherKey { writer.field("other_key", otherKey) }
         }
     }
 }

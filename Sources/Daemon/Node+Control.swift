@@ -24,6 +24,7 @@ extension Node: ControlHost {
             at: now
         )
         status.withoutNewKey = withoutNewKey(of: view.decree?.state.members ?? [])
+        status.inOtherCluster = view.members.filter(\.isOfOtherCluster).map(\.id.name)
         status.membersUntil = UInt64(view.membersUntil)
         if let decree = view.decree {
             status.settings = ClusterSettings()

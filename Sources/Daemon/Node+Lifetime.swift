@@ -101,11 +101,12 @@ extension Node {
     }
 
     /// Writes the tombstone and ends: this host is no longer a member, and a majority knows it
-    /// (R22, leaving).
-    func leaveCluster() {
+    /// (R22, leaving), or a survivor was recovered without it (R25, recovery).
+    func leaveCluster(for survivor: NodeID? = nil) {
         let tombstone = Tombstone(
             of: me.name,
             by: replica.view(at: .now()).decree,
+            survivor: survivor?.name,
             time: timestamp(unixSeconds: time(nil))
         )
         do throws(SystemError) {

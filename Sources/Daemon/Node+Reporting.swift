@@ -153,6 +153,7 @@ extension Node {
             connect(at: .now())
         case .stopped: lifetime.end(with: .success)
         case .removed: leaveCluster()
+        case .superseded(let survivor): leaveCluster(for: survivor)
         case .storageFailed: lifetime.end(with: .failure)
         // This run never votes again. The other members count the next run if the other copy is
         // gone.

@@ -212,7 +212,9 @@ struct Startup {
             reload: { reload.run() },
             files: files
         )
-        node.begin(recovered(record, inherited, run: random.next()))
+        var recovered = recovered(record, inherited, run: random.next())
+        recovered.wantedCluster = node.state.wantedCluster
+        node.begin(recovered)
         return server
     }
 

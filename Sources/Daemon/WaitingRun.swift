@@ -97,6 +97,7 @@ extension WaitingRun: ControlHost {
             text: missing.sentence
         )
         status.membersUntil = 0
+        status.prerequisite = missing.word
         return status
     }
 
@@ -214,11 +215,23 @@ enum Prerequisite: Equatable {
         }
     }
 
+    /// As `prerequisite` in the status.
+    var word: String {
+        switch self {
+        case .clusterKey: "cluster_key"
+        case .credential: "credential"
+        case .name: "name"
+        case .fileSystem: "file_system"
+        case .membership: "membership"
+        }
+    }
+
     var sentence: String {
         switch self {
         case .clusterKey(let path):
-            "waiting for the cluster key \(path), which is missing or too short; next: copy it from a "
-                + "host that has it, or run 'electctl init' on the first host to make one"
+            "waiting for the cluster key \(path), which is missing or too short; next: run "
+                + "'electctl create' on the first host and 'electctl join' on the others, or copy "
+                + "the key from a member"
         case .credential(let path):
             "waiting for the service manager to pass the cluster key, since electd may not read "
                 + "\(path); next: run 'systemctl edit electd' and add the lines '[Service]' and "
@@ -229,9 +242,9 @@ enum Prerequisite: Equatable {
             "waiting for the file system at \(point): \(state) is empty without it; next: mount it, "
                 + "or remove its mount unit or line in /etc/fstab"
         case .membership(let state):
-            "waiting for 'electctl init' or Join=: this host belongs to no cluster, \(state) is "
-                + "empty; next: run 'electctl init' to found a cluster, or write Join= in [Cluster] to "
-                + "join one; if this host was a member before, first mount its disk"
+            "waiting for a cluster: this host has a key, but \(state) is empty; next: if it was a "
+                + "member, mount its disk; otherwise run 'electctl join' with the token of a member, "
+                + "or 'electctl leave' and 'electctl create' to found a cluster"
         }
     }
 }

@@ -35,6 +35,8 @@ public struct Recovered: Sendable {
     /// The end of the lease that the last run left on the lease page; nil unless that was in this
     /// boot, under the decree of the record.
     public var inherited: Instant?
+    /// The only cluster whose decree a host without one takes; nil for any.
+    public var wantedCluster: ClusterID?
     public var versions = ProtocolVersion.supported
     /// A simulator changes this to run older releases.
     package var clocks = ClockBound.slewed

@@ -30,6 +30,8 @@ public enum Event: Hashable, Sendable {
     /// This host is no longer a member. If it was a voter, a majority of the new voters has that
     /// decree on disk (R22, leaving).
     case removed
+    /// This host no longer votes, because a voter was recovered without it (R25, recovery).
+    case superseded(by: NodeID)
     case storageFailed
     /// A node of another cluster has this cluster's key.
     case otherCluster(NodeID)
@@ -89,11 +91,13 @@ extension Event: CustomStringConvertible {
             "two copies of \(node) are running; stop one of them and remove its state directory: "
                 + "until then neither is counted"
         case .removed: "removed from the cluster"
+        case .superseded(let node):
+            "\(node) was recovered without this host, whose cluster has no leader; it no longer votes"
         case .storageFailed:
             "the state directory cannot be written; this host no longer votes, check the disk"
         case .otherCluster(let node):
-            "\(node) belongs to another cluster and sends to this host; check its Join= and the "
-                + "addresses in its state directory"
+            "\(node) belongs to another cluster and sends to this host; after a recovery see "
+                + "'electctl doctor', otherwise check its Join= and the addresses of its members"
         case .joinRefused(let node, let why): "join refused (\(node)): \(why)"
         case .chosenTwice(let node, let slot):
             "two decrees were chosen in slot \(slot), and \(node) continues from another one than "

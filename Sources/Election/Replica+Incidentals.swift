@@ -19,6 +19,7 @@ extension Replica {
         (maintenance, joining) = (Maintenance(), Joining(wasMember: joining.wasMember))
         job = OwnJob()
         queue.forgetIncidentals()
+        recovery.forgetIncidentals()
         currentList = CurrentList()
         heardLeader = heardLeader(at: now)
         if case .canvassing(var canvassing) = phase {

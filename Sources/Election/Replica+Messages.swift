@@ -14,11 +14,12 @@ extension Replica {
         // A message with this host's own key comes from a copy of the host, or is an echo.
         // It does not count.
         guard node != me, !isHalted else { return }
-        if let theirs = message.cluster, let ours = learner.decided?.cluster, theirs != ours {
-            let isNews = withPeer(node) { $0.namedOtherCluster(at: now) }
-            if isNews { tell(.otherCluster(node)) }
-            return
+        if let theirs = message.cluster, let ours = learner.decided?.cluster ?? own.wantedCluster,
+            theirs != ours
+        {
+            return heardOtherCluster(from: node, at: now)
         }
+        noteReturn(of: node, at: now)
         let (newest, quiet) = (learner.slot, quietOfCopies)
         let hasMissedDecree =
             message.slot < newest && message.body.isAnswer && hasMissedHeartbeats(node, at: now)
@@ -191,6 +192,7 @@ extension Replica {
             writeRun: peer(node)?.copies.writeRun
         )
         (hello.isReady, hello.hasUnits) = (isReady, job.hasUnits)
+        hello.outlived = electorate.filter(recovery.outlived.contains)
         return hello
     }
 

@@ -26,6 +26,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var currentList = CurrentList()
     var maintenance = Maintenance()
     var joining = Joining()
+    var recovery = RecoveryWatch()
     var queue = CommandQueue()
     var isLeaving = false
     var isReady = true
@@ -107,6 +108,10 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
 
     private mutating func advance(at now: Instant) {
         guard !isHalted else { return }
+        if let survivor = recovery.survivor, recovery.deadline <= now {
+            halt()
+            return tell(.superseded(by: survivor))
+        }
         resend(at: now)
         expireForwarded(at: now)
         if let end = leader.releaseUntil, end <= now { endRelease(at: now) }
@@ -132,7 +137,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     private var soonest: Instant? {
         // A halted run waits for nothing. Without this, something would be due forever.
         guard !isHalted else { return nil }
-        var next = min(publishing.deadline, queue.deadline)
+        var next = min(publishing.deadline, queue.deadline, recovery.deadline)
         next = min(next, min(phaseDue ?? .never, leader.releaseUntil ?? .never))
         // Each peer is read in place, because it is large.
         for at in peers.indices { next = min(next, peers[at].requests.deadline) }
@@ -186,7 +191,11 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     }
 
     private mutating func announce(at now: Instant) {
-        for event in publishing.announce(answer(at: now)) {
+        let answer = answer(at: now)
+        if answer.standing == .leader {
+            recovery.led(until: answer.validUntil, lease: settings.lease)
+        }
+        for event in publishing.announce(answer) {
             tell(event)
             if case .ceased(_, .expired) = event { leaseRanOut(at: now) }
             if case .leads(let epoch) = event { beginLeading(epoch: epoch, at: now) }
@@ -314,6 +323,7 @@ struct OwnHost: Hashable, Sendable {
     private(set) var versions = ProtocolVersion.supported
     private(set) var clocks = ClockBound.slewed
     private(set) var limits = Limits()
+    private(set) var wantedCluster: ClusterID?
     /// The number of this run's first write. A node that reports this number or a later one has
     /// heard this run.
     private(set) var firstWrite: UInt64 = 0
@@ -329,6 +339,7 @@ struct OwnHost: Hashable, Sendable {
         (clusterName, settings) = (recovered.clusterName, recovered.settings)
         (run, versions, clocks) = (recovered.run, recovered.versions, recovered.clocks)
         (limits, firstWrite) = (recovered.limits, recovered.record.id.number)
+        wantedCluster = recovered.wantedCluster
         // The cluster has not agreed on a version yet.
         settings.protocolVersion = ProtocolVersion.spoken(
             agreed: settings.protocolVersion,

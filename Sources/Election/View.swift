@@ -21,6 +21,8 @@ public struct View: Hashable, Sendable {
     /// The last refusal of this host's request to join. It is empty before the first one, and nil if
     /// this host does not ask.
     public var refusal: String?
+    /// Whether this host has met a voter that was recovered without it, and does not vote.
+    public var abstains = false
 
     public struct Seen: Hashable, Sendable {
         public var id: NodeID
@@ -100,6 +102,7 @@ extension Replica {
         view.membersUntil = membersUntil
         view.pauseLeft = pauseEnd(at: now).map { $0 - now }
         view.applicants = applicants(at: now)
+        view.abstains = recovery.abstains
         view.refusal = isJoining ? joining.refusal.text : nil
         return view
     }

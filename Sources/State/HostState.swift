@@ -10,7 +10,9 @@ public struct HostState: Sendable {
     private let record: Record
 
     /// Returns nil if there is no record that electd would continue with.
-    public init?(at path: String) throws(FoundingError) {
+    ///
+    /// - Parameter evenIfRemoved: whether to read the record beside a tombstone, instead of throwing.
+    public init?(at path: String, evenIfRemoved: Bool = false) throws(FoundingError) {
         if (try? FileIdentity("\(path)/record")) == nil, let point = MountPoint.missing(above: path)
         {
             throw .notMounted(path: path, point: point)
@@ -25,7 +27,7 @@ public struct HostState: Sendable {
         } catch {
             throw .system(error)
         }
-        if let tombstone { throw .wasRemoved(tombstone.sentence(at: path)) }
+        if let tombstone, !evenIfRemoved { throw .wasRemoved(tombstone.sentence(at: path)) }
         switch memory {
         case .whole(_, let record, _): self.record = record
         case .none, .lost: return nil
@@ -40,6 +42,16 @@ public struct HostState: Sendable {
 
     /// The entry of this identity. An earlier identity with the same name does not count.
     public var member: Member? { cluster?.member(record.node) }
+
+    public var clusterID: ClusterID? { record.decided?.cluster }
+
+    /// Whether a decree has removed this host. It may still be needed (R22, leaving).
+    public var isRemoved: Bool { record.isRemoved }
+
+    /// Whether no cluster counts on this identity.
+    public var isNewcomer: Bool { member == nil && !isRemoved && founders == nil }
+
+    public var isOnlyVoter: Bool { record.isWholeCluster }
 
     /// The hosts with which this one is about to found a cluster; nil if it is not.
     public var founders: InitialList? {

@@ -98,8 +98,8 @@ extension Memory {
             "another release of electd wrote it; install that one, nothing was changed"
         case .whole(_, let record, _) where record.isWholeCluster:
             "this host is the only voter of its cluster, as after 'recover --keep': the others "
-                + "follow it. To follow another host, move this directory away, and start "
-                + "electd; nothing was changed"
+                + "follow it. To follow another host, run 'electctl leave --force' and 'electctl "
+                + "join'; nothing was changed"
         case .none, .whole, .lost: nil
         }
     }
@@ -116,7 +116,7 @@ extension Memory {
 }
 
 extension Record {
-    fileprivate var isWholeCluster: Bool { decided?.state.voters == [node] }
+    var isWholeCluster: Bool { decided?.state.voters == [node] }
 }
 
 private func locked(_ path: String) throws(RecoveringError) -> Directory {

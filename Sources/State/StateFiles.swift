@@ -34,38 +34,72 @@ public struct SHA256Digest: DigestFunction, Checksum {
     }
 }
 
-/// A removed host writes this file before it ends (R22, leaving). So a later start does not try to
-/// join with the old identity.
+/// A host writes this file before it ends for good: it was removed (R22, leaving), or gives way to
+/// a survivor (R25, recovery). So a later start does not vote or join with the old identity.
 public struct Tombstone: Hashable, Sendable {
-    /// Which host was removed, from which cluster and when.
+    /// Which host has left which cluster, why and when.
     public let text: String
+    /// The voter that was recovered without this host. It is the second line, which older releases
+    /// do not read.
+    public let survivor: String?
 
     public static let name = "tombstone"
     private static let limit = 4096
 
-    /// - Parameter decree: the decree that no longer has this host.
-    public init(of name: String, by decree: Decree?, time: String) {
+    /// - Parameter decree: the newest decree of this host.
+    public init(of name: String, by decree: Decree?, survivor: String? = nil, time: String) {
         let cluster = decree.map { "\($0.state.name) (\($0.cluster))" } ?? "unknown"
+        self.survivor = survivor
         text =
-            "\(name) was removed from the cluster \(cluster), as it learned by decree "
+            survivor.map {
+                "\($0) was recovered without \(name), which learned that in the cluster \(cluster) "
+                    + "at \(time)"
+            }
+            ?? "\(name) was removed from the cluster \(cluster), as it learned by decree "
             + "\(decree?.slot ?? 0) at \(time)"
     }
 
     public init?(in directory: borrowing Directory) throws(SystemError) {
         guard try directory.contains(Self.name) else { return nil }
         let bytes = try directory.contents(Self.name, limit: Self.limit)
-        let line = bytes.prefix { $0 != UInt8(ascii: "\n") }
-        text = String(decoding: line, as: UTF8.self)
+        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
+        (text, survivor) = (lines.first ?? "", lines.dropFirst().first)
     }
 
     public func write(in directory: borrowing Directory) throws(SystemError) {
-        let bytes = Array((text + "\n").utf8)
+        let bytes = Array((text + "\n" + (survivor.map { $0 + "\n" } ?? "")).utf8)
         try directory.replace(Self.name, with: bytes, mode: 0o600, durable: true)
     }
 
     /// The text, and what to do.
     public func sentence(at path: String) -> String {
-        "\(text): it no longer votes; to have it join again, as a new host, move \(path) away and "
-            + "start electd with Join= in [Cluster]"
+        guard let survivor else {
+            return
+                "\(text): it no longer votes; to have it join again, as a new host, run 'electctl "
+                + "token' on a member and 'electctl join' here"
+        }
+        return "\(text): it no longer votes; to follow, run 'electctl token' on \(survivor) and "
+            + "'electctl join' here; if the recovery was a mistake, stop electd on \(survivor), "
+            + "delete \(path)/tombstone, and start electd here"
+    }
+}
+
+/// The cluster that a new identity must join. Hosts that a recovery has left behind still send to
+/// the address of a former member, and its new identity would take the first decree that arrives.
+public enum WantedCluster {
+    public static func read(in directory: borrowing Directory) -> ClusterID? {
+        (try? directory.contents(wantedClusterName, limit: 64)).flatMap { ClusterID($0) }
+    }
+
+    /// Does nothing on a host that had no earlier identity. So a token from before a recovery still
+    /// admits new hosts.
+    public static func write(_ cluster: ClusterID?, at path: String) throws(SystemError) {
+        let earlier = ["identity.lost.1", "identity.left.1"]
+        guard earlier.contains(where: { (try? FileIdentity("\(path)/\($0)")) != nil }) else {
+            return
+        }
+        let directory = try Directory.open(path)
+        guard let cluster else { return try directory.removeIfPresent(wantedClusterName) }
+        try directory.replace(wantedClusterName, with: cluster.bytes, mode: 0o600, durable: true)
     }
 }

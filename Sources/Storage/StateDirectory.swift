@@ -36,6 +36,8 @@ public enum Memory<Hash: RecordHash>: Hashable, Sendable {
 
 private let identityName = "identity"
 private let recordName = "record"
+/// The cluster that a new identity must join. It is set aside with that identity.
+public let wantedClusterName = "joins"
 
 extension StateDirectory where Self: ~Copyable {
     /// Reads the identity and the record, and changes nothing. A copy of the record that cannot be
@@ -105,7 +107,7 @@ extension StateDirectory where Self: ~Copyable {
     public func setAside() throws(Failure) -> String {
         var count = 1
         while try isTaken("lost.\(count)") { count += 1 }
-        for name in [identityName, recordName] where try contains(name) {
+        for name in [identityName, recordName, wantedClusterName] where try contains(name) {
             try rename(name, to: "\(name).lost.\(count)")
         }
         try sync()

@@ -282,6 +282,7 @@ extension Hello {
         if !isReady { row.put(Tag.ready, false) }
         if isStopping { row.put(Tag.stopping, true) }
         row.put(units: [hasUnits])
+        for node in outlived { row.put(Tag.outlived, node) }
     }
 
     init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
@@ -307,6 +308,9 @@ extension Hello {
         isReady = try row.readiness()
         isStopping = try row.isSet(Tag.stopping)
         hasUnits = try row.units(of: 1).first ?? nil
+        outlived = try row.list(Tag.outlived, atMost: ClusterState.memberLimit) {
+            field throws(FieldError) in try NodeID(field)
+        }
     }
 }
 

@@ -134,10 +134,18 @@ struct OpenedStateTests {
                 error?.sentence
                     == "db1 was removed from the cluster test (\(Samples.decree().cluster)), as it "
                     + "learned by decree 7 at 2026-11-21T01:20:01Z: it no longer votes; to have it join "
-                    + "again, as a new host, move \(path) away and start electd with Join= in "
-                    + "[Cluster]"
+                    + "again, as a new host, run 'electctl token' on a member and 'electctl join' "
+                    + "here"
             )
         }
+        try Tombstone(of: "db1", by: nil, survivor: "db2", time: "noon").write(in: directory)
+        #expect(
+            try refusal()?.sentence
+                == "db2 was recovered without db1, which learned that in the cluster unknown at noon: "
+                + "it no longer votes; to follow, run 'electctl token' on db2 and 'electctl join' "
+                + "here; if the recovery was a mistake, stop electd on db2, delete \(path)/tombstone, "
+                + "and start electd here"
+        )
         // The other files were not touched.
         try directory.remove(Tombstone.name)
         #expect(try start().record.node == node)

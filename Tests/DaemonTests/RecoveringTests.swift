@@ -114,6 +114,6 @@ struct JoinNoticeTests {
         }
         #expect(due(false, 0) == nil && due(false, 9_000) == nil)
         #expect(due(true, 10_000) == nil)
-        #expect(due(true, 13_000)?.contains("write Join= in [Cluster]") == true)
+        #expect(due(true, 13_000)?.contains("run 'electctl join'") == true)
     }
 }

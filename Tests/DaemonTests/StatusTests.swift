@@ -162,7 +162,7 @@ struct StatusReportTests {
         #expect(
             alone.text == """
                 no quorum: needed 2, reachable 1: db3 not heard since electd started here; next: start \
-                them, or repair the network to them; if they are lost for good, see 'electctl recover --help'
+                them, or repair the network to them; if they stay down, see 'electctl recover --help'
                 """
         )
 
@@ -209,7 +209,12 @@ struct StatusReportTests {
         let status = report.status(answer(.unsure, decree), left, sequence: 0, at: .zero)
         #expect(status.cause == "other_cluster")
         #expect(status.text.hasPrefix("no quorum: db3 now in another cluster; next: "))
-        #expect(status.text.contains("'electctl recover --follow'"))
+        #expect(status.text.contains("'electctl join' here"))
+        // The other returning host makes a majority, but this one does not vote.
+        var returned = view(decree, reachable: 2)
+        (returned.members[2].isOfOtherCluster, returned.abstains) = (true, true)
+        let silent = report.status(answer(.unsure, decree), returned, sequence: 0, at: .zero)
+        #expect(silent.text.hasPrefix("not voting: db3 now in another cluster; next: "))
         // It has learned the old members from another host that the recovery has left behind.
         left.refusal = ""
         let joining = report.status(answer(.unsure, decree), left, sequence: 0, at: .zero)

@@ -16,7 +16,7 @@ from mutant import ListError, Mutant, read_lists
 from workshop import Workshop
 
 ROOT = Path(__file__).resolve().parents[2]
-RULES = {f"R{number}" for number in range(1, 25)} | {"J1", "J2", "J3"}
+RULES = {f"R{number}" for number in range(1, 26)} | {"J1", "J2", "J3"}
 # The seeds of the profile `jobs` that may be needed to catch a mutant of the job's rules.
 JOB_SEEDS = 2000
 

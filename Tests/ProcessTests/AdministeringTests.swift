@@ -117,7 +117,7 @@ extension ProcessTests {
             #expect(done.status == 0, "\(done.text)")
             #expect(done.text.hasPrefix("\(gone.name) is removed, by decree "), "\(done.text)")
             #expect(try gone.program?.waitForEnd() == 77)
-            let sentence = "to have it join again, as a new host, move \(gone.state) away and start"
+            let sentence = "to have it join again, as a new host, run 'electctl token' on a member"
             #expect(try gone.program?.everything().contains(sentence) == true)
             let again = try gone.startInVain()
             #expect(again.status == 77)

@@ -234,8 +234,8 @@ extension ProcessTests {
             #expect(
                 try other.program?.says(
                     "no host answers at \(n1.listen) (Join=): start electd there, check the address, "
-                        + "let UDP through to that port and back, and give this host the cluster key "
-                        + "of that cluster"
+                        + "let UDP through to that port and back, or run 'electctl join' with the "
+                        + "current token of that cluster"
                 ) == true
             )
             #expect(try n1.leader().epoch == first.epoch)

@@ -311,6 +311,21 @@ extension CheckerTests {
         #expect(world.violation?.property == "readersNeverBothHold")
     }
 
+    @Test("a wrong end of a return after a recovery is reported", arguments: [false, true])
+    mutating func wrongReturn(isMistaken: Bool) {
+        let newest = decree(slot: 1, epoch: 1, leader: 0)
+        world.returnTrial = ReturnTrial(
+            isMistaken: isMistaken,
+            others: [1],
+            newest: newest,
+            round: 1
+        )
+        world.hosts[1].staysDown = isMistaken
+        world.playReturnRound()
+        let property = isMistaken ? "mistakesStopNoMajority" : "returningHostsGiveWay"
+        #expect(world.violation?.property == property)
+    }
+
     @Test("a grant to a node of another cluster is reported")
     mutating func foreignWord() {
         _ = start(0)

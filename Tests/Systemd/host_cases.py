@@ -136,12 +136,12 @@ def disk_comes_late():
 
 
 def needs_neither_init_nor_haste():
-    """a host without a state directory waits for `electctl init` or Join=, and creates nothing by itself"""
+    """a host without a state directory waits for a cluster, and creates nothing by itself"""
     machine, leader = follower()
     machine.run("systemctl", "stop", "electd.service", check=True)
     with moved(machine, "/var/lib/electd") as bring:
         machine.run("systemctl", "start", "electd.service", check=True)
-        expect("waiting for 'electctl init' or Join=" in says(machine), lambda: says(machine))
+        expect("waiting for a cluster" in says(machine), lambda: says(machine))
         machine.run("rmdir", "/var/lib/electd", check=True)
         bring()
         expect(fleet.agreed() is leader, "the leader has changed")

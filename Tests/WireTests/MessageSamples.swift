@@ -62,6 +62,17 @@ struct MessageSample: CustomTestStringConvertible {
             )
         ),
         MessageSample(
+            "hello-outlived",
+            "The cluster of db1 has kept a leader although db3 was recovered (R25, recovery).",
+            .hello(
+                {
+                    var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
+                    hello.outlived = [Sample.db3]
+                    return hello
+                }()
+            )
+        ),
+        MessageSample(
             "canvass",
             "db1 asks whether the voters would vote for it (R19, canvass).",
             .canvass(Canvass())

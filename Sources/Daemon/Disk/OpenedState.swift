@@ -5,7 +5,8 @@
 //      nothing            a new identity, which may join and never found (R20, who may found)
 //      a valid record     this host continues, after the record is written again
 //      a damaged record   the files are renamed, with a warning, and a new identity joins
-//      a tombstone        electd ends: this host was removed (R22, leaving)
+//      a tombstone        electd ends: this host was removed (R22, leaving), or gave way (R25, recovery)
+//      another machine's  electd ends before it writes or sends, so the original keeps its place
 //
 // A damaged record is never treated as an empty one: a voter that has forgotten a promise
 // may promise twice.
@@ -24,6 +25,7 @@ struct OpenedState: ~Copyable {
     let key: StaticKey
     let place: RecordFile
     let remarks: [String]
+    let wantedCluster: ClusterID?
 
     /// Creates what is missing, and writes the record again.
     ///
@@ -37,12 +39,13 @@ struct OpenedState: ~Copyable {
     ) throws(StartupError) {
         let directory = try Self.open(path)
         try Self.lookForTombstone(in: directory)
+        if let objection = HomeMachine.objection(to: directory) { throw .configuration(objection) }
         var (identity, record, slots, remarks) = try Self.recall(directory, name)
         // With another name it would be another host (R2, identity).
         guard record.node.name == name || !isNameWritten else {
             throw .configuration(
                 "\(path) is the state of \(record.node.name), and Name= in [Node] says \(name): put "
-                    + "the old name back, or remove the directory to come back as a new host"
+                    + "the old name back, or run 'electctl leave' and join as a new host"
             )
         }
         // After a downgrade, a voter must not vote by rules that this release does not know.
@@ -70,6 +73,7 @@ struct OpenedState: ~Copyable {
         } catch {
             throw .refused(error, "the state directory must be writable, and nothing was started")
         }
+        wantedCluster = WantedCluster.read(in: directory)
         self.directory = directory
         self.record = record
         self.key = key

@@ -239,6 +239,9 @@ extension Node {
         var setup = settings.setup
         setup?.listen = network.listening
         setup?.own = network.own.results
+        if let obstacle = obstacle(at: now), obstacle.kind == .otherKey {
+            setup?.otherKey = "\(obstacle.source)"
+        }
         return MeasureReply(hosts: hosts, setup: setup)
     }
 }

@@ -251,12 +251,12 @@ struct JoinNotice {
         sayAt = now + Self.interval
         if join.isEmpty {
             return
-                "this host belongs to no cluster: write Join= in [Cluster] with the address of a "
-                + "member, or run 'electctl init' to found one"
+                "this host belongs to no cluster: run 'electctl join' with the token of a member, "
+                + "or 'electctl leave' and 'electctl create' to found one"
         }
         return
             "no host answers at \(join.joined(separator: " ")) (Join=): start electd there, check the "
-            + "address, let UDP through to that port and back, and give this host the cluster key of "
-            + "that cluster"
+            + "address, let UDP through to that port and back, or run 'electctl join' with the "
+            + "current token of that cluster"
     }
 }

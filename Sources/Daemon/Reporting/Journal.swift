@@ -141,6 +141,7 @@ extension Event {
         case .olderImageOf: "older_image_of"
         case .copied: "copied"
         case .removed: "removed"
+        case .superseded: "superseded"
         case .storageFailed: "storage_failed"
         case .otherCluster: "other_cluster"
         case .joinRefused: "join_refused"
@@ -158,7 +159,7 @@ extension Event {
         case .answered(_, .noLeader): "no_leader"
         case .answered, .started, .canvassing, .standing, .leads, .follows, .unsure, .stopped,
             .listsDiffer, .foundedBefore, .notBlank, .olderImage, .olderImageOf, .copied, .removed,
-            .storageFailed,
+            .superseded, .storageFailed,
             .otherCluster, .joinRefused, .chosenTwice, .contradiction, .leaseAdapted:
             nil
         }
@@ -166,7 +167,7 @@ extension Event {
 
     var priority: Priority {
         switch self {
-        case .storageFailed, .olderImage, .olderImageOf, .copied, .chosenTwice: .error
+        case .storageFailed, .olderImage, .olderImageOf, .copied, .chosenTwice, .superseded: .error
         case .listsDiffer, .foundedBefore, .notBlank, .otherCluster, .joinRefused, .contradiction,
             .removed,
             .unsure, .leaseAdapted:
@@ -231,6 +232,7 @@ extension Event {
         case .olderImageOf: "65891160bcea6819d017288739901aec"
         case .copied: "a8e7d1759bf440689969d2a4dd434688"
         case .removed: "6438e903090049df9a9cd1f83705e6e2"
+        case .superseded: "b0e1f6c27d5a4c3e9f48a61d03c7be52"
         case .storageFailed: "fea97378f663437dbdad4a7fd7c245bf"
         case .otherCluster: "9ce92846d7c54f0db78050e6f39d605f"
         case .joinRefused: "6e26f8c4371a4e00ad19aba444dc2e33"
@@ -273,7 +275,7 @@ extension Event {
             .olderImage(_, _, let node),
             .olderImageOf(let node, _, _), .copied(let node), .otherCluster(let node),
             .joinRefused(let node, _), .chosenTwice(let node, _),
-            .contradiction(let node, _):
+            .contradiction(let node, _), .superseded(let node):
             node
         default: nil
         }

@@ -196,6 +196,7 @@ struct StatusReport {
                 ? "no leader has answered; next: see 'electctl status' on a member" : refusal
             return ("not_member", "this host is not a member, and asks to join: \(answer)")
         }
+        if view.abstains, let elsewhere { return ("other_cluster", "not voting: \(elsewhere)") }
         // The last leader may lead in spite of a pause, so the other voters do not matter.
         if let left = view.pauseLeft, let leader = view.decree?.leader, leader.name != name {
             let seconds = left.wholeSeconds
@@ -225,8 +226,8 @@ struct StatusReport {
         if members.isEmpty { return nil }
         let names = members.map(\.id.name).joined(separator: ", ")
         return """
-            \(names) now in another cluster; next: if it was recovered without this host, stop electd \
-            here, run 'electctl recover --follow', and start it
+            \(names) now in another cluster; next: to follow that recovery, run 'electctl token' \
+            there, and 'electctl join' here
             """
     }
 
@@ -314,7 +315,7 @@ extension View {
         if !never.isEmpty { parts.append("\(names(never)) not heard since electd started here") }
         return
             "no quorum: needed \(needed), reachable \(reachable): \(parts.joined(separator: ", ")); next: "
-            + "start them, or repair the network to them; if they are lost for good, see 'electctl "
+            + "start them, or repair the network to them; if they stay down, see 'electctl "
             + "recover --help'"
     }
 

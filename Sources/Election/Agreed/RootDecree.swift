@@ -35,7 +35,7 @@ public enum RootError: Error, Hashable, Sendable, CustomStringConvertible {
 
 extension ClusterState {
     /// Whether a recovery began this cluster, which no other step gives so high an epoch.
-    var isRecovered: Bool { epoch >> 32 > 0 }
+    public var isRecovered: Bool { epoch >> 32 > 0 }
 }
 
 extension Record {

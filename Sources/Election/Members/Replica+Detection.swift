@@ -16,6 +16,9 @@ extension Replica {
             checkImage(told: heard.number, in: hello.writeRun, by: node)
             isAnswer = isAnswer || heard.number >= own.firstWrite
         }
+        for survivor in hello.outlived where isMember(node) && electorate.contains(survivor) {
+            recovery.outlive(survivor)
+        }
         let quiet = quietOfCopies
         let older = peer(node)?.copies.olderImage(shownBy: hello, of: node, session: session)
         let isCopy = withPeer(node) { $0.greeted(hello, session: session, quiet: quiet, at: now) }

@@ -83,6 +83,8 @@ public struct Hello: Hashable, Sendable {
     public var isStopping = false
     /// As in `Ack`.
     public var hasUnits: Bool?
+    /// The voters that were recovered while the sender's cluster kept a leader (R25, recovery).
+    public var outlived: [NodeID] = []
 
     public init(
         run: UInt64,

@@ -124,7 +124,7 @@ extension Replica {
         guard let free else { return nil }
         let rank = candidate.rank(of: me, by: decided, canvassing) + placesLost
         let wait = successionStep * rank + waitForReadyHosts(by: decided)
-        return max(free + wait, candidate.backoffUntil)
+        return max(free + wait, candidate.backoffUntil, silentVotersDue)
     }
 
     /// Takes a ballot if a majority is free now. Otherwise the voters are asked again: the leader

@@ -9,8 +9,9 @@ extension Replica {
     }
 
     /// Whether this run may answer Prepare, Accept and Heartbeat: another voter
-    /// has greeted it (R23).
+    /// has greeted it (R23), and it does not give way to a survivor (R25, recovery).
     var isAwake: Bool {
+        if recovery.abstains { return false }
         guard let decided = learner.decided else {
             return founding.list?.entries.count == 1 || knownFounders.count > 1
         }
@@ -92,6 +93,9 @@ extension Replica {
         // A decree's name is its digest, so this says the same as a Decided (R12, chosen).
         if let accepted = voter.acceptor.accepted?.value, accepted.id == heartbeat.decree {
             handleDecided(accepted, from: node, at: now)
+        }
+        if heartbeat.leaseLeft > .zero, isMember(node) {
+            recovery.led(until: now + heartbeat.leaseLeft, lease: settings.lease)
         }
         guard heartbeat.ballot.owner == node, isAwake, heartbeat.slot == learner.slot,
             let decided = learner.decided

@@ -203,7 +203,7 @@ struct ReplicaHost<R: Replicating>: Participant {
         switch event {
         case .decided(let decree): outcome.letters.append(.holds(decree))
         case .contradiction, .chosenTwice, .olderImage, .olderImageOf, .copied, .otherCluster,
-            .listsDiffer,
+            .listsDiffer, .superseded,
             .foundedBefore, .notBlank:
             outcome.violation = Violation("noFalseAlarm", "\(disk.node): \(event)")
         default: break

@@ -165,7 +165,7 @@ final class Stage {
     private func tell(_ host: Host, _ event: Event) {
         note(host, event.mark, "\(event)")
         switch event {
-        case .stopped, .storageFailed, .removed:
+        case .stopped, .storageFailed, .removed, .superseded:
             host.die()
             host.page = .unsure
         case .decided(let decree):

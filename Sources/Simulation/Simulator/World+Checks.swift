@@ -184,6 +184,8 @@ extension World {
         case .notBlank where !hasLostDisks:
             violate("noFalseAlarm", "\(hosts[host].node): \(event)")
         case .standing(let ballot): ballotsAreNew(ballot)
+        case .superseded(let survivor): checkGivingWay(of: host, to: survivor)
+        case .leads: checkLeader(host)
         case .removed:
             goesNotTooEarly(host)
             forgottenHostsStay(host)

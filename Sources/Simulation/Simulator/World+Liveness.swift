@@ -224,6 +224,7 @@ extension World {
         if histories.count == 1, history.highest == slotsAgreed[0], plan.profile != .far {
             idleIsCheap(for: now - settledAt)
         }
+        beginReturnTrial()
     }
 
     /// The leader changes only if `preempt-after` is set and the new one has a higher priority.

@@ -223,9 +223,14 @@ extension World {
 
     mutating func recover(_ host: Int) {
         guard histories.count < Self.clusters, history.newest != nil, host < plan.members,
-            hosts[host].process?.isStarted ?? true, !hosts[host].staysDown, !hosts[host].isRetired
+            hosts[host].process?.isStarted ?? true, !hosts[host].staysDown, !hosts[host].isRetired,
+            !savesRecoveryForTrial
         else { return }
         if faultDice.one(in: 2) { loseMajority(but: host) }
+        beginCluster(on: host)
+    }
+
+    mutating func beginCluster(on host: Int) {
         crash(host, power: false)
         queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 2))
         guard case .recovered(let record, var slots) = hosts[host].drive.recover(hosts[host].node),

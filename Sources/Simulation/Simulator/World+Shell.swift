@@ -151,6 +151,9 @@ extension World {
         case .removed:
             exit(host)
             hosts[host].isRetired = true
+        case .superseded:
+            exit(host)
+            hosts[host].staysDown = true
         case .olderImage:
             // The host continues as if its disk were lost (R23a).
             exit(host)

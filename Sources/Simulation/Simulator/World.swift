@@ -22,6 +22,7 @@ struct World {
 
     var links: [NarrowLink]
     var decreeTrial: DecreeTrial?
+    var returnTrial: ReturnTrial?
 
     var faultDice: Dice
     var netDice: Dice
@@ -105,6 +106,7 @@ struct World {
         case readyDue
         case settled
         case end
+        case returnRound
     }
 
     init(_ plan: Plan) {
@@ -228,6 +230,7 @@ struct World {
         case .readyDue: readyHostLeads()
         case .settled: settled()
         case .end: stillAgreed()
+        case .returnRound: playReturnRound()
         }
     }
 

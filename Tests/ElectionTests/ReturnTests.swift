@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+import Testing
+
+@testable import Election
+@testable import Scenarios
+
+/// R25, recovery. The lease is 400 ms.
+@Suite("hosts that meet a recovered survivor") struct ReturnTests {
+    private let stage = Stage()
+
+    /// As `electctl recover --keep n1,n2,n3` and a start.
+    private func recover(_ name: String) throws {
+        let host = stage[name]
+        stage.run("crash \(name)")
+        let decided = try #require(host.record.decided)
+        let state = try host.record.root(keeping: ["n1", "n2", "n3"], after: decided, random: 1)
+        host.record = host.record.recovered(by: Decree(state, digest: StoryDigest.self))
+        stage.run("start \(name)", "advance 2s")
+    }
+
+    private var leaders: [String] { stage.hosts.filter { $0.leads(stage.now) }.map(\.label) }
+    private var stopped: [String] { stage.hosts.filter { $0.replica == nil }.map(\.label) }
+
+    /// n1 is recovered while n2, which has led, and n3 are down.
+    private func loseMajority() throws {
+        stage.run("founded n1 n2 n3 lease=400ms", "ask n1 transfer n2", "advance 1s", "crash n2 n3")
+        try recover("n1")
+    }
+
+    @Test("returning hosts stop, elect no leader, and keep their records")
+    func returning() throws {
+        try loseMajority()
+        let before = stage.hosts.map(\.record.promised)
+        stage.run("start n2 n3", "advance 2s")
+        #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
+        #expect(stage.hosts.dropFirst().allSatisfy { $0.record.decided?.epoch == 2 })
+        #expect(stage.hosts.map(\.record.promised) == before)
+    }
+
+    @Test("returning hosts wait for a silent voter, from the moment when they meet each other")
+    func lateNetwork() throws {
+        try loseMajority()
+        stage.run(
+            "cut *>*",
+            "start n2 n3",
+            "advance 5s",
+            "heal",
+            "partition n1 | n2 n3",
+            "regreet n2"
+        )
+        stage.run("advance 300ms", "heal", "regreet n1", "advance 2s")
+        #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
+    }
+
+    @Test("a host that has met the survivor gives no vote to one that has not")
+    func oneIsEnough() throws {
+        try loseMajority()
+        stage.run("cut n1>n2", "start n2", "advance 1s", "start n3", "advance 3s")
+        #expect(leaders == ["n1"] && stopped == ["n3"])
+    }
+
+    @Test("hosts that were cut off for long stop too, although they once had a leader")
+    func cutOff() throws {
+        stage.run("founded n1 n2 n3 lease=400ms", "cut *>*")
+        try recover("n1")
+        stage.run("advance 10s", "heal", "regreet n1", "advance 2s")
+        #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
+    }
+
+    @Test("a mistaken recovery stops no majority, even if each host restarts", arguments: 1...3)
+    func mistaken(_ number: Int) throws {
+        stage.run("founded n1 n2 n3 lease=400ms")
+        try recover("n\(number)")
+        for other in 1...3 where other != number {
+            stage.run("crash n\(other)", "advance 12s", "start n\(other)", "advance 3s")
+            #expect(leaders.count == 2 && stopped.isEmpty)
+        }
+    }
+
+    @Test("a mistaken recovery of the leader does not stop the election of the next one")
+    func duringElection() throws {
+        stage.run("founded n1 n2 n3 lease=400ms", "cut n2>n3", "cut n3>n2")
+        try recover("n1")
+        stage.run("heal", "advance 15s")
+        #expect(leaders.count == 2 && stopped.isEmpty)
+    }
+
+    @Test("a restarted host that hears its leader continues, even if the leader met no survivor")
+    func unawareLeader() throws {
+        stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "cut n3>n1", "cut n3>n4", "cut n3>n5")
+        stage.run("crash n2")
+        try recover("n3")
+        stage.run("cut n1>n2", "start n2", "advance 100ms", "heal", "advance 3s")
+        #expect(leaders == ["n1", "n3"] && stopped.isEmpty)
+    }
+
+    @Test("the survivor does not give way to the hosts that it has kept")
+    func survivorRestarts() throws {
+        stage.run("founded n1 n2 n3 lease=400ms")
+        try recover("n3")
+        stage.run("crash n3", "advance 1s", "start n3", "advance 3s")
+        #expect(leaders == ["n1", "n3"])
+    }
+
+    @Test("a start waits only for a voter that is silent, and a second at most")
+    func ordinaryStart() {
+        stage.run("founded n1 n2 n3 lease=4s", "crash", "advance 10s", "start", "advance 100ms")
+        #expect(leaders == ["n1"])
+        stage.run("crash", "advance 10s", "start n1 n2", "advance 900ms")
+        #expect(leaders.isEmpty)
+        stage.run("advance 200ms")
+        #expect(leaders == ["n1"])
+    }
+
+    @Test("a new identity takes no decree of another cluster than the wanted one")
+    func wantedCluster() throws {
+        try loseMajority()
+        let (survivor, old) = (stage.hosts[0], stage.hosts[2])
+        let node = NodeID(name: "n2", key: stage.hosts[1].member.id.rekeyed(by: 1).key)
+        var recovered = Recovered(
+            record: Record(node: node, origin: .join),
+            member: Member(id: node),
+            clusterName: "story",
+            settings: Settings(),
+            run: 99
+        )
+        recovered.wantedCluster = survivor.record.cluster
+        var replica = Replica<StoryDigest>(seed: 1)
+        _ = replica.step(.started(recovered), at: .zero)
+        for host in [old, survivor] {
+            let decree = try #require(host.record.decided)
+            let message = Message(
+                cluster: decree.cluster,
+                slot: decree.slot,
+                body: .decided(decree)
+            )
+            _ = replica.step(.received(message, from: host.member.id, session: .zero), at: .zero)
+        }
+        #expect(replica.learner.decided == survivor.record.decided)
+    }
+}
