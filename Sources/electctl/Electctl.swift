@@ -29,7 +29,9 @@ struct Electctl: ParsableCommand {
         groupedSubcommands: [
             CommandGroup(
                 name: "Set-up",
-                subcommands: [CreateCommand.self, JoinCommand.self, TokenCommand.self]
+                subcommands: [
+                    CreateCommand.self, JoinCommand.self, TokenCommand.self, LeaveCommand.self,
+                ]
             ),
             CommandGroup(
                 name: "Information",
@@ -126,7 +128,7 @@ extension Electctl {
                 path += " \(word)"
                 continue
             }
-            let names = known.compactMap { $0.configuration.commandName }
+            let names = known.compactMap { $0.configuration.commandName } + ["--version"]
             let near = nearest(to: word, among: names).map { "; did you mean '\(path) \($0)'?" }
             return "there is no command '\(path) \(word)'\(near ?? "; see '\(path) --help'")"
         }

@@ -50,6 +50,7 @@ struct InitCommand: ParsableCommand {
         let path = configuration.stateDirectory
         // Before the key: a host that is refused must not create another key.
         let founding = try prepare(configuration)
+        if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
         let key = configuration.clusterKeyPath
         let isKeyNew = try makeClusterKey(key)
         if json {

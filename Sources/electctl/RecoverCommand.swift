@@ -11,10 +11,11 @@ import SystemPackage
 struct RecoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Start a new cluster from a survivor, after a majority of the voters was lost.",
+        abstract: "Start a new cluster from a survivor, while a majority of the voters is down.",
         discussion: """
             Stop electd first. 'recover inspect' shows which survivor has the newest state: run \
-            'recover --keep db1,db2' there. Then run 'recover --follow' on each of the others.
+            'recover --keep db1,db2,db3' there, and start electd. When the others are back, run \
+            'electctl join' on each, with a new token. 'man 7 electd' has the risks.
             """,
         subcommands: [Inspect.self]
     )
@@ -62,7 +63,12 @@ struct RecoverCommand: ParsableCommand {
     private func begin(at path: String, _ names: [String]) throws(Failure) {
         let record: Record
         do { record = try inspect(path) } catch { throw Failure(error) }
-        if !yes { try ask(record.riskOfRecovering(keeping: names), "recover") }
+        if !yes {
+            try ask(
+                "\(record.riskOfRecovering(keeping: names)) \(record.limitsOfRecovery)",
+                "recover"
+            )
+        }
         let root: Decree
         do { root = try recover(at: path, keeping: names, above: above ?? 0) } catch {
             throw Failure(error)
@@ -73,8 +79,10 @@ struct RecoverCommand: ParsableCommand {
             "run 'systemctl start electd' here"
                 + (others.isEmpty
                     ? ""
-                    : ", then run 'electctl recover --follow' on \(others.joined(separator: ", "))"),
+                    : ", then 'electctl token', and with that token 'electctl join' on "
+                        + others.joined(separator: ", ")),
         ])
+        if yes { standardError(record.limitsOfRecovery) }
     }
 
     private func follow(_ configuration: Configuration) throws(Failure) {
@@ -172,8 +180,20 @@ extension Record {
             .filter { $0 != "\(node)" && !names.contains($0) }
         return """
             \(node) starts a new cluster from decree \(decided?.slot ?? 0), the newest that it knows. \
-            Later decrees are lost, and \(leftBehind(left)). If a majority of the old voters still runs, \
-            there will be two clusters.
+            Later decrees are lost, and \(leftBehind(left)).
+            """
+    }
+
+    /// What R25 (recovery) cannot prevent.
+    fileprivate var limitsOfRecovery: String {
+        let twice = "there are two clusters, and the job runs twice"
+        guard decided?.state.voters.contains(node) ?? false else {
+            return "\(node) had no vote, so the old voters do not give way to it: if a majority of "
+                + "them runs, \(twice). Keep them off."
+        }
+        return """
+            A host that returns and reaches \(node) stops voting. But if a majority of the old voters has \
+            a leader now, or returns and cannot reach \(node), or has a release before 0.3.0, \(twice).
             """
     }
 
@@ -193,7 +213,7 @@ extension Record {
 }
 
 extension Failure {
-    fileprivate init(_ error: RecoveringError) {
+    init(_ error: RecoveringError) {
         self.init(error.description, isRefusal: error.isRefusal, errno: error.errno)
     }
 }

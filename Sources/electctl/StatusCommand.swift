@@ -18,9 +18,13 @@ struct StatusCommand: ParsableCommand {
     @Flag(help: "Print the status as JSON, the same as in status.json.") var json = false
 
     func run() throws {
-        var electd = try socket.connect()
         let status: Status
-        do { status = try electd.status() } catch { throw Failure(error) }
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket.path)
+            status = try electd.status()
+        } catch {
+            throw Failure(error, advising: socket)
+        }
         let now = UInt64(.now())
         if json {
             standardOutput(status.json)
@@ -94,7 +98,11 @@ extension Status {
     }
 
     private func repairs(_ paint: Paint) -> [String] {
-        downVoters.map { "Repair   \(paint.bad("\($0.name) is down")): \($0.step)" }
+        if !inOtherCluster.isEmpty {
+            let split = ClusterFinding.split(inOtherCluster)
+            return ["Repair   \(paint.bad(split.sentence)): \(split.step)"]
+        }
+        return downVoters.map { "Repair   \(paint.bad("\($0.name) is down")): \($0.step)" }
     }
 
     static let ofPause =

@@ -3,6 +3,7 @@
 import Config
 import Control
 import ElectTypes
+import Election
 import FakeElectd
 import Testing
 
@@ -31,6 +32,18 @@ struct TokenTests {
         )
     }
 
+    @Test("the id of the cluster follows where release 0.2.0 stops reading, under a checksum")
+    func clusterID() throws {
+        var named = token
+        named.clusterID = ClusterID([UInt8](repeating: 0xAB, count: 16))
+        #expect(
+            named.text.contains("electd_token1_0069") && named.text.count == token.text.count + 42
+        )
+        #expect(named.text.dropLast(8).hasSuffix(String(repeating: "ab", count: 16)))
+        #expect(try Token(in: Array("\(named.text)\nabc".utf8)) == named)
+        #expect(try Token(in: Array("\(token.text)\n\(named.text.suffix(40))".utf8)) == token)
+    }
+
     @Test("a token survives what terminals, editors and mail do to it")
     func pasted() throws {
         var texts = [
@@ -45,8 +58,10 @@ struct TokenTests {
         #expect(try Token(in: [0xFF, 0xFE] + utf16) == token)
     }
 
-    @Test("a changed or missing digit is refused, at every position")
-    func damaged() {
+    @Test("a changed or missing digit is refused, at every position", arguments: [false, true])
+    func damaged(hasID: Bool) {
+        var token = token
+        if hasID { token.clusterID = ClusterID([UInt8](1...16)) }
         let text = Array(token.text.utf8)
         for at in Token.prefix.count..<text.count {
             var (changed, shorter) = (text, text)

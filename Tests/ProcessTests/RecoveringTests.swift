@@ -40,7 +40,7 @@ extension ProcessTests {
             #expect(status.text.hasPrefix(start), "\(status.text)")
             #expect(
                 status.text.hasSuffix(
-                    " s; next: start them, or repair the network to them; if they are lost for good, "
+                    " s; next: start them, or repair the network to them; if they stay down, "
                         + "see 'electctl recover --help'"
                 ),
                 "\(status.text)"
@@ -72,7 +72,7 @@ extension ProcessTests {
             #expect(both.0 == 2 && both.1.contains("use --keep on one survivor"), "\(both.1)")
             let (status, text) = try recover(left, "--keep", "n1,n2,n3", "--yes")
             #expect(status == 0, "\(text)")
-            #expect(text.contains("run 'electctl recover --follow' on n2, n3"), "\(text)")
+            #expect(text.contains("'electctl join' on n2, n3"), "\(text)")
             try left.start()
             let new = try left.waitForLeader(after: old.epoch)
             #expect(new.role == .leader)
@@ -87,10 +87,9 @@ extension ProcessTests {
             let sentence = "belongs to another cluster"
             #expect(try stubborn.program?.says(sentence) == true)
             #expect(try left.program?.says(sentence) == true)
-            #expect(try stubborn.leader().role == .unsure)
-            let apart = try stubborn.wait("the other cluster") { $0.cause == "other_cluster" }
-            #expect(apart.text.contains("'electctl recover --follow'"), "\(apart.text)")
-            try stubborn.crash()
+            #expect(try stubborn.program?.waitForEnd() == 77)
+            // As after a mistaken recovery: without its tombstone the host is a voter again.
+            #expect(try stubborn.run("/bin/rm", ["\(stubborn.state)/tombstone"]).status == 0)
 
             for host in lost {
                 let unasked = try recover(host, "--follow")

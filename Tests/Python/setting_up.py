@@ -40,9 +40,11 @@ def reinstall(host):
     host.directory.mkdir()
 
 
-def run(host, line, token="", status=0, under=(), **more):
+def run(host, line, token="", status=0, under=(), listens=False, **more):
     verb, *words = line.split()
-    name = [] if verb == "token" else ["--name", host.name]
+    name = ["--name", host.name] if verb in ("create", "join") else []
+    # Otherwise each create listens for a while.
+    words += ["--force"] if verb == "create" and not listens else []
     command = [*host.inside, *under, host.programs / "electctl", verb, "--config", host.configuration, *name, *words]
     done = subprocess.run(command, input=token, capture_output=True, text=True, timeout=3 * PATIENCE, **more)
     assert status is None or done.returncode == status, done
@@ -145,7 +147,7 @@ def nothing_is_overwritten():
         namesake, other = run(second, "create prod").stdout, run(third, "create test").stdout
         refused(first, "create test", "", "is in the cluster prod")
         refused(first, "join", other, "is in the cluster prod")
-        refused(first, "join", namesake, "another cluster key than the token")
+        refused(first, "join", namesake, "another cluster key or id than the token")
         refused(first, "join --witness", token, "electctl set n1 role=witness")
         refused(first, "create prod --name n9", "", "is called n1")
         refused(first, "create prod --address 127.0.0.9", "", "another address")
@@ -227,10 +229,9 @@ def silence_is_explained():
         start(second)
         said = run(second, "join --timeout 6s", old, 124).stderr
         assert said.startswith(f"waiting: no member answers at {first.endpoint}: a firewall"), said
-        assert "the key in the token is wrong" in said and not second.status()["cluster_id"]
-        refused(second, "join", new, f"remove {second.directory}/cluster.key")
+        assert "the token is out of date" in said and not second.status()["cluster_id"]
+        refused(second, "join", new, "stop it, and repeat this command")
         second.kill()
-        (second.directory / "cluster.key").unlink()
         set_up(second, "join", new)
 
 

@@ -111,10 +111,9 @@ extension Diagnosis {
         // Such a host is not one of the members, so the ways between them say nothing.
         let isApart = ["not_member", "other_cluster"].contains(status.cause)
         let hasQuorum = figures.quorum.reachable >= figures.quorum.needed
-        examinations += [
-            examine(leaderOf: status, hasQuorum: hasQuorum || isApart),
-            Self.addresses(status, figures.setup, configuration),
-        ]
+        var leader = examine(leaderOf: status, hasQuorum: hasQuorum || isApart)
+        leader.findings += examine(clusterOf: status, figures.setup).map { $0 as any Finding }
+        examinations += [leader, Self.addresses(status, figures.setup, configuration)]
         if !isApart { examinations.append(Self.ways(figures, configuration)) }
         examinations += [
             ClockFigures.here(figures.hosts).examined(),

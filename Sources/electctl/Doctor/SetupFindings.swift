@@ -71,7 +71,8 @@ func examine(
         return Examination("configuration", saw: "cannot be used", problems)
     case .success(let file):
         var findings: [ConfigurationFinding] = []
-        if let status, status.selfName != file.nodeName {
+        // Without Name=, electd keeps the name of its record.
+        if let status, status.selfName != file.nodeName, file.places[.nodeName] != nil {
             findings.append(.renamed(file: file.nodeName, running: status.selfName))
         }
         if let status, !status.clusterID.isEmpty, status.cluster != file.clusterName {
@@ -208,7 +209,7 @@ struct LeaderFinding: Finding, Equatable {
             "run 'electctl init' with the same members there, and start electd; if it runs, see "
                 + "'journalctl -u electd' on both hosts, for example for another cluster key"
         case "no_decree":
-            "set Join= to a running member, and copy the cluster key from it; its replies are in "
+            "run 'electctl join' with the current token of a member; its replies are in "
                 + "'journalctl -u electd'"
         case "not_member": "do what the answer says; 'journalctl -u electd' has the earlier ones"
         case "paused": "start that host, or run 'electctl resume'"

@@ -15,6 +15,7 @@ enum StateFinding: Finding, Equatable {
     case unable(String)
     case held(path: String, by: Int32)
     case removed(String)
+    case copied(String)
     case unreadable(String)
     case unwritable(String)
     case gone(path: String)
@@ -27,6 +28,7 @@ enum StateFinding: Finding, Equatable {
         case .unable: "daemon-unable"
         case .held: "state-held"
         case .removed: "removed"
+        case .copied: "state-copied"
         case .unreadable: "state-unreadable"
         case .unwritable: "state-unwritable"
         case .gone: "state-gone"
@@ -42,6 +44,7 @@ enum StateFinding: Finding, Equatable {
         case .held(let path, let holder):
             "process \(holder) uses \(path), but does not answer"
         case .removed(let sentence), .unreadable(let sentence), .unwritable(let sentence): sentence
+        case .copied(let sentence): sentence
         case .gone(let path): "\(path) was removed while electd runs"
         case .open(let path, let mode):
             "the mode of \(path) is 0\(String(mode, radix: 8)), so others can read this host's private key"
@@ -57,7 +60,7 @@ enum StateFinding: Finding, Equatable {
             "if electd is of an older release, run 'systemctl restart electd'; otherwise run "
                 + "'journalctl -u electd'"
         case .held: "wait until it has started, or run 'journalctl -u electd'"
-        case .removed: "keep electd stopped, or follow the advice above"
+        case .removed, .copied: "keep electd stopped, or follow the advice above"
         case .unreadable:
             "run 'electctl doctor' as root; if the files are lost, see electd(7) for the loss of a disk"
         case .unwritable: "check the disk, its mount, and the owner of the directory"
@@ -73,6 +76,7 @@ struct StateFigures {
     var daemon: ClientError
     var holder: Int32?
     var tombstone: String?
+    var copy: String?
     var trouble: String?
     var writing: String?
     var mode: UInt32?
@@ -89,10 +93,9 @@ struct StateFigures {
             case .refused: [.forbidden(sentence)]
             default: [.unable(sentence)]
             }
-        // A removed host must not be told to start electd.
-        if let tombstone {
-            if isSilent { findings = [] }
-            findings.append(.removed(tombstone))
+        // A removed host or a copy must not be told to start electd.
+        if let end = tombstone.map(StateFinding.removed) ?? copy.map(StateFinding.copied) {
+            findings = isSilent ? [end] : findings + [end]
         }
         if let holder, isSilent { findings.append(.held(path: path, by: holder)) }
         if let trouble { findings.append(.unreadable(trouble)) }
@@ -131,6 +134,7 @@ extension StateFigures {
         }
         mode = try? directory.mode()
         tombstone = (try? Tombstone(in: directory))?.sentence(at: path)
+        copy = HomeMachine.objection(to: directory)
         holder = directory.lockHolder()
         if let holder {
             record = "process \(holder) uses \(path)"

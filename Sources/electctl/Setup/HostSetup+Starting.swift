@@ -2,9 +2,7 @@
 
 import Config
 import Control
-import ElectClient
 import Election
-import Glibc
 import Linux
 import State
 
@@ -14,13 +12,15 @@ extension HostSetup {
     ///
     /// - Parameter members: the addresses at which this host asks to join.
     func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
-        if hasService {
-            try systemctl("enable")
+        if let service = Service(reading: options.file) {
+            try service.systemctl("enable")
             // The companion reads its section only when it starts.
-            if state?.member == nil { try systemctl("try-restart", "electd-switch.service") }
+            if state?.member == nil {
+                try service.systemctl("try-restart", "electd-switch.service")
+            }
             // A daemon that has not found its cluster may still have the key of an earlier attempt.
-            try systemctl(state?.member == nil ? "restart" : "start")
-        } else if status() == nil {
+            try service.systemctl(state?.member == nil ? "restart" : "start")
+        } else if configuration.status() == nil {
             let command = "electd" + (options.file.config.map { " --config \($0)" } ?? "")
             return
                 "\(name) is prepared: start '\(command)', and repeat this command to see how many "
@@ -31,7 +31,7 @@ extension HostSetup {
         while true {
             let waited = Instant.now() - began
             let isLate = limit != .zero && waited >= limit
-            let (status, state) = (status(), try configuration.hostState())
+            let (status, state) = (configuration.status(), try configuration.hostState())
             if let status, let state, status.answer.role != .unsure, state.member != nil,
                 isLate || status.isSettled(state)
             {
@@ -50,47 +50,19 @@ extension HostSetup {
         }
     }
 
-    private var hasService: Bool { options.file.belongsToService }
-
-    private func systemctl(_ verb: String, _ unit: String = "electd.service") throws(Failure) {
-        let words = ["systemctl", "--quiet", verb, unit]
-        let child: Int32
-        do {
-            var launch = Launch(words)
-            launch.signalAtParentEnd = SIGTERM
-            child = try launch.start()
-        } catch { throw Failure(error) }
-        var result: Int32 = 0
-        // If SIGCHLD is ignored there is no result, and the wait for electd shows a failure.
-        _ = unsafe waitpid(child, &result, 0)
-        if result == 0 { return }
-        throw Failure(
-            .failure,
-            "cannot \(verb) \(unit); correct that, and repeat this command"
-        )
-    }
-
-    private func status() -> Status? {
-        do throws(ClientError) {
-            var electd = try Electd(socket: configuration.socket)
-            return try electd.status()
-        } catch {
-            return nil
-        }
-    }
-
     private static func reason(_ status: Status?, _ members: [Endpoint]) -> String {
         guard let status else { return "electd does not answer; see 'systemctl status electd'" }
         if status.answer.role != .unsure {
             return "the cluster has not given this host its role yet"
         }
         // electd may also wait for something on this host, such as a disk.
-        guard status.clusterID.isEmpty, !members.isEmpty, !status.text.hasPrefix("waiting for the")
-        else { return status.text }
+        guard status.clusterID.isEmpty, !members.isEmpty, status.prerequisite == nil else {
+            return status.text
+        }
         // A member does not reply to a wrong key, so this host cannot tell the causes apart.
         return """
             no member answers at \(members.text): a firewall may block that UDP port, electd may be \
-            stopped there, or the key in the token is wrong ('electctl token' on a member prints the \
+            stopped there, or the token is out of date ('electctl token' on a member prints the \
             current one)
             """
     }

@@ -2,6 +2,7 @@
 
 import Config
 import Control
+import ElectClient
 import ElectTypes
 import Election
 import Glibc
@@ -15,42 +16,48 @@ import SystemPackage
 /// there. So a run can be interrupted anywhere, and repeated.
 struct HostSetup: ~Copyable {
     let options: SetupOptions
-    /// The configuration before the additions.
-    let configuration: Configuration
+    let files: SetupFiles
     let state: HostState?
     let keys: [ClusterKey]?
     var additions: [(key: ConfigurationKey, value: String)] = []
+    /// Whether the files of a failed `join` contradict this command, and must be set aside first.
+    private(set) var isOutdated = false
+    /// Whether such a contradiction is noted instead of refused.
+    private let mayStartOver: Bool
     /// Locked, so that two runs at once do not write two keys.
     private let keyDirectory: Directory
 
+    /// The configuration before the additions.
+    var configuration: Configuration { files.configuration }
+
     var name: String { state?.name ?? configuration.nodeName }
 
-    private var mainFile: String { options.file.config ?? Configuration.defaultPath }
-
-    private var hasFile: Bool { (try? FileIdentity(mainFile)) != nil }
+    private var hasFile: Bool { (try? FileIdentity(files.mainFile)) != nil }
 
     /// False in a container whose whole configuration is in the environment.
     var usesFiles: Bool { hasFile || options.file.config != nil || Configuration.variables.isEmpty }
 
-    /// The step with which a host gives up its cluster.
-    var startOver: String {
-        "stop electd, and move \(mainFile), \(configuration.clusterKeyPath) and the files in "
-            + "\(configuration.stateDirectory) away"
+    /// - Parameter correcting: whether a host that never was a member may get another name, key or
+    ///   cluster.
+    init(_ cluster: String, _ options: SetupOptions, correcting: Bool = false) throws(Failure) {
+        let files = try SetupFiles(path: options.file.path(), cluster: cluster, name: options.name)
+        if let objection = files.copyObjection { throw Failure(.refused, objection) }
+        let found = files.configuration
+        let directory = try Self.lockedKeyDirectory(of: found)
+        let (state, keys) = (try found.hostState(), try found.clusterKeys())
+        self.options = options
+        self.files = files
+        self.state = state
+        self.keys = keys
+        mayStartOver = correcting && (state?.isNewcomer ?? true)
+        keyDirectory = directory
     }
 
-    static func begin(_ cluster: String, _ options: SetupOptions) throws(Failure) -> HostSetup {
-        let path = try options.file.path()
-        let found: Configuration
-        do {
-            found = try Configuration(
-                readingFrom: path,
-                hostName: options.name,
-                clusterName: cluster
-            )
-        } catch {
+    private static func lockedKeyDirectory(of found: Configuration) throws(Failure) -> Directory {
+        let directory: Directory
+        do { directory = try SetupFiles.directory(of: found.clusterKeyPath) } catch {
             throw Failure(error)
         }
-        let directory = try Self.directory(of: found.clusterKeyPath)
         // electd locks its state directory itself. So a failed lock is not an error here.
         if FilePath(directory.path) != FilePath(found.stateDirectory) {
             do { try directory.lock() } catch {
@@ -59,32 +66,43 @@ struct HostSetup: ~Copyable {
                 }
             }
         }
-        var host = HostSetup(
-            options: options,
-            configuration: found,
-            state: try found.hostState(),
-            keys: try found.clusterKeys(),
-            keyDirectory: directory
-        )
-        try host.checkState(for: cluster)
-        try host.want(.clusterName, cluster, has: found.clusterName)
-        try host.applyOptions()
-        return host
+        return directory
     }
 
-    private func checkState(for cluster: String) throws(Failure) {
+    /// Compares the host with the command, and notes what is missing.
+    mutating func plan(for cluster: String) throws(Failure) {
+        try checkState(for: cluster)
+        try want(.clusterName, cluster, has: configuration.clusterName)
+        try applyOptions()
+    }
+
+    /// Refuses with this sentence, unless the host may start over.
+    mutating func contradict(_ sentence: String) throws(Failure) {
+        guard mayStartOver else { throw Failure(.refused, sentence) }
+        isOutdated = true
+    }
+
+    /// Whether the key of this host is too old or foreign for these keys, the newest first.
+    func lacks(_ new: [ClusterKey]) -> Bool {
+        guard let keys else { return false }
+        // A member keeps its earlier keys in the state directory, and learns of a rotation.
+        let enough = state?.isNewcomer ?? true ? Array(new.prefix(1)) : new
+        return !keys.contains { enough.contains($0) }
+    }
+
+    private mutating func checkState(for cluster: String) throws(Failure) {
         if let own = state?.cluster?.name, own != cluster {
-            throw Failure(.refused, "this host is in the cluster \(own); to leave it, \(startOver)")
+            try contradict("this host is in the cluster \(own); run 'electctl leave' first")
         }
         if state?.cluster != nil, keys == nil {
-            throw Failure(
-                .refused,
+            try contradict(
                 "this host is in a cluster, but has no key: copy \(configuration.clusterKeyPath) "
-                    + "from a member, or \(startOver)"
+                    + "from a member, or run 'electctl leave' first"
             )
         }
-        if let state, let wanted = options.name, wanted != state.name {
-            throw Failure(.refused, "this host is called \(name); to rename it, \(startOver)")
+        let wanted = options.name ?? (mayStartOver ? configuration.nodeName : name)
+        if wanted != name {
+            try contradict("this host is called \(name); to rename it, run 'electctl leave' first")
         }
         if state == nil, options.name == nil, !configuration.hasOwnName {
             throw Failure(.usage, "this host is called \(name), like any other: add --name")
@@ -102,7 +120,8 @@ struct HostSetup: ~Copyable {
                 "\(name) is a member with another address; see 'electctl set --help'"
             )
         }
-        for address in addresses { try check(address) }
+        // `join` plans twice, and warns only the second time.
+        for address in addresses where !mayStartOver { try check(address) }
         try want(.address, addresses.text, has: configuration.addresses.text)
         let ports = Set(addresses.map(\.port)).sorted()
         if configuration.places[.listen] == nil, ports != [Endpoint.defaultPort] {
@@ -123,6 +142,10 @@ struct HostSetup: ~Copyable {
             return additions.append((.label, label))
         }
         if ForgetAfter.time(own.value) == time { return }
+        if mayStartOver, let place = configuration.places[.label], files.isOwn(place.file) {
+            isOutdated = true
+            return
+        }
         throw Failure(
             .refused,
             "the configuration has Label=\(own.key)=\(own.value), not \(time.timeSpan); change or remove that first"
@@ -141,10 +164,11 @@ struct HostSetup: ~Copyable {
     mutating func want(_ key: ConfigurationKey, _ value: String, has: String) throws(Failure) {
         guard let place = configuration.places[key] else { return additions.append((key, value)) }
         if has == value { return }
-        throw Failure(
-            .refused,
-            "\(place) has \(key.name)=\(has), not \(value); change or remove that first"
-        )
+        let difference = "\(place) has \(key.name)=\(has), not \(value)"
+        guard files.isOwn(place.file) else {
+            throw Failure(.refused, "\(difference); change or remove that first")
+        }
+        try contradict("\(difference); run 'electctl leave' first")
     }
 
     /// The addresses of this host that an option or the configuration names.
@@ -170,52 +194,50 @@ struct HostSetup: ~Copyable {
     /// Writes the additions, and then these keys if the host has none. electd starts only with a
     /// key, so it never runs with half of the configuration.
     func write(keys new: [ClusterKey]) throws(Failure) {
-        if !additions.isEmpty { try writeAdditions() }
-        guard keys == nil else { return }
-        let text = new.map { $0.base64Text + "\n" }.joined()
-        try Self.write(text, to: configuration.clusterKeyPath, mode: 0o600)
+        try Service(reading: options.file)?.claim(configuration.stateDirectory)
+        do throws(SystemError) {
+            if !additions.isEmpty { try writeAdditions() }
+            guard keys == nil else { return }
+            let lines = new.map(\.base64Text)
+            try SetupFiles.write(lines, to: configuration.clusterKeyPath, mode: 0o600)
+        } catch {
+            throw Failure(error)
+        }
     }
 
-    private func writeAdditions() throws(Failure) {
+    private func writeAdditions() throws(SystemError) {
         guard usesFiles else {
             for (key, value) in additions {
                 standardError("add this to the environment of electd: \(key.variable)='\(value)'")
             }
             return
         }
-        // The main file may belong to a person or a playbook.
-        let path = hasFile ? "\(mainFile).d/setup.conf" : mainFile
-        var lines = [Look.file(path) ?? "# See electd.conf(5)."]
+        let path = hasFile ? files.dropIn : files.mainFile
+        var lines = [Look.file(path) ?? SetupFiles.header]
         for section in ConfigurationKey.sections {
             let own = additions.filter { $0.key.section == section }
             if own.isEmpty { continue }
             lines += ["", "[\(section)]"] + own.map { "\($0.key.name)=\($0.value)" }
         }
-        try Self.write(lines.joined(separator: "\n") + "\n", to: path, mode: 0o644)
-    }
-
-    private static func write(_ text: String, to path: String, mode: UInt32) throws(Failure) {
-        let directory = try directory(of: path)
-        let name = FilePath(path).lastComponent?.string ?? ""
-        do { try directory.replace(name, with: Array(text.utf8), mode: mode, durable: true) } catch
-        {
-            throw Failure(error)
-        }
-        standardError("wrote \(path)")
-    }
-
-    private static func directory(of path: String) throws(Failure) -> Directory {
-        let parent = FilePath(path).removingLastComponent()
-        do { return try Directory.create(parent.isEmpty ? "." : parent.string, mode: 0o755) } catch
-        {
-            throw Failure(error)
-        }
+        try SetupFiles.write(lines, to: path, mode: 0o644)
     }
 }
 
 extension Configuration {
-    func hostState() throws(Failure) -> HostState? {
-        do { return try HostState(at: stateDirectory) } catch { throw Failure(error) }
+    func hostState(evenIfRemoved: Bool = false) throws(Failure) -> HostState? {
+        do { return try HostState(at: stateDirectory, evenIfRemoved: evenIfRemoved) } catch {
+            throw Failure(error)
+        }
+    }
+
+    /// The status of the electd that reads this configuration; nil if it does not answer.
+    func status() -> Status? {
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket)
+            return try electd.status()
+        } catch {
+            return nil
+        }
     }
 
     /// The keys that electd would read; nil if there is no key file.

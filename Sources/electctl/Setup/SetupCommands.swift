@@ -5,10 +5,8 @@ import Config
 import Control
 import ElectTypes
 import Election
-import Glibc
 import Linux
 import State
-import SystemPackage
 
 struct SetupOptions: ParsableArguments {
     @Option(help: "The name of this host in the cluster. Default: the host name.", transform: valid)
@@ -48,10 +46,13 @@ struct CreateCommand: ParsableCommand {
     )
 
     @Argument(help: "The name of the cluster.", transform: valid) var cluster: String
+    @Flag(help: "Found the cluster even if members of another one send to this host.")
+    var force = false
     @OptionGroup var options: SetupOptions
 
     func run() throws {
-        var host = try HostSetup.begin(cluster, options)
+        var host = try HostSetup(cluster, options)
+        try host.plan(for: cluster)
         if host.state?.cluster == nil { try prepare(&host) }
         host.wantToMove()
         // The key comes last, so a key without state is never left by an interrupted run.
@@ -71,7 +72,7 @@ struct CreateCommand: ParsableCommand {
                 .refused,
                 """
                 this host has the key of a cluster that may still run: to enter that one, run 'electctl \
-                join'; to found another, stop electd and remove \(configuration.clusterKeyPath) first
+                join'; to found another, run 'electctl leave' first
                 """
             )
         }
@@ -82,6 +83,7 @@ struct CreateCommand: ParsableCommand {
         if configuration.places[.maxVoters] == nil { host.additions.append((.maxVoters, "5")) }
         if let founders, founders.names == [host.name], options.address == nil { return }
         let addresses = try host.statedAddresses ?? [onlyAddress(of: host)]
+        if founders == nil, !force { try refuseIfCalled(at: addresses, configuration) }
         do { try HostState.setAsideUnfinished(at: configuration.stateDirectory) } catch {
             throw Failure(error)
         }
@@ -93,6 +95,23 @@ struct CreateCommand: ParsableCommand {
         }
     }
 
+    /// A reinstalled host has no file that shows its cluster, but the members still send to it.
+    private func refuseIfCalled(at own: [Endpoint], _ configuration: Configuration) throws(Failure)
+    {
+        let wildcards = own.flatMap { ["0.0.0.0:\($0.port)", "[::]:\($0.port)"] }
+        let listen =
+            configuration.places[.listen] == nil
+            ? wildcards.compactMap { try? Endpoint($0) } : configuration.listen
+        guard let caller = Callers.listen(at: listen) else { return }
+        throw Failure(
+            .refused,
+            """
+            the electd at \(caller) sends to this host, so its cluster still runs: to enter it, run \
+            'electctl token' there and 'electctl join' here; to found a second cluster, use --force
+            """
+        )
+    }
+
     private func onlyAddress(of host: borrowing HostSetup) throws(Failure) -> Endpoint {
         let ipv4 = host.localAddresses { $0.address.isIPv4 }
         let found = ipv4.isEmpty ? host.localAddresses { _ in true } : ipv4
@@ -101,136 +120,6 @@ struct CreateCommand: ParsableCommand {
         throw Failure(
             .usage,
             "cannot tell at which address the others reach this host (it has \(list)): add --address"
-        )
-    }
-}
-
-struct JoinCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "join",
-        abstract: "Make this host a member of a cluster, with a token from standard input.",
-        discussion: """
-            It writes the configuration and the cluster key, starts electd, and waits until this host is \
-            a member. 'electctl token' prints the token on any member.
-            """
-    )
-
-    @Flag(help: "Vote, but never lead.") var witness = false
-    @Flag(help: "Never vote, and never lead.") var observer = false
-    @Option(
-        help: ArgumentHelp("Read the token from this file.", valueName: "file"),
-        completion: .file()
-    )
-    var tokenFile: String?
-    @OptionGroup var options: SetupOptions
-
-    /// Call this before the arguments are parsed, because the parser repeats them in its errors.
-    static func refuseToken(among words: ArraySlice<String>) throws(Failure) {
-        guard words.first == "join", words.contains(where: { $0.contains(Token.prefix) }) else {
-            return
-        }
-        throw Failure(
-            .usage,
-            "the token is secret, and other users can read arguments: run 'electctl join' and paste it"
-        )
-    }
-
-    private var role: Election.Role? { witness ? .witness : observer ? .observer : nil }
-
-    func validate() throws {
-        if witness, observer { throw ValidationError("give --witness or --observer, not both") }
-    }
-
-    func run() throws {
-        let source = try tokenSource()
-        defer { Self.discardInput(of: source) }
-        let token = try readToken(from: source)
-        var host = try HostSetup.begin(token.cluster, options)
-        try check(host, against: token)
-        if host.state?.member == nil {
-            let known = host.configuration.join
-            let new = token.addresses.filter { !known.contains(where: $0.isSame) }
-            if !new.isEmpty { host.additions.append((.join, new.text)) }
-            if let role { try host.want(.role, "\(role)", has: host.configuration.role.rawValue) }
-            // If no single address fits, the members record where the datagrams come from.
-            let peers = token.addresses.compactMap { SocketAddress(numericHost: $0.host, port: 0) }
-            let near = host.localAddresses { peers.contains(where: $0.isInNetwork) }
-            if host.statedAddresses == nil, near.count == 1, host.usesFiles {
-                host.additions.append((.address, near.text))
-            }
-        }
-        host.wantToMove()
-        try host.write(keys: token.keys)
-        standardError(try host.startAndWait(asking: token.addresses))
-    }
-
-    private func check(_ host: borrowing HostSetup, against token: Token) throws(Failure) {
-        // R20, who may found: electd would found a cluster with the key of the token.
-        if host.state?.founders != nil {
-            throw Failure(
-                .refused,
-                "this host is prepared to found a cluster; to join one instead, \(host.startOver)"
-            )
-        }
-        if let keys = host.keys, !keys.contains(where: { token.keys.contains($0) }) {
-            let step =
-                host.state?.cluster == nil
-                ? "remove \(host.configuration.clusterKeyPath)" : host.startOver
-            throw Failure(
-                .refused,
-                "this host has another cluster key than the token; if the token is right, \(step)"
-            )
-        }
-        if let role, let member = host.state?.member, member.asked ?? member.role != role {
-            throw Failure(
-                .refused,
-                "\(host.name) is a member already; run 'electctl set \(host.name) role=\(role)'"
-            )
-        }
-    }
-
-    private func tokenSource() throws(Failure) -> FileDescriptor {
-        guard let tokenFile, tokenFile != "-" else { return .standardInput }
-        do { return try .open(FilePath(tokenFile), .readOnly, options: .closeOnExec) } catch {
-            throw Failure(.failure, "cannot read \(tokenFile): \(error)")
-        }
-    }
-
-    /// The shell would run the text that was pasted after the token. A long paste arrives in
-    /// pieces, so this waits for a pause.
-    private static func discardInput(of source: FileDescriptor) {
-        var more = pollfd(fd: source.rawValue, events: Int16(POLLIN), revents: 0)
-        while tcflush(source.rawValue, TCIFLUSH) == 0, unsafe poll(&more, 1, 300) > 0 {}
-        // A line without its end does not wake poll(2).
-        tcflush(source.rawValue, TCIFLUSH)
-    }
-
-    /// Stops reading at the end of the token, so that a person need not end the input.
-    private func readToken(from source: FileDescriptor) throws -> Token {
-        var fault = Token.Fault.missing
-        do {
-            let isTerminal = isatty(source.rawValue) == 1
-            if isTerminal { standardError("paste the token, and press Enter:") }
-            var input: [UInt8] = []
-            var chunk = [UInt8](repeating: 0, count: 4096)
-            while fault != .damaged, input.count < 1 << 16 {
-                let count = try unsafe chunk.withUnsafeMutableBytes {
-                    try unsafe source.read(into: $0)
-                }
-                if count == 0 { break }
-                input += chunk[..<count]
-                do throws(Token.Fault) { return try Token(in: input) } catch { fault = error }
-                var more = pollfd(fd: source.rawValue, events: Int16(POLLIN), revents: 0)
-                if isTerminal, fault != .damaged, unsafe poll(&more, 1, 2000) == 0 {
-                    standardError("\(fault.rawValue): paste the rest and press Enter, or Ctrl-C")
-                }
-            }
-        } catch {
-            throw Failure(.failure, "cannot read \(tokenFile ?? "the token"): \(error)")
-        }
-        throw Failure(
-            .refused,
-            "\(fault.rawValue); copy it again from 'electctl token' on a member"
         )
     }
 }
@@ -261,7 +150,8 @@ extension Token {
         self.init(
             cluster: state?.cluster?.name ?? configuration.clusterName,
             addresses: Array(addresses.prefix(7)),
-            keys: keys
+            keys: keys,
+            clusterID: state?.clusterID
         )
     }
 }

@@ -2,12 +2,16 @@
 
 import Config
 import ElectTypes
+import Election
 import State
 
 /// All that a new host needs to join a cluster. After the prefix come these bytes in hexadecimal:
 ///
 ///     length of all │ number of keys │ keys │ "name address address …" │ start of the SHA-256
 ///           2                1        32 each                                    4
+///
+/// If a space ends the addresses, the id of the cluster follows, and a checksum of everything.
+/// Release 0.2.0 ignores the space, and all that follows the first checksum.
 ///
 /// Only letters and digits count, so a token survives line breaks, quotes and other encodings. The
 /// prefix and the length find it in any text that was copied with it.
@@ -16,6 +20,8 @@ struct Token: Equatable {
     var addresses: [Endpoint]
     /// As in the key file, which also has the previous key after `key rotate`.
     var keys: [ClusterKey]
+    /// Nil before the cluster is founded, and from release 0.2.0.
+    var clusterID: ClusterID?
 
     static let prefix = "electd_token1_"
     private static let checksumLength = 4
@@ -27,10 +33,11 @@ struct Token: Equatable {
     }
 
     var text: String {
-        let words = ([cluster] + addresses.map(\.description)).joined(separator: " ")
+        let words = "\(cluster) \(addresses.text)" + (clusterID == nil ? "" : " ")
         let body: [UInt8] = [UInt8(keys.count)] + keys.flatMap(\.bytes) + Array(words.utf8)
         let length = 2 + body.count + Self.checksumLength
-        let bytes = Self.sealed([UInt8(length / 256), UInt8(length % 256)] + body)
+        var bytes = Self.sealed([UInt8(length / 256), UInt8(length % 256)] + body)
+        if let clusterID { bytes = Self.sealed(bytes + clusterID.bytes) }
         return Self.prefix + bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 
@@ -41,7 +48,10 @@ struct Token: Equatable {
 
 extension Token {
     init(in input: [UInt8]) throws(Fault) {
-        let bytes = try Self.bytes(in: input)
+        var digits = try Self.digits(in: input)
+        let head = try Self.take(2, from: &digits)
+        let length = Int(head[0]) * 256 + Int(head[1])
+        let bytes = head + (try Self.take(length - 2, from: &digits))
         let content = Array(bytes.dropLast(Self.checksumLength))
         guard content.count > 3, Self.sealed(content) == bytes else { throw .damaged }
         let keysEnd = 3 + Int(content[2]) * ClusterKey.length
@@ -49,23 +59,35 @@ extension Token {
             .split(separator: " ", maxSplits: 1).map(String.init)
         // These words are written into the configuration.
         guard keysEnd > 3, words.count == 2, let cluster = try? OperatorValue.name(words[0]),
-            let addresses = try? OperatorValue.reachable(words[1])
+            let addresses = try? OperatorValue.reachable(words[1]), !addresses.isEmpty
         else { throw .damaged }
         let keys = stride(from: 3, to: keysEnd, by: ClusterKey.length).compactMap { start in
             ClusterKey(bytes: Array(content[start...].prefix(ClusterKey.length)))
         }
-        self.init(cluster: cluster, addresses: addresses, keys: keys)
+        var id: ClusterID?
+        if words[1].hasSuffix(" ") {
+            let rest = try Self.take(ClusterID.length + Self.checksumLength, from: &digits)
+            guard Self.sealed(bytes + rest.prefix(ClusterID.length)) == bytes + rest else {
+                throw .damaged
+            }
+            id = ClusterID(rest)
+        }
+        self.init(cluster: cluster, addresses: addresses, keys: keys, clusterID: id)
     }
 
-    private static func bytes(in input: [UInt8]) throws(Fault) -> [UInt8] {
+    /// The letters and digits after the prefix.
+    private static func digits(in input: [UInt8]) throws(Fault) -> Substring {
         func counts(_ sign: Character) -> Bool { sign.isLetter || sign.isNumber }
         let ascii = String(decoding: input.filter { $0 < 0x80 }, as: UTF8.self)
         let text: String = ascii.lowercased().filter(counts)
         let mark: String = prefix.filter(counts)
         guard let start = text.firstRange(of: mark)?.upperBound else { throw .missing }
-        var digits = text[start...]
+        return text[start...]
+    }
+
+    private static func take(_ count: Int, from digits: inout Substring) throws(Fault) -> [UInt8] {
         var bytes: [UInt8] = []
-        while bytes.count < 2 || bytes.count < Int(bytes[0]) * 256 + Int(bytes[1]) {
+        while bytes.count < count {
             let pair = digits.prefix(2)
             guard pair.count == 2 else { throw .incomplete }
             guard let byte = UInt8(pair, radix: 16) else { throw .damaged }

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+
+/// Signs of a second cluster, and a cluster that is not yet of use.
+enum ClusterFinding: Finding, Equatable {
+    case split([String])
+    case otherKey(address: String)
+    case noFailover(voters: Int)
+
+    var word: String {
+        switch self {
+        case .split: "cluster-split"
+        case .otherKey: "cluster-other-key"
+        case .noFailover: "cluster-no-failover"
+        }
+    }
+
+    /// Any host can send a datagram, and a small cluster may be meant so.
+    var isFault: Bool { if case .split = self { true } else { false } }
+
+    var sentence: String {
+        switch self {
+        case .split(let names):
+            "\(names.joined(separator: ", ")) \(names.count == 1 ? "is" : "are") in another cluster, "
+                + "as after a recovery; if both clusters have a leader, the job runs twice"
+        case .otherKey(let address): "the host at \(address) sends here with another cluster key"
+        case .noFailover(let voters):
+            "the cluster cannot fail over: "
+                + (voters < 3 ? "it has \(counted(voters, "voter"))" : "only one host may lead")
+        }
+    }
+
+    var step: String {
+        switch self {
+        case .split:
+            "decide which cluster stays, run 'electctl token' there, and 'electctl join' on each host "
+                + "of the other one"
+        case .otherKey:
+            "run 'electctl status' there: if that is the cluster of this host, run 'electctl leave' "
+                + "and 'electctl join' here"
+        case .noFailover(let voters):
+            voters < 3
+                ? "run 'electctl token' here, and 'electctl join' on more hosts, until there are 3"
+                : "undrain another voter, or give it a priority above 0"
+        }
+    }
+}
+
+func examine(clusterOf status: Status, _ setup: Setup?) -> [ClusterFinding] {
+    var findings: [ClusterFinding] = []
+    if !status.inOtherCluster.isEmpty { findings.append(.split(status.inOtherCluster)) }
+    // Without a leader, `LeaderFinding` names the key, and members are not the first concern.
+    guard status.answer.role != .unsure else { return findings }
+    if let address = setup?.otherKey { findings.append(.otherKey(address: address)) }
+    let leaders = status.members.count { $0.role == .voter && $0.priority > 0 && !$0.drained }
+    if status.quorum.voters < 3 || leaders < 2 {
+        findings.append(.noFailover(voters: status.quorum.voters))
+    }
+    return findings
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import Election
+import Linux
+import State
+
+struct LeaveCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "leave",
+        abstract: "Take this host out of its cluster: undo 'create' or 'join'.",
+        discussion: """
+            It removes this host from the members, stops electd, and renames the state, the cluster key \
+            and the configuration that those commands wrote. It deletes nothing.
+            """
+    )
+
+    @Flag(help: "Leave even if every other voter is needed, or no leader answers. Asks first.")
+    var force = false
+    @Flag(help: "Do not ask.") var yes = false
+    @OptionGroup var patience: PatienceOption
+    @OptionGroup var file: ConfigurationOption
+
+    func run() throws {
+        let files = try SetupFiles(path: file.path())
+        // The member that a copy names is the original.
+        let isOut = files.tombstone != nil || files.copyObjection != nil
+        let state = isOut ? nil : try files.configuration.hostState()
+        var isRemoved = state?.isRemoved ?? false
+        var step = ""
+        if let state, state.member != nil, let cluster = state.cluster, cluster.members.count > 1 {
+            isRemoved = try remove(state, at: files.configuration.socket)
+            if !isRemoved, !state.isOnlyVoter {
+                step =
+                    "; \(cluster.name) still counts it: run 'electctl remove \(state.name)' on a member"
+            }
+        }
+        if isRemoved { try waitForExit(files) }
+        let service = Service(reading: file)
+        try files.stop(service)
+        try service?.systemctl("disable")
+        // A removed host exits with a status that systemd lists as a failure.
+        if service != nil { _ = Look.program("systemctl", "reset-failed", "electd.service") }
+        let hasChanged = try files.setAside()
+        standardError(
+            hasChanged
+                ? "this host is in no cluster now\(step)"
+                : "this host is in no cluster; no file was changed"
+        )
+    }
+
+    /// Returns false if the cluster could not be asked, which needs `--force`.
+    private func remove(_ state: HostState, at socket: String) throws(Failure) -> Bool {
+        let alone = "\(state.name) is the only voter, so its cluster ends without it"
+        if force, !yes {
+            let risk = state.isOnlyVoter ? "\(alone)." : riskOfVoters("Removing \(state.name)")
+            try ask(risk, "--force")
+        }
+        if state.isOnlyVoter {
+            if force { return false }
+            throw Failure(.refused, "\(alone): make another member a voter first, or use --force")
+        }
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket)
+            electd.delayNotice = (silence, { reportWait(for: "the decree", at: socket) })
+            let change = Control.Change.removeMember(name: state.name)
+            _ = try electd.make(change, force: force, timeout: patience.limit(at: socket))
+            return true
+        } catch {
+            // After a refusal, the others would lose their majority or the job if this host left.
+            guard [.unknown, .unreachable].contains(error.exitCode) else { throw Failure(error) }
+            if force { return false }
+            throw Failure(
+                error.exitCode,
+                "cannot remove \(state.name): \(error); to leave without the cluster, use --force"
+            )
+        }
+    }
+
+    /// electd exits by itself when a majority of the remaining voters holds the decree (R22,
+    /// leaving).
+    private func waitForExit(_ files: SetupFiles) throws(Failure) {
+        let (began, limit) = (Instant.now(), patience.timeout ?? .seconds(30))
+        while files.isInUse {
+            if limit != .zero, Instant.now() - began >= limit {
+                throw Failure(
+                    .timedOut,
+                    "this host is removed, but too few voters know that yet: start them, or stop "
+                        + "electd here, and repeat this command"
+                )
+            }
+            sleep(for: .milliseconds(100))
+        }
+    }
+}
