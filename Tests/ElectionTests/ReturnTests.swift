@@ -118,7 +118,8 @@ import Testing
     func wantedCluster() throws {
         try loseMajority()
         let (survivor, old) = (stage.hosts[0], stage.hosts[2])
-        let node = NodeID(name: "n2", key: stage.hosts[1].member.id.rekeyed(by: 1).key)
+        stage.run("wipe n2")
+        let node = stage["n2"].member.id
         var recovered = Recovered(
             record: Record(node: node, origin: .join),
             member: Member(id: node),

@@ -21,6 +21,7 @@ import key_cases
 import leader_cases
 import package_cases
 import ready_cases
+import recovery_cases
 import service_cases
 import setup_cases
 import unit_cases
@@ -33,6 +34,7 @@ CASES = [
     *leader_cases.CASES,
     *address_cases.CASES,
     *setup_cases.CASES,
+    *recovery_cases.CASES,
     *install_cases.CASES,
     *ready_cases.CASES,
     *service_cases.CASES,

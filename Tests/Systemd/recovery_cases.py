@@ -1,0 +1,230 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A lost majority, a second cluster, a copy, and slips in the set-up. Each case follows the messages that it gets."""
+
+import contextlib
+import re
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
+from effects import Effects, process
+from fleet import DIST, expect, fleet, package, status
+from hosts import eventually
+from setup_cases import purge
+
+JOB = "[Service]\nExecStart=/usr/local/bin/the-one-job infinity\n[Install]\nWantedBy=electd-leader.target\n"
+
+
+def install(machine, old=False):
+    purge(machine)
+    fleet.install(machine, package("electd", DIST / "old/176cabd3", "old-release") if old else None)
+    shutil.copy(machine.root / "usr/bin/sleep", machine.root / "usr/local/bin/the-one-job")
+    machine.write("/etc/systemd/system/one-job.service", JOB)
+    machine.run("systemctl", "enable", "one-job", check=True)
+
+
+def electctl(machine, line, token=None, code=0):
+    done = machine.run("electctl", *line.split(), given=token)
+    expect(done.returncode == code, lambda: f"{machine.name}: {line}: {done}\n{machine.journal('-n', '30')}")
+    return done.stdout + done.stderr
+
+
+def advice(said):
+    return re.findall(r"'electctl ([^']*)'", said)
+
+
+def token_of(machine):
+    return electctl(machine, "token")
+
+
+def runs_on(watch, *machines):
+    names = [machine.name for machine in machines]
+    eventually(f"the job runs on {names}", lambda: watch.places.get("job") == names, within=30)
+
+
+def job_process(machine):
+    return machine.show("one-job", "MainPID")
+
+
+@contextlib.contextmanager
+def cluster(old=(), twice=False):
+    """Three hosts after `create` and `join`, those with these numbers of the last release, and a watcher of the job."""
+    machines = [*fleet.machines, fleet.client]
+    try:
+        for number, machine in enumerate(fleet.machines, 1):
+            install(machine, old=number in old)
+        electctl(machines[0], "create prod")
+        for machine in fleet.machines[1:]:
+            electctl(machine, "join", token_of(machines[0]))
+        with Effects(machines, {"job": process("the-one-job")}) as watch:
+            runs_on(watch, machines[0])
+            yield (*fleet.machines, watch)
+        expect(twice or not watch.overlaps, f"the job ran twice: {watch.overlaps}")
+    finally:
+        for machine in machines:
+            if not machine.pid():
+                machine.boot()
+            purge(machine)
+            (machine.root / "usr/local/bin/the-one-job").unlink(missing_ok=True)
+
+
+def recover(machine):
+    machine.run("systemctl", "stop", "electd", check=True)
+    said = electctl(machine, "recover --keep h1,h2,h3 --yes")
+    machine.run("systemctl", "start", "electd", check=True)
+    return said
+
+
+def lose_majority(h1, h2, h3, watch):
+    """h2 leads, and so may lead again at once after its start."""
+    eventually("h2 takes over", lambda: h1.run("electctl", "transfer", "--to", "h2").returncode == 0)
+    runs_on(watch, h2)
+    h2.cut()
+    h3.cut()
+    eventually("h1 names the way out", lambda: "recover --help" in h1.run("electctl", "status").stdout, within=20)
+    said = recover(h1)
+    runs_on(watch, h1)
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda machine: machine.boot(), (h2, h3)))
+    return said
+
+
+def gives_way(machine):
+    eventually(f"{machine.name} stops", lambda: machine.show("electd", "ExecMainStatus")["ExecMainStatus"] == "77", 30)
+    expect((machine.root / "var/lib/electd/record").exists(), "the record is gone")
+    said = electctl(machine, "status", code=69)
+    expect("run 'electctl token' on h1 and 'electctl join' here" in said, said)
+
+
+def fails_over(leader, watch):
+    eventually("a host may fail", lambda: status(leader)["quorum"] == {"needed": 2, "reachable": 3, "voters": 3}, 30)
+    leader.cut()
+    eventually("the job moves", lambda: watch.places["job"] not in ([], [leader.name]), within=30)
+
+
+def hosts_return_after_a_recovery():
+    """the survivor runs the job; both hosts return, stop, and follow after join; the job never runs twice"""
+    with cluster() as (h1, h2, h3, watch):
+        said = lose_majority(h1, h2, h3, watch)
+        expect(advice(said) == ["token", "join"] and "the job runs twice" in said, said)
+        job = job_process(h1)
+        for machine in (h2, h3):
+            gives_way(machine)
+        expect("h2, h3 are in another cluster" in electctl(h1, "doctor", code=1), "the doctor is silent")
+        for machine in (h2, h3):
+            expect("add --yes" in electctl(machine, "join", token_of(h1), code=5), "join does not ask")
+            electctl(machine, "join --yes", token_of(h1))
+        expect(job_process(h1) == job, "the job was interrupted")
+        fails_over(h1, watch)
+
+
+def older_host_returns():
+    """a host of the last release gets no vote from the other one, and its join takes the new token"""
+    with cluster(old=[2]) as (h1, h2, h3, watch):
+        lose_majority(h1, h2, h3, watch)
+        gives_way(h3)
+        # h2 still runs in the old cluster, and sends its decree to the new identity of h3.
+        electctl(h3, "join --yes", token_of(h1))
+        h2.run("systemctl", "stop", "electd", check=True)
+        electctl(h2, "recover --follow --yes")
+        electctl(h2, "join", token_of(h1))
+        fails_over(h1, watch)
+
+
+def older_host_survives():
+    """hosts give way to a survivor of the last release too, and follow with its token"""
+    with cluster(old=[1]) as (h1, h2, h3, watch):
+        lose_majority(h1, h2, h3, watch)
+        for machine in (h2, h3):
+            gives_way(machine)
+        for machine in (h2, h3):
+            electctl(machine, "join --yes", token_of(h1))
+        fails_over(h1, watch)
+
+
+def recovery_by_mistake():
+    """the majority keeps its job, also after a reboot; both doctors see the fault, and their advice ends it"""
+    with cluster(twice=True) as (h1, h2, h3, watch):
+        job = job_process(h1)
+        recover(h3)
+        runs_on(watch, h1, h3)
+        for machine in (h1, h3):
+            eventually("a fault", lambda m=machine: "in another cluster" in electctl(m, "doctor", code=1))
+        expect(job_process(h1) == job, "the job of the majority was interrupted")
+        h2.reboot()
+        eventually("the majority has a leader again", lambda: status(h2).get("leader"), within=30)
+        (step,) = advice(electctl(h3, "join", token_of(h1), code=5))
+        electctl(h3, f"{step} --yes")
+        expect("h3" not in watch.places["job"], "the job still runs on h3")
+        said = electctl(h3, "join --timeout 15s", token_of(h1), code=124)
+        electctl(h1, advice(said)[-1])
+        electctl(h3, "join", token_of(h1))
+        expect("another cluster" not in h1.run("electctl", "doctor").stdout, "the fault remains")
+
+
+def backup_is_restored_elsewhere():
+    """the leader's files on a spare host start nothing; after the advice, that host joins as a new one"""
+    with cluster() as (h1, _, _, watch):
+        spare, job = fleet.client, job_process(h1)
+        install(spare)
+        h1.run("tar", "-C", "/", "-cf", "/root/backup.tar", "etc/electd", "var/lib/electd", check=True)
+        shutil.copy(h1.root / "root/backup.tar", spare.root / "root")
+        spare.run("sh", "-c", "tar -C / -xf /root/backup.tar; systemctl start electd")
+        eventually("the copy stops", lambda: spare.show("electd", "ExecMainStatus")["ExecMainStatus"] == "78")
+        leave, join = advice(electctl(spare, "status", code=69))
+        electctl(spare, leave)
+        expect("h4 is an observer" in electctl(spare, join, token_of(h1)), "the spare host has not joined")
+        expect(job_process(h1) == job and status(h1)["role"] == "leader", "the original was disturbed")
+
+
+def first_host_is_reinstalled():
+    """create refuses while a member of either release sends to the host, and the advice brings it back"""
+    for old in ([], [2, 3]):
+        with cluster(old) as (h1, h2, _, _):
+            install(h1)
+            eventually("h1 is down", lambda: not status(h2)["members"][0]["up"], within=30)
+            expect(advice(electctl(h1, "status", code=69)) == ["create", "join"], "status gives other advice")
+            expect(advice(electctl(h1, "create prod", code=5)) == ["token", "join"], "create gives other advice")
+            electctl(h2, advice(electctl(h1, "join --timeout 5s", token_of(h2), code=124))[-1])
+            expect("1 of 3 hosts may fail" in electctl(h1, "join", token_of(h2)), "h1 is not back")
+
+
+def slips_are_corrected():
+    """an old token, a name in use, a mistyped cluster and a new name for the leader block no later command"""
+    with cluster() as (h1, h2, h3, watch):
+        spare, old = fleet.client, token_of(h1)
+        install(spare)
+        # Its own cluster would run the job too.
+        spare.run("systemctl", "disable", "one-job", check=True)
+        spare.write("/etc/electd/electd.conf", "[Node]\nPriority=7\n")
+        electctl(spare, "create prdo")
+        expect("cannot fail over" in spare.run("electctl", "doctor").stdout, "the doctor has no remark")
+        electctl(spare, *advice(electctl(spare, "create prod", code=5)))
+        expect(spare.run("systemctl", "is-system-running").stdout.strip() == "running", "a unit has failed")
+        electctl(h1, "key rotate")
+        for machine in (h2, h3):
+            shutil.copy(h1.root / "etc/electd/cluster.key", machine.root / "etc/electd")
+            electctl(machine, "key rotate")
+        eventually("all have the new key", lambda: not any(status(m).get("without_new_key") for m in (h1, h2, h3)))
+        electctl(spare, "join --timeout 4s", old, code=124)
+        expect("another --name" in electctl(spare, "join --name h2 --timeout 4s", token_of(h1), code=124), "no advice")
+        expect("db4 is an observer" in electctl(spare, "join --name db4", token_of(h1)), "the spare host is not in")
+        electctl(spare, "leave")
+
+        (step,) = advice(electctl(h1, "join --name db1", token_of(h2), code=5))
+        expect("use --force" in electctl(h1, step, code=5), "leave gives other advice")
+        electctl(h1, f"{step} --force --yes")
+        expect("1 of 3 hosts may fail" in electctl(h1, "join --name db1", token_of(h2)), "db1 has no vote")
+        expect(sorted(member["name"] for member in status(h2)["members"]) == ["db1", "h2", "h3"], "a dead voter")
+        expect("will not start again" not in h1.run("electctl", "doctor").stdout, "a false fault")
+        expect(watch.places["job"] in (["h2"], ["h3"]), f"the job runs on {watch.places}")
+
+
+CASES = [
+    hosts_return_after_a_recovery,
+    older_host_returns,
+    older_host_survives,
+    recovery_by_mistake,
+    backup_is_restored_elsewhere,
+    first_host_is_reinstalled,
+    slips_are_corrected,
+]
