@@ -50,7 +50,7 @@ import Testing
             "partition n1 | n2 n3",
             "regreet n2"
         )
-        stage.run("advance 300ms", "heal", "regreet n1", "advance 2s")
+        stage.run("advance 200ms", "heal", "regreet n1", "advance 2s")
         #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
     }
 

@@ -29,14 +29,18 @@ struct RecoveryWatch: Hashable, Sendable {
 
     func isAdrift(at now: Instant) -> Bool { adriftAt <= now }
 
+    /// Longer than an election, and shorter than an operator needs to decide on a recovery.
+    static func longTime(lease: Span) -> Span { max(lease * 5, .milliseconds(10_000)) }
+
     mutating func led(until end: Instant, lease: Span) {
-        adriftAt = max(adriftAt, end + max(lease * 5, .milliseconds(10_000)))
+        (adriftAt, waitUntil) = (max(adriftAt, end + Self.longTime(lease: lease)), .zero)
         if let survivor { outlive(survivor) }
     }
 
-    /// A second is enough for two handshakes with a host that was silent.
+    /// A second is enough for two handshakes with a host that was silent. Less than a lease usually
+    /// ends within the hold-off after a start (R7).
     mutating func metFirstVoter(lease: Span, at now: Instant) {
-        waitUntil = now + min(lease, .milliseconds(1000))
+        waitUntil = now + min(lease * 3 / 4, .milliseconds(1000))
     }
 
     mutating func met(_ node: NodeID, lease: Span, at now: Instant) {
@@ -66,8 +70,10 @@ extension Replica {
     /// begins with the first voter, because the network may come up long after the start.
     mutating func noteReturn(of node: NodeID, at now: Instant) {
         guard recovery.isAdrift(at: now), let voters = learner.decided?.quorum.voters,
-            voters.contains(node), !voters.contains(where: { $0 != me && isHeard($0, at: now) })
+            voters.contains(node)
         else { return }
+        let long = RecoveryWatch.longTime(lease: settings.lease)
+        if voters.contains(where: { $0 != me && isHeard($0, within: long, at: now) }) { return }
         recovery.metFirstVoter(lease: settings.lease, at: now)
     }
 
