@@ -283,7 +283,7 @@ struct DoctorTests {
         }
         #expect(Set(causes.map { $0.findings[0].step }).count == 4, "each has a step of its own")
         #expect(causes[0].findings[0].step.contains("another cluster key"))
-        #expect(causes[1].findings[0].step.contains("Join="))
+        #expect(causes[1].findings[0].step.contains("electctl join"))
         status.answer.epoch = 0
         #expect(examine(leaderOf: status, hasQuorum: true).saw == "none, and no decree yet")
         // Then the finding is that too few voters answer.

@@ -8,7 +8,7 @@ import Paxos
 //
 //     round       0                        1, 2, …                         last
 //     needed      n2, n3 fail; recover n1  n2 and n3 return together       both have stopped
-//     mistaken    recover n1               n2, then n3 loses power         both have a leader
+//     mistaken    recover n1               n2, then n3 loses power         neither has stopped
 
 struct ReturnTrial {
     let isMistaken: Bool
