@@ -13,6 +13,16 @@ struct ReportedReadiness: Equatable {
     var unready: [NodeID] = []
 }
 
+/// What the files of the companion said, and when. Programs may call the daemon far more often than
+/// those files should be read.
+struct SwitchFacts {
+    var mayRun = false
+    var isGateOpen = false
+    var seenAt = Instant.zero
+    var hasJob = false
+    var jobSeenAt = Instant.zero
+}
+
 extension Node {
     var leads: Bool { reporter.publisher.published.standing == .leader }
 
@@ -24,13 +34,13 @@ extension Node {
             passUnreadyReason()
             let now = Instant.now()
             let effects = jobs.step(jobFacts(at: now), at: now)
-            if effects.isEmpty { break }
+            if effects.isEmpty { return }
             for effect in effects { perform(effect) }
         }
-        // A write may have failed.
-        reporter.publisher.setBlock(jobs.block)
-        reporter.publisher.setHandOver(jobs.handOver)
     }
+
+    /// Whether the leader's target has units on this host.
+    var hasLeaderUnits: Bool { units.hasJob }
 
     private func jobFacts(at now: Instant) -> JobControl.Facts {
         var facts = JobControl.Facts()
@@ -43,20 +53,46 @@ extension Node {
             )
         }
         (facts.handsOver, facts.isOff) = (replica.handsOver, !replica.runsJobs)
+        facts.silence =
+            JobMargin(
+                lease: lease,
+                heartbeat: clusterSettings.heartbeat,
+                settings.stopGuard.map { .stopGuard($0) } ?? .standard
+            ).silence
+        facts.moveAfter = settings.moveAfter
+        // A hand-over needs the present state.
         let isEnding = facts.handsOver || jobs.isStopping
-        // Programs may call more often than once a millisecond. A hand-over needs the present state.
-        if isEnding || now - units.seenAt >= .milliseconds(1) { units = (has(.units), now) }
-        facts.hasUnits = units.mayRun
+        if isEnding || now - units.seenAt >= .milliseconds(1) {
+            (units.mayRun, units.seenAt) = (has(.units), now)
+            units.isGateOpen = units.mayRun && has(.permitted)
+        }
+        if now - units.jobSeenAt >= .seconds(1) {
+            (units.hasJob, units.jobSeenAt) = (findJob(), now)
+        }
+        (facts.hasJob, facts.hasUnits) = (units.hasJob, units.mayRun)
+        facts.isGateOpen = units.isGateOpen
         if facts.hasUnits, isEnding {
             (facts.hasFailedDemotion, facts.hasGuardStopped) = (has(.undemoted), has(.ended))
+            facts.canGuardKill = has(.killable)
         }
         return facts
     }
 
+    /// A connected companion knows best. That of an earlier release names no target and sends no
+    /// reports, so none are expected of it.
+    private func findJob() -> Bool {
+        if !UnitReport(text: text(of: .report)).all(.target).isEmpty { return true }
+        let mark = "/run/systemd/generator/\(SwitchFile.jobMark)"
+        guard settings.switchDirectory == SwitchFile.directory(), unsafe access(mark, F_OK) == 0
+        else { return false }
+        let companion = Int32(text(of: .pid).filter(\.isNumber))
+        return !jobs.connections.contains { control?.process(of: $0) == companion }
+    }
+
     private func perform(_ effect: JobControl.Effect) {
         switch effect {
-        case .block(let block): reporter.publisher.setBlock(block)
-        case .announce(let handOver): reporter.publisher.setHandOver(handOver)
+        case .write(let block, let handOver):
+            if !reporter.publisher.write(block, handOver) { jobs.retryWrite(at: .now()) }
         case .promise(let end):
             reporter.publisher.promisedUntil = max(reporter.publisher.promisedUntil, end)
         case .reply(let news, let token): control?.reply(news, to: token)
@@ -70,6 +106,12 @@ extension Node {
             passUnreadyReason()
             step(.asked(.ready(isReady)), at: .now())
         case .callOff: callOffHandover()
+        case .abdicate:
+            let why =
+                "electd-switch cannot end the units on \(name), so its guard does, and the next "
+                + "leader is elected when the lease has run out"
+            warn(why)
+            step(.asked(.abdicate(why)), at: .now())
         case .stop:
             if jobs.isHeld, leads {
                 warn("electd-switch has not ended the units: the next leader waits for the lease")

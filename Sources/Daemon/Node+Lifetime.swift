@@ -87,6 +87,7 @@ extension Node {
         settings.restartGrace = configuration.restartGrace
         settings.stopGuard = configuration.stopGuard
         settings.uncheckedFile = configuration
+        settings.moveAfter = configuration.moveAfter
         configure(configuration.ready)
         connect(at: .now())
     }

@@ -38,7 +38,7 @@ final class Node {
     /// Until then, another change of the cluster key needs `--force`.
     var keyIsRecentUntil = Instant.zero
     var jobs: JobControl
-    var units = (mayRun: false, seenAt: Instant.zero)
+    var units = SwitchFacts()
     private var requestIDs: SplitMix64
 
     var control: ControlServer?
@@ -331,8 +331,9 @@ struct NodeSettings {
     let holdLimit: Span
     var restartGrace = Span.zero
     var switchDirectory = ""
-    /// Only for reports: electd-switch applies it.
+    /// electd-switch applies it. The daemon needs it for the silence that the job survives.
     var stopGuard: Span?
+    var moveAfter = Span.zero
     var versions: ClosedRange<UInt8> = WireVersion.supported
     /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
     /// that need ten are broken.

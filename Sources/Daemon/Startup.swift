@@ -149,6 +149,7 @@ struct Startup {
                 restartGrace: configuration.restartGrace,
                 switchDirectory: SwitchFile.directory(runtime: configuration.runtimeDirectory),
                 stopGuard: configuration.stopGuard,
+                moveAfter: configuration.moveAfter,
                 setup: setup
             ),
             network: try network(state.key, keys.ring, AddressBook(file: answers ?? []), &random),

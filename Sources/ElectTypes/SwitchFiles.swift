@@ -14,8 +14,8 @@ package enum SwitchFile: String, Sendable {
     case units
     /// All units have ended, but the demotion of the units in this file has failed.
     case undemoted
-    /// electd stops, no companion runs, and the guard has stopped the units.
-    case ended
+    /// With `HandOver.unattended`: the guard has stopped the units; it can kill them.
+    case ended, killable
     /// A directory with a marker for each promotion that may be in effect.
     case undo
     /// The units of `Fence=`, and whether they were killed after the last promotion.
@@ -30,6 +30,9 @@ package enum SwitchFile: String, Sendable {
 
     package static let defaultRuntime = "/run/electd"
 
+    /// The generator leaves this empty file in its directory if the leader's target has units.
+    package static let jobMark = "electd-has-job"
+
     /// - Parameter runtime: the runtime directory of the daemon.
     package static func directory(runtime: String = defaultRuntime) -> String {
         "\(runtime)-switch"
@@ -40,14 +43,15 @@ package enum SwitchFile: String, Sendable {
     }
 }
 
-/// The content of a file in the runtime directory of electd, while a hand-over waits for units.
-package enum HandOver: String, Sendable {
-    /// It can be called off. The text is empty, so it fits on a full file system.
-    case revocable = ""
+/// The files in the runtime directory of electd while a hand-over waits for units. The first one
+/// exists beside each of the others. They are empty, so they fit on a full file system.
+package enum HandOver: String, CaseIterable, Sendable {
+    /// The companion stops the units, or the hand-over is called off.
+    case revocable = "handover"
     /// electd stops.
-    case final = "stop\n"
-
-    package static let file = "handover"
+    case final = "stopping"
+    /// The guard must end the units: the companion is missing, or cannot reach systemd.
+    case unattended
 }
 
 /// The companion's report on the units of this host. `electctl status`, `electctl doctor` and

@@ -78,6 +78,9 @@ public enum Request: Hashable, Sendable {
     /// The programs of this host have not ended in time. Every hand-over that waits for them is
     /// refused with this sentence.
     case callOff(String)
+    /// The same, but the programs end with the lease. So this host gives up its lease, and releases
+    /// no voter.
+    case abdicate(String)
     /// This process will stop (SIGTERM). The replica first gives up its leadership.
     case stop
     /// This process will be restarted (SIGUSR1), and this host keeps its leadership. A leader first

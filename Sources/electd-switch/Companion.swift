@@ -93,8 +93,9 @@ struct Companion: ~Copyable {
             say(4, "cannot read the state of the units: \(error)")
         }
         readHold()
-        let handOver = contents(of: "\(runtime)/\(HandOver.file)")
-        (seen.handsOver, seen.isFinal) = (handOver != nil, handOver == HandOver.final.rawValue)
+        (seen.handsOver, seen.isFinal) = (
+            HandOver.revocable.exists(in: runtime), HandOver.final.exists(in: runtime)
+        )
         seen.mayRun = unsafe access("\(runtime)/\(SetReady.blockedFile)", F_OK) != 0
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
         seen.lease = lease.times()

@@ -39,15 +39,11 @@ struct Guard: ~Copyable {
             let isWoken = [lists.clear(), answers.clear()] == [true, true]
             let hasUnits = files.has(.units)
             let times = lease.times()
-            let handOver = hasUnits ? contents(of: "\(runtime)/\(HandOver.file)") : nil
-            let companion =
-                handOver == nil ? nil : files.read(.pid)?.words.first.flatMap { pid_t($0) }
             let actions = rules.step(
                 hasUnits: hasUnits,
                 lease: times,
                 isWoken: isWoken,
-                isStopping: handOver == HandOver.final.rawValue,
-                hasCompanion: companion.map { Glibc.kill($0, 0) == 0 } ?? false,
+                isUnattended: hasUnits && HandOver.unattended.exists(in: runtime),
                 at: .now()
             )
             try perform(actions)
@@ -78,11 +74,20 @@ struct Guard: ~Copyable {
                 for (_, address) in floatingAddresses(of: units) { try? address.remove() }
             case .fence: files.fence()
             case .stop(let units): if stop(units) != nil { rules.noteStop() }
-            case .stopForCompanion:
-                let units = files.read(.units)?.words ?? []
-                guard stop(units)?.allSatisfy(\.hasEnded) == true else { continue }
-                try? files.write(.ended, "")
+            case .stopForCompanion: stopForCompanion()
+            case .retract: try files.removeVerdict()
             }
+        }
+    }
+
+    private func stopForCompanion() {
+        let state = files.state
+        let hasFence = files.read(.fence)?.isEmpty == false
+        switch GuardRules.verdict(state, hasFence: hasFence, states: stop(state.listed ?? [])) {
+        case .ended: try? files.write(.ended, "")
+        case .killable: try? files.write(.killable, "")
+        case .undemoted(let units): try? files.write(.undemoted, lines: units)
+        case nil: break
         }
     }
 
@@ -95,7 +100,7 @@ struct Guard: ~Copyable {
     }
 
     /// Returns the states of the units; nil unless systemd has received the requests.
-    private func stop(_ units: [String]) -> [UnitState]? {
+    private func stop(_ units: [String]) -> [String: UnitState]? {
         guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return nil }
         let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital, .link).isEmpty
         // This process may be late, and the gate open again.
@@ -104,8 +109,8 @@ struct Guard: ~Copyable {
         // Requests that the service manager has not read are lost with the connection.
         let patterns =
             [Side.leader.target] + units.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
-        return (try? bus.units(matching: patterns))?.map {
-            UnitState(active: $0.active, sub: $0.sub, job: $0.job)
+        return (try? bus.units(matching: patterns))?.reduce(into: [:]) {
+            $0[$1.name] = UnitState(active: $1.active, sub: $1.sub, job: $1.job)
         }
     }
 }

@@ -23,7 +23,7 @@ import Testing
 
         func pass(_ milliseconds: Int) {
             now = now + .milliseconds(milliseconds)
-            readiness.update(staysLeader: leads, at: now)
+            readiness.update(JobControl.Facts(), staysLeader: leads, at: now)
         }
 
         func state(

@@ -23,7 +23,7 @@ JOB_SEEDS = 2000
 
 def bench_of(mutant: Mutant) -> str:
     """The bench: "seeds" for the rules of the job, "shell" for the daemon and sessions, otherwise "core"."""
-    if mutant.file.startswith("Sources/Jobs/"):
+    if mutant.rule.startswith("J"):
         return "seeds"
     return "shell" if mutant.file.startswith(("Sources/Daemon/", "Sources/Session/")) else "core"
 

@@ -24,6 +24,7 @@ import ready_cases
 import recovery_cases
 import service_cases
 import setup_cases
+import tolerance_cases
 import unit_cases
 from fleet import fleet
 
@@ -37,6 +38,7 @@ CASES = [
     *recovery_cases.CASES,
     *install_cases.CASES,
     *ready_cases.CASES,
+    *tolerance_cases.CASES,
     *service_cases.CASES,
     *host_cases.CASES,
     *key_cases.CASES,

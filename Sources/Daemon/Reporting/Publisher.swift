@@ -16,9 +16,6 @@ struct Publisher: ~Copyable {
     private var renewedAt = Instant.zero
     private var filesWrittenAt = Instant.zero
     private(set) var trouble: SystemError?
-    private(set) var block: JobControl.Block?
-    /// The last run may have left that file.
-    private var handOver: HandOver? = .revocable
     /// Whether the files could be neither written nor removed.
     private var hasOutdatedFiles = false
     /// The latest end of a lease that was withdrawn.
@@ -37,8 +34,6 @@ struct Publisher: ~Copyable {
         inherited: Instant?,
         at now: Instant
     ) {
-        let blocked = try? directory.contents(SetReady.blockedFile, limit: 64)
-        block = blocked.map { $0.isEmpty ? .stopped : .stopping }
         self.directory = directory
         self.page = page
         if let inherited {
@@ -49,13 +44,23 @@ struct Publisher: ~Copyable {
         }
     }
 
-    /// After a failure the next call tries again. `write` reports the trouble with the directory.
-    mutating func setBlock(_ new: JobControl.Block?) {
-        if new != block, set(SetReady.blockedFile, to: new?.rawValue) { block = new }
+    /// The file `blocked` as it is now.
+    var block: JobControl.Block? {
+        let text = try? directory.contents(SetReady.blockedFile, limit: 64)
+        return text.map { $0.isEmpty ? .stopped : .stopping }
     }
 
-    mutating func setHandOver(_ new: HandOver?) {
-        if new != handOver, set(HandOver.file, to: new?.rawValue) { handOver = new }
+    /// Returns false after a failure. The status files report the trouble with the directory.
+    func write(_ block: JobControl.Block?, _ handOver: HandOver?) -> Bool {
+        // On a full file system, an empty file still forbids the jobs.
+        var isDone =
+            set(SetReady.blockedFile, to: block?.rawValue)
+            || (block != nil && set(SetReady.blockedFile, to: ""))
+        for file in HandOver.allCases {
+            let exists = file == handOver || (file == .revocable && handOver != nil)
+            if !set(file.rawValue, to: exists ? "" : nil) { isDone = false }
+        }
+        return isDone
     }
 
     /// Removes the file if `text` is nil. Returns false after a failure.

@@ -130,6 +130,7 @@ extension Request: CustomStringConvertible {
         case .unreadyReason(let why): "reason: \(why ?? "none")"
         case .stop: "stop"
         case .callOff(let why): "hand-over called off: \(why)"
+        case .abdicate(let why): "abdicate: \(why)"
         case .restart(let grace): "restart, with \(grace)"
         }
     }

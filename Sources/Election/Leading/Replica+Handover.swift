@@ -32,6 +32,15 @@ extension Replica {
         maintenance.callOff(at: now)
     }
 
+    /// The voters are still bound to this host, and would elect it again at once. So the other
+    /// candidates go first until a lease after that.
+    mutating func abdicate(_ why: String, at now: Instant) {
+        callOffHandover(why, at: now)
+        release(to: nil, at: now)
+        let freeAt = max(now + settings.lease, voter.voterGuard.peaceAt)
+        candidate.resigned(me, until: freeAt + settings.lease)
+    }
+
     // The old leader releases the voters.
 
     /// Gives up leadership. All ballots are dropped before the voters are told (R18, release).

@@ -25,6 +25,7 @@ extension Replica {
         case .job(let state): noteJob(state, at: now)
         case .unreadyReason(let why): unreadyReason = why
         case .callOff(let why): callOffHandover(why, at: now)
+        case .abdicate(let why): abdicate(why, at: now)
         case .members(let members, let id):
             guard carriesOut(at: now) else { return tell(.answered(id, .noLeader)) }
             // The list of members replaces the command, which has no effect here.

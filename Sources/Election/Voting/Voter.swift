@@ -182,8 +182,10 @@ struct VoterGuard: Hashable, Sendable {
         return max(wait, preferredUntil - now)
     }
 
-    /// Whether no node can hold a grant of this voter at that time.
-    func isAtPeace(at now: Instant) -> Bool { now >= holdoffUntil && now >= grantUntil }
+    /// From then on no node can hold a grant of this voter.
+    var peaceAt: Instant { max(holdoffUntil, grantUntil) }
+
+    func isAtPeace(at now: Instant) -> Bool { now >= peaceAt }
 
     func isReleased(_ ballot: Ballot) -> Bool {
         ballot <= released && ballot.owner == released.owner

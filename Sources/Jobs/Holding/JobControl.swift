@@ -11,6 +11,10 @@
 // file too, which the next companion finds. A stop that cannot wait for the units any longer does
 // not release the voters: the guard ends the units while the lease runs out.
 //
+// If the companion is missing or systemd hangs, the list stays. The guard then stops the units, or
+// says that it can kill them, and the leader abdicates: it gives up its lease, again without a
+// release.
+//
 // A restart of electd closes the connections, while the lease and the programs continue. So the next
 // run gives them time to connect again before a hand-over can begin. A program that calls KeepHold
 // returns only after its work has ended, so a hand-over also waits for the time that it was allowed.
@@ -37,12 +41,20 @@ package struct JobControl {
         package var handsOver = false
         /// Whether the cluster has agreed on `jobs=off`.
         package var isOff = false
+        /// The silence of the network that the job survives.
+        package var silence = Span.zero
+        package var moveAfter = Span.zero
+        /// Whether the leader's target has units on this host, which then needs a companion.
+        package var hasJob = false
         /// Whether the file `units` exists.
         package var hasUnits = false
+        package var isGateOpen = false
         /// Whether those units have ended, but one of them has failed to undo its promotion.
         package var hasFailedDemotion = false
         /// Whether the guard has stopped the units, because no companion did.
         package var hasGuardStopped = false
+        /// Whether the guard can end the units without systemd.
+        package var canGuardKill = false
 
         package init() {}
     }
@@ -54,10 +66,8 @@ package struct JobControl {
     }
 
     package enum Effect: Equatable {
-        /// Writes the file `blocked`, or removes it.
-        case block(Block?)
-        /// The same for the file `handover`.
-        case announce(HandOver?)
+        /// Writes or removes the files for both. After a failure the caller calls `retryWrite`.
+        case write(Block?, HandOver?)
         /// Stores the latest end that a reply of KeepHold has allowed, for the next run.
         case promise(until: Instant)
         case reply(HoldNews, to: UInt64)
@@ -69,6 +79,7 @@ package struct JobControl {
         case ready(Bool)
         /// Units have not stopped in time, or a demotion has failed.
         case callOff
+        case abdicate
         case stop
     }
 
@@ -77,12 +88,14 @@ package struct JobControl {
     /// Clients try to connect every 100 ms.
     package static let returnLimit = Span.seconds(1)
     private static let unitsLook = Span.milliseconds(5)
+    private static let writePause = Span.milliseconds(100)
 
     package var holdLimit: Span
     package var readiness = Readiness()
     package private(set) var block: Block?
-    /// The last run may have left the file, so the first step removes it.
-    package private(set) var handOver: HandOver? = .revocable
+    package private(set) var handOver: HandOver?
+    /// When to write those two even if they have not changed. The last run may have left files.
+    private var writeAt = Instant.zero
     /// Whether the replica knows that the leadership is held.
     package private(set) var isHeld = false
     package private(set) var isStopping = false
@@ -105,13 +118,16 @@ package struct JobControl {
 
     /// The latest time for the next step.
     package var deadline: Instant {
-        var next = min(readiness.deadline, unitsWait?.lookAt ?? .never)
+        var next = min(readiness.deadline, writeAt, unitsWait?.lookAt ?? .never)
         next = min(next, holdersReturnBy ?? .never, formerWorkEndsBy ?? .never)
         return claims.reduce(next) { min($0, $1.until ?? .never) }
     }
 
     /// The connections whose programs a hand-over would wait for.
     package var holders: [UInt64] { claims.filter(\.delays).map(\.connection) }
+
+    /// The connections of all programs that have called Hold or KeepHold.
+    package var connections: [UInt64] { claims.map(\.connection) }
 
     // Inputs. Each takes effect in the next step.
 
@@ -158,6 +174,8 @@ package struct JobControl {
         for index in claims.indices { claims[index].lose() }
     }
 
+    package mutating func retryWrite(at now: Instant) { writeAt = now + Self.writePause }
+
     /// SIGTERM.
     package mutating func stop() { isStopping = true }
 
@@ -169,7 +187,7 @@ package struct JobControl {
         if let end = holdersReturnBy, end <= now { holdersReturnBy = nil }
         if let end = formerWorkEndsBy, end <= now { formerWorkEndsBy = nil }
         let (leads, wantsHandOver) = (facts.lease != nil, facts.handsOver || isStopping)
-        readiness.update(staysLeader: leads && !wantsHandOver, at: now)
+        readiness.update(facts, staysLeader: leads && !wantsHandOver, at: now)
         let handsOver = wantsHandOver && holdersReturnBy == nil
         let isBlocked = readiness.isBlocked || facts.isOff
         let mustEnd = handsOver || (isBlocked && holdersReturnBy == nil)
@@ -180,15 +198,14 @@ package struct JobControl {
             return [setHeld(true)]
         }
         let due: Block? = isBlocked ? (isHeld ? .stopping : .stopped) : nil
-        if block != due {
-            block = due
-            return [.block(due)]
+        var awaited: HandOver?
+        if leads, facts.hasUnits, mustEnd {
+            if handsOver { awaited = isStopping ? .final : .revocable }
+            if isUnattended { awaited = .unattended }
         }
-        let awaited: HandOver? =
-            leads && handsOver && facts.hasUnits ? (isStopping ? .final : .revocable) : nil
-        if handOver != awaited {
-            handOver = awaited
-            return [.announce(awaited)]
+        if block != due || handOver != awaited || writeAt <= now {
+            (block, handOver, writeAt) = (due, awaited, .never)
+            return [.write(due, awaited)]
         }
         if isReady != readiness.reasons.isEmpty {
             isReady.toggle()
@@ -196,6 +213,7 @@ package struct JobControl {
         }
         let units = waitForUnits(facts, handsOver: handsOver, at: now)
         if units == .callOff { return [.callOff] }
+        if units == .abdicate { return [.abdicate] }
 
         var effects: [Effect] = []
         let order = Claim.Order(
@@ -226,13 +244,19 @@ package struct JobControl {
         return .held(isHeld)
     }
 
+    /// Whether no companion will end the units. systemd starts none while electd stops.
+    private var isUnattended: Bool {
+        let companion = readiness.companion
+        return companion.isMissing || companion.failure != nil || (isStopping && companion.hasLeft)
+    }
+
     /// Whether to kill units that do not stop in time. Otherwise the hand-over is called off.
     private func killsUnits(_ facts: Facts) -> Bool {
         facts.hasUnits && (isStopping || holdLimit == .zero)
     }
 
     private enum UnitsVerdict {
-        case none, hold, callOff
+        case none, hold, callOff, abdicate
         /// A stop may continue, but must not release the voters.
         case keepVoters
     }
@@ -246,14 +270,18 @@ package struct JobControl {
         }
         let until = unitsWait?.until ?? now + holdLimit
         unitsWait = (until, now + Self.unitsLook)
-        if facts.hasFailedDemotion {
-            // Waiting does not help, and a stop cannot be called off.
-            if isStopping { return .none }
-        } else if isStopping {
-            return facts.hasGuardStopped || until + Self.killLimit <= now ? .keepVoters : .hold
-        } else if now < until + (killsUnits(facts) ? Self.killLimit : .zero) {
-            return .hold
+        let isLate = until + (killsUnits(facts) ? Self.killLimit : .zero) <= now
+        if isStopping {
+            // Waiting does not help a failed demotion, and a stop cannot be called off.
+            if facts.hasFailedDemotion { return isUnattended ? .keepVoters : .none }
+            return facts.hasGuardStopped || isLate ? .keepVoters : .hold
         }
+        if isUnattended, facts.hasGuardStopped || (isLate && facts.canGuardKill) {
+            // Other programs keep their time to end.
+            let isAwaited = formerWorkEndsBy != nil || claims.contains(where: \.delays)
+            return isLate || !isAwaited ? .abdicate : .hold
+        }
+        guard isLate || facts.hasFailedDemotion else { return .hold }
         unitsWait = nil
         return .callOff
     }

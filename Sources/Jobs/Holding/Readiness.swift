@@ -7,6 +7,9 @@ package import ElectTypes
 ///     ready ── a condition fails ──▶ failing ── all hold ──▶ recovering ── after a wait ──▶ ready
 ///
 /// The wait doubles with each relapse, so a check that flaps cannot make leadership flap.
+///
+/// A leader's job survives a silence of the network, so it must also survive a stall or a lost
+/// carrier of that length. Both count only after `Facts.silence`; on a follower they count at once.
 package struct Readiness {
     private struct Statement {
         let name: String
@@ -15,6 +18,8 @@ package struct Readiness {
         var until = Instant.never
         /// Nil means ready.
         var failure: String?
+        /// Whether its time has passed, and `until` is the end of the leader's tolerance.
+        var isLate = false
     }
 
     private enum Phase: Equatable {
@@ -29,18 +34,28 @@ package struct Readiness {
     private var phase = Phase.failing
     private var wait = Span.zero
     private var failedAt: Instant?
+    /// The time without a carrier minus the time with one, so that a flapping link counts too.
+    private var carrier = (isLost: false, debt: Span.zero, seenAt: Instant.zero)
+    private var carrierCountsAt = Instant.never
+    package private(set) var companion = CompanionWatch()
     /// Why this host is not ready; empty if it is ready.
     package private(set) var reasons: [String] = []
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
 
-    private static let waits = Span.seconds(2)...Span.seconds(60)
+    /// The name under which a floating address reports its interface.
+    package static let addressName = ReadySettings.ownPrefix + "address"
+    /// Clients cannot reach the address in this time, however long the lease is.
+    package static let carrierLimit = Span.seconds(2)
+    package static let waits = Span.seconds(2)...Span.seconds(60)
     /// A failure within this time after the last one is a relapse.
     private static let memory = Span.seconds(600)
 
     /// When `update` must be called even if nothing happens.
     var deadline: Instant {
-        let expiry = statements.lazy.map(\.until).min() ?? .never
+        let expiry = statements.reduce(min(companion.deadline, carrierCountsAt)) {
+            min($0, $1.until)
+        }
         if case .recovering(let until) = phase { return min(until, expiry) }
         return expiry
     }
@@ -77,6 +92,9 @@ package struct Readiness {
         at now: Instant
     ) {
         guard counts(name) else { return }
+        if name == CompanionWatch.name {
+            return companion.take(failure: failure, moveAfter: time, from: connection, at: now)
+        }
         statements.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
         var statement = Statement(name: name, connection: connection, failure: failure)
         if let time { (statement.connection, statement.until) = (nil, now + time) }
@@ -85,18 +103,22 @@ package struct Readiness {
 
     mutating func close(_ connection: UInt64) {
         statements.removeAll { $0.connection == connection }
+        companion.close(connection)
     }
 
     /// - Parameter staysLeader: whether this host leads, and no hand-over has begun. It does not
     ///   wait then, because the wait could only cause a needless hand-over.
-    mutating func update(staysLeader: Bool, at now: Instant) {
-        statements.removeAll { $0.until <= now }
+    mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) {
+        expire(tolerance: staysLeader ? facts.silence : nil, at: now)
         reasons = settings.conditions.compactMap(failure)
         isBlocked = settings.isStrict && !reasons.isEmpty
-        reasons += statements.filter { $0.name.hasPrefix(ReadySettings.ownPrefix) }.compactMap(
-            \.failure
-        )
-        .sorted()
+        let tolerance = staysLeader ? min(facts.silence, Self.carrierLimit) : .zero
+        let spared = toleratesCarrier(for: tolerance, at: now) ? Self.addressName : nil
+        reasons += statements.filter { $0.name.hasPrefix(ReadySettings.ownPrefix) }
+            .compactMap { $0.name == spared ? nil : $0.failure }.sorted()
+        if let reason = companion.update(facts, staysLeader: staysLeader, at: now) {
+            reasons.append(reason)
+        }
         guard reasons.isEmpty else { return fail(at: now) }
         if phase == .failing { phase = .recovering(until: now + wait) }
         if case .recovering(let until) = phase, now < until, !staysLeader {
@@ -106,6 +128,25 @@ package struct Readiness {
         } else {
             phase = .ready
         }
+    }
+
+    /// The tolerance begins now, and not at the end of a statement: the daemon may have stalled too.
+    private mutating func expire(tolerance: Span?, at now: Instant) {
+        for (index, old) in statements.enumerated() where old.until <= now && !old.isLate {
+            guard let tolerance, old.failure == nil else { continue }
+            (statements[index].until, statements[index].isLate) = (now + tolerance, true)
+        }
+        statements.removeAll { $0.until <= now || ($0.isLate && tolerance == nil) }
+    }
+
+    private mutating func toleratesCarrier(for tolerance: Span, at now: Instant) -> Bool {
+        let passed = now - carrier.seenAt
+        let debt = carrier.isLost ? carrier.debt + passed : carrier.debt - passed
+        let isLost = statements.contains { $0.name == Self.addressName && $0.failure != nil }
+        carrier = (isLost, min(max(debt, .zero), Self.carrierLimit), now)
+        let left = tolerance - carrier.debt
+        carrierCountsAt = isLost && left > .zero ? now + left : .never
+        return left > .zero
     }
 
     private mutating func fail(at now: Instant) {

@@ -17,8 +17,16 @@ package struct GuardRules {
         /// Asks systemd to stop the units, and calls `noteStop` if it has replied. Only systemd can
         /// run a demotion, close a socket, or cancel a restart that has passed the gate.
         case stop([String])
-        /// Asks systemd to stop the listed units, and writes `ended` if they have ended.
+        /// Asks systemd to stop the listed units, and writes the `verdict` for electd.
         case stopForCompanion
+        /// Removes the files `ended` and `killable`.
+        case retract
+    }
+
+    /// How far the guard has come with units that no companion ends.
+    package enum Verdict: Equatable {
+        case ended, killable
+        case undemoted([String])
     }
 
     /// The pause between two looks at the lease, if nothing wakes the guard when it ends early.
@@ -32,6 +40,8 @@ package struct GuardRules {
     private var killAt: Instant?
     private var killAgainAt = Instant.zero
     private var hasStopped = false
+    /// When to ask systemd again for the companion; nil if no verdict can exist.
+    private var askAt: Instant? = .zero
     /// The latest time for the next step.
     package private(set) var deadline = Instant.zero
 
@@ -41,31 +51,51 @@ package struct GuardRules {
     ///   - hasUnits: whether the file `units` exists. It must be read before the lease, because the
     ///     companion writes it after a lease has begun.
     ///   - isWoken: whether a step follows at once when that file appears, or the lease ends early.
-    ///   - isStopping: whether electd waits for the units with `HandOver.final`.
+    ///   - isUnattended: whether electd waits for the units with `HandOver.unattended`.
     package mutating func step(
         hasUnits: Bool,
         lease: LeaseTimes?,
         isWoken: Bool = false,
-        isStopping: Bool = false,
-        hasCompanion: @autoclosure () -> Bool = true,
+        isUnattended: Bool = false,
         at now: Instant
     ) -> [Action] {
         defer {
             deadline = lease?.killAt ?? (hasUnits ? killAgainAt : .never)
-            if !isWoken || isStopping {
+            if !isWoken || isUnattended {
                 deadline = min(deadline, now + (hasUnits ? Self.interval : Self.idleInterval))
             }
         }
+        let retraction: [Action] = !isUnattended && askAt.take() != nil ? [.retract] : []
         guard hasUnits, lease == nil else {
             (killAt, killAgainAt, hasStopped) = (lease?.killAt, .zero, false)
-            // systemd starts the next companion only after electd has stopped.
-            guard hasUnits, isStopping, !hasCompanion() else { return [] }
-            return now + Self.busLimit < killAt ?? .zero ? [.close, .stopForCompanion] : []
+            guard hasUnits, isUnattended, askAt ?? now <= now, now + Self.busLimit < killAt ?? .zero
+            else { return retraction }
+            askAt = now + Self.busLimit
+            return [.close, .stopForCompanion]
         }
-        guard killAgainAt <= now else { return [] }
+        guard killAgainAt <= now else { return retraction }
         killAgainAt = now + Supervisor.retryTime
         // The gate closes first, so that systemd restarts no killed service.
-        return [.close, .readFiles]
+        return [.close, .readFiles] + retraction
+    }
+
+    /// Returns nil while a mount or a promotion without a fence remains: no kill ends those.
+    ///
+    /// - Parameter states: of the listed units; nil if systemd has not replied.
+    package static func verdict(_ files: SwitchState, hasFence: Bool, states: [String: UnitState]?)
+        -> Verdict?
+    {
+        let unfenced = hasFence ? [] : files.promoted
+        // The guard's own request may still be queued, also for a unit that has ended.
+        guard let states, states.values.allSatisfy({ $0.isDown && ["", "stop"].contains($0.job) })
+        else {
+            let hasMount = (files.listed ?? []).contains(where: \.isMount)
+            return unfenced.isEmpty && !hasMount ? .killable : nil
+        }
+        let failed = unfenced.filter {
+            states[$0]?.active == "failed" && files.markers[$0]?.isFinished == true
+        }
+        return failed.isEmpty ? .ended : .undemoted(failed)
     }
 
     /// - Parameter files: as read behind the closed gate.

@@ -9,10 +9,12 @@ import Linux
 /// files. The companion applies them to what systemd has loaded, and adds the missing gates.
 struct Generator {
     private(set) var dropIns: [String: [DropIn]] = [:]
+    private let hasJob: Bool
 
     init(root: String = "") {
         let files = UnitFiles(root: root)
         let set = UnitSet(files.facts)
+        hasJob = !set.leader.members.isEmpty
         // During an upgrade the old companion still runs, and would stop a member that is new to it.
         let oldMembers = contents(of: root + SwitchFile.upgraded.path())?.words
         for side in Side.allCases {
@@ -65,6 +67,8 @@ struct Generator {
     }
 
     func write(to directory: String) {
+        // So electd misses a companion that has never run.
+        if hasJob { _ = try? Directory.open(directory).create(SwitchFile.jobMark, mode: 0o644) }
         for (unit, dropIns) in dropIns {
             for var dropIn in dropIns {
                 dropIn.text = "# Made by electd-generator, see electd-switch(8).\n" + dropIn.text

@@ -41,6 +41,10 @@ func overwrite(_ path: String, with text: String) -> Bool {
     return unsafe write(file, text, text.utf8.count) == text.utf8.count
 }
 
+extension HandOver {
+    func exists(in runtime: String) -> Bool { unsafe access("\(runtime)/\(rawValue)", F_OK) == 0 }
+}
+
 extension DropIn {
     func write(for unit: String, in directory: String) throws(SystemError) {
         let path = "\(directory)/\(unit).d"

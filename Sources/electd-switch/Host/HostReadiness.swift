@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Control
 import ElectClient
 import Jobs
 import Linux
 import SystemPackage
 
-/// Tells electd while this host cannot run the units of the leader.
+/// Tells electd every second whether this host can run the units of the leader.
 struct HostReadiness: ~Copyable {
     private let reporter: ReadyReporter
     private(set) var failures: UnitFailures
@@ -15,14 +16,14 @@ struct HostReadiness: ~Copyable {
     /// an interface that has lost its carrier.
     private var interfaces: [String: String] = [:]
     private var searchAt = Instant.zero
-    private var silentSince: Instant?
+    private let moveAfter: Span
+    private var systemd = SystemdWatch()
 
-    /// systemd does not answer during a reload, which can take seconds.
-    private static let patience = Span.seconds(10)
     private static let searchPause = Span.seconds(2)
 
     init(socket: String, moveAfter: Span) {
         reporter = ReadyReporter(socket: socket)
+        self.moveAfter = moveAfter
         failures = UnitFailures(moveAfter: moveAfter)
     }
 
@@ -30,12 +31,17 @@ struct HostReadiness: ~Copyable {
     var descriptor: Int32? { mutating get { links?.descriptor.rawValue } }
 
     mutating func update(_ seen: Observation, isSystemdSilent: Bool, at now: Instant) {
-        silentSince = isSystemdSilent ? silentSince ?? now : nil
-        let isLost = now - (silentSince ?? now) >= Self.patience
         let addresses = seen.set.leader.members.filter { $0.floatingAddress != nil }.sorted()
         let link = linkFailure(of: addresses, seen.set, at: now)
         let unit = failures.step(seen, at: now)
-        reporter.report(isLost ? "electd-switch cannot reach systemd" : link ?? unit, of: "switch")
+        let own = systemd.failure(isSilent: isSystemdSilent, at: now)
+        let parts = [
+            (CompanionWatch.name, own), (Readiness.addressName, link),
+            (ReadySettings.ownPrefix + "switch", unit),
+        ]
+        var statements = parts.map { SetReady(name: $0, isReady: $1 == nil, reason: $1) }
+        if moveAfter > .zero { statements[0].milliseconds = UInt64(moveAfter.millisecondsUp) }
+        reporter.state(statements)
     }
 
     private mutating func linkFailure(of units: [String], _ set: UnitSet, at now: Instant)

@@ -124,9 +124,14 @@ struct SwitchDirectory: ~Copyable {
         for name in names { try undo.removeIfPresent(name) }
     }
 
+    func removeVerdict() throws(SystemError) {
+        try remove(.ended)
+        try remove(.killable)
+    }
+
     func clearDemotion() throws(SystemError) {
         try remove(.undemoted)
-        try remove(.ended)
+        try removeVerdict()
         guard has(.fenced) else { return }
         for name in entries(of: undo.path) { try undo.removeIfPresent(name) }
         try remove(.fenced)

@@ -99,7 +99,7 @@ final class Machine {
     var block: JobControl.Block?
     var handOver: HandOver?
     var files = SwitchState()
-    var hasEndedFile = false
+    var verdicts: [GuardRules.Verdict] = []
     var fullUntil: Moment = 0
 
     // The holder's connection to the daemon.
@@ -115,6 +115,9 @@ final class Machine {
     // The companion and the guard, with the actions that a stall has held back.
     var supervisor: Supervisor?
     var failures = UnitFailures(moveAfter: .zero)
+    var systemdWatch = SystemdWatch()
+    /// The companion's last report to the daemon, and when it is repeated.
+    var report: (failures: [String?], due: Instant) = ([], .zero)
     var seen = Observation()
     var companionRest: [Supervisor.Action] = []
     var guardRules = GuardRules()
@@ -197,6 +200,12 @@ extension World {
         // It begins by writing a file, and `After=electd.service` puts a stop of electd first.
         return hosts[host].machine.defect != .noCompanion && hosts[host].machine.fullUntil <= now
             && hosts[host].process?.isStopping != true
+    }
+
+    /// The silence that `electctl timing` promises.
+    func silence(roundTrip: Span = .zero) -> Span {
+        let (lease, heartbeat) = (plan.settings.lease, plan.settings.heartbeat)
+        return JobMargin(lease: lease, heartbeat: heartbeat, roundTrip: roundTrip).silence
     }
 
     /// The lease of this host as its page shows it, even if it has expired.

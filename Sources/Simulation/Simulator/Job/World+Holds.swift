@@ -56,7 +56,11 @@ extension World {
             facts.lease = leads(host) ? leaseOnPage(host) : nil
             (facts.handsOver, facts.hasUnits) = (process.handsOver, machine.files.listed != nil)
             facts.hasFailedDemotion = machine.files.hasObjected
-            facts.hasGuardStopped = machine.hasEndedFile
+            facts.hasGuardStopped = machine.verdicts.contains(.ended)
+            facts.canGuardKill = machine.verdicts.contains(.killable)
+            facts.hasJob = setup.hasUnits
+            facts.isGateOpen = machine.files.grants[.leader] != nil
+            (facts.silence, facts.moveAfter) = (silence(), setup.moveAfter)
             facts.isOff = !process.runsJobs
             let effects = process.jobs.step(facts, at: local(host))
             if effects.isEmpty { return rest(.daemon, on: host, until: process.jobs.deadline) }
@@ -72,10 +76,11 @@ extension World {
         let machine = hosts[host].machine
         trace.note(now, host, 58, 0, "job rules: \(effect)")
         switch effect {
-        case .block(let block): machine.block = block
-        case .announce(let handOver):
+        case .write(let block, let handOver):
+            if handOver != machine.handOver { jobWatch.announcedAt = now }
+            // The text of `stopping` needs space.
+            machine.block = now < machine.fullUntil ? block.map { _ in .stopped } : block
             machine.handOver = handOver
-            jobWatch.announcedAt = now
             schedule(.guardian, on: host)
         case .promise, .overdue: break
         case .reply(let news, _):
@@ -87,7 +92,12 @@ extension World {
         case .ready(let isReady): step(host, .asked(.ready(isReady)))
         case .callOff:
             handOverReachesUnits(host)
+            noteCallOff()
             step(host, .asked(.callOff("units")))
+        case .abdicate:
+            handOverReachesUnits(host)
+            killsEndTheJob(host)
+            step(host, .asked(.abdicate("units")))
         case .stop:
             handOverReachesUnits(host)
             step(host, .asked(.stop))

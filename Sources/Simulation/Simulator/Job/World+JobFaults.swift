@@ -14,6 +14,11 @@ extension World {
         case .helper:
             let parts = setup.parts.filter { $0 != .daemon && $0 != .systemd }
             guard let part = faultDice.choose(parts), mayFail(part, on: host) else { return }
+            if part == .companion, faultDice.one(in: 4) {
+                // `systemctl stop electd-switch`.
+                machine.seen.isEnding = true
+                return schedule(part, on: host)
+            }
             if part != .program, faultDice.one(in: 3) {
                 return stall(part, on: host, for: min(time, Self.watchdog))
             }
@@ -48,13 +53,15 @@ extension World {
     }
 
     /// The assumption of "at most once": the guard works, or the companion and systemd do.
-    private func mayFail(_ part: Part, on host: Int) -> Bool {
+    func mayFail(_ part: Part, on host: Int) -> Bool {
         let machine = hosts[host].machine
         func works(_ part: Part) -> Bool {
             !machine[part].isDead && machine[part].absentUntil < now
         }
         switch part {
-        case .guardian: return works(.companion) && works(.systemd) && machine.fullUntil < now
+        case .guardian:
+            return works(.companion) && works(.systemd) && machine.fullUntil < now
+                && !machine.seen.isEnding
         case .companion, .systemd: return works(.guardian)
         default: return true
         }
@@ -74,7 +81,7 @@ extension World {
         return true
     }
 
-    private mutating func stall(_ part: Part, on host: Int, for time: Moment) {
+    mutating func stall(_ part: Part, on host: Int, for time: Moment) {
         let machine = hosts[host].machine
         trace.note(
             now,
@@ -95,7 +102,7 @@ extension World {
         switch part {
         case .program: endProgram(host)
         case .companion:
-            (machine.supervisor, machine.companionRest) = (nil, [])
+            (machine.supervisor, machine.companionRest, machine.seen.isEnding) = (nil, [], false)
             machine.forgetStops()
             hosts[host].process?.jobs.close(Self.reportConnection)
             letGo(host)
@@ -110,20 +117,13 @@ extension World {
             now > 5 * Self.second
         else { return }
         jobWatch.protected = host
-        let settings = plan.settings
         let trip = Span(nanoseconds: plan.delay.upperBound * 2)
-        let margin = JobMargin(
-            lease: settings.lease,
-            heartbeat: settings.heartbeat,
-            roundTrip: trip
-        )
         // The silence is measured on the host's clock, which may gain a tenth.
-        let silence = margin.silence.nanoseconds * 9 / 10
+        let silence = self.silence(roundTrip: trip).nanoseconds * 9 / 10
         let time = faultDice.pick(silence / 2...silence)
-        switch faultDice.below(5) {
+        switch faultDice.below(6) {
         case 0: cut(hosts.indices.flatMap { [host * 256 + $0, $0 * 256 + host] }, for: time)
         case 1:
-            jobWatch.longestStall = max(jobWatch.longestStall, time)
             process.isPaused = true
             queue.plan(.wake(host: host, run: process.run), at: now + time)
             for part in setup.parts where part != .daemon { stall(part, on: host, for: time) }
@@ -132,31 +132,20 @@ extension World {
             crash(host, power: false)
             queue.plan(.boot(host: host), at: now + min(time / 4, Self.second / 5))
         case 3 where setup.hasUnits: stall(.systemd, on: host, for: time)
+        case 4:
+            let loss = min(Span(nanoseconds: time), Readiness.carrierLimit * 9 / 10)
+            process.jobs.readiness
+                .take(
+                    Readiness.addressName,
+                    failure: "no carrier",
+                    for: loss,
+                    from: 0,
+                    at: local(host)
+                )
+            schedule(.daemon, on: host)
         default:
             let parts = setup.parts.filter { [.companion, .guardian, .checker].contains($0) }
             if let part = faultDice.choose(parts) { end(part, on: host, for: Self.second / 5) }
-        }
-    }
-
-    /// Ends the faults of the job. In half of the worlds one host stays broken.
-    mutating func endJobFaults() {
-        for host in hosts { host.machine.isCheckFailing = false }
-        for host in hosts.indices { startByHand(on: host) }
-        let host = victim()
-        guard !plan.has(.ripple), faultDice.one(in: 2), mayFail(.companion, on: host),
-            let defect = faultDice.choose(Machine.Defect.allCases),
-            setup.hasUnits || defect == .failingCheck, !hosts[host].staysDown
-        else { return }
-        let machine = hosts[host].machine
-        trace.note(now, host, 51, 0, "stays broken: \(defect)")
-        machine.defect = defect
-        switch defect {
-        case .failingCheck: machine.isCheckFailing = true
-        case .failingService: kill([JobSetup.service], on: host)
-        case .busyMount: break
-        case .noCompanion: end(.companion, on: host, for: Self.second)
-        case .fullRun: machine.fullUntil = 1 << 60
-        case .silentSystemd: stall(.systemd, on: host, for: 1 << 60)
         }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The three promises about the job in electd(7), and the properties on which they rest.
+// Two promises about the job in electd(7), and the properties on which they rest. The third one, at
+// least once, is in World+Progress.swift.
 
 import Election
 import Jobs
@@ -9,11 +10,9 @@ import Paxos
 struct JobWatch {
     /// The host on which the job must continue.
     var protected: Int?
-    var longestStall: Moment = 0
     /// When a daemon last announced a hand-over, or its end.
     var announcedAt: Moment = 0
-    /// Since when the job has been up after the last fault, and where.
-    var up: (host: Int, since: Moment)?
+    var progress = JobProgress()
 }
 
 extension World {
@@ -64,7 +63,8 @@ extension World {
     mutating func handOverReachesUnits(_ host: Int) {
         let machine = hosts[host].machine
         let isStopping = hosts[host].process?.isStopping == true
-        let reader: Part = isStopping && machine[.companion].isDead ? .guardian : .companion
+        let isAlone = machine.handOver == .unattended || (isStopping && machine[.companion].isDead)
+        let reader: Part = isAlone ? .guardian : .companion
         let since = max(
             jobWatch.announcedAt,
             machine[reader].absentUntil,
@@ -77,6 +77,11 @@ extension World {
             "handOverReachesUnits",
             "\(hosts[host].node) has waited for units behind an open gate"
         )
+    }
+
+    /// Called when a leader abdicates. Nothing may be left that outlasts a kill.
+    mutating func killsEndTheJob(_ host: Int) {
+        require(hosts[host].machine[JobSetup.mount].isDown, host, "a leader abdicates with a mount")
     }
 
     mutating func unitsKeepTheirOrder(before action: Supervisor.Action, on host: Int) {
@@ -120,71 +125,7 @@ extension World {
     mutating func jobIsAskedToEnd(_ host: Int) {
         trace.note(now, host, 60, 0, "the job is asked to stop")
         guard jobWatch.protected == host else { return }
-        if isKnownGap(endingJobOn: host) {
-            jobWatch.protected = nil
-        } else {
-            violate(
-                "jobSurvivesRipples",
-                "\(hosts[host].node) ends the job after a short disturbance"
-            )
-        }
-    }
-
-    // At least once.
-
-    func isJobUp(_ host: Int) -> Bool {
-        let machine = hosts[host].machine
-        guard setup.hasUnits else { return machine.isCommandRunning && machine.exitAt == nil }
-        return machine.files.grants[.leader] != nil && machine[JobSetup.service].hasProcesses
-            && setup.members.allSatisfy { machine[$0].active == "active" }
-    }
-
-    /// The time that electd(7) states. Its two minutes are the pause after a hand-over that was
-    /// called off, and the longest wait after a relapse of a check.
-    private var jobBound: Moment {
-        bound + (setup.holdLimit + setup.moveAfter * 11 + .seconds(120)).nanoseconds
-            + Self.unitTimeout * 2
-    }
-
-    mutating func expectJob() {
-        endJobFaults()
-        watchJob()
-    }
-
-    /// The world ends when the job has been up for so long that no earlier fault can still end it.
-    mutating func watchJob() {
-        let host = hosts.indices.first { leads($0) && isJobUp($0) }
-        if host != jobWatch.up?.host { jobWatch.up = host.map { ($0, now) } }
-        if let since = jobWatch.up?.since {
-            isOver = now - since > 25 * Self.second
-        } else if now > (calmSince ?? now) + jobBound {
-            isOver = true
-            if isJobPossible, !isKnownGapOfLeader {
-                violate("jobRunsAgain", "the job runs nowhere; " + activities)
-            }
-        }
-        queue.plan(.watchJob, at: now + Self.second)
-    }
-
-    /// Whether the conditions of the promise hold.
-    private var isJobPossible: Bool {
-        let able = hosts.filter { host in
-            !host.staysDown && host.machine.defect == nil
-                && history.newest?.state.member(host.node)?.mayLead == true
-        }
-        guard isElectable, !able.isEmpty else { return false }
-        guard let leader, setup.hasUnits else { return true }
-        let machine = hosts[leader].machine
-        // A unit that cannot be ended is reported instead.
-        if machine.defect == .busyMount,
-            machine.seen.states.contains(where: { $0.kind == .stopping })
-        {
-            return false
-        }
-        // The settings keep a dead job here: a clean exit with `Restart=no`, or nowhere to move.
-        if machine.isLeftDown, machine[JobSetup.service].result == "success" { return false }
-        let canMove = setup.moveAfter > .zero && able.contains { $0.index != leader }
-        return canMove || !(machine.isLeftDown || machine.defect == .failingService)
+        violate("jobSurvivesRipples", "\(hosts[host].node) ends the job after a short disturbance")
     }
 }
 

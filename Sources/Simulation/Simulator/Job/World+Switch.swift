@@ -26,6 +26,7 @@ extension World {
         if machine.supervisor == nil {
             machine.supervisor = Supervisor(holdLimit: setup.holdLimit)
             (machine.failures, machine.seen) = (UnitFailures(moveAfter: setup.moveAfter), .init())
+            (machine.systemdWatch, machine.report) = (SystemdWatch(), ([], .zero))
         }
         for _ in 0..<20 {
             while !machine.companionRest.isEmpty {
@@ -66,15 +67,23 @@ extension World {
         }
     }
 
-    private mutating func pauseCompanion(_ host: Int) {
+    private mutating func report(_ unitFailure: String?, on host: Int) {
         let (machine, clock) = (hosts[host].machine, local(host))
-        if let failure = machine.failures.step(machine.seen, at: clock) {
-            let name = ReadySettings.ownPrefix + "switch"
+        let own = machine.systemdWatch.failure(isSilent: !systemdAnswers(host), at: clock)
+        let failures = [own, unitFailure]
+        guard failures != machine.report.failures || machine.report.due <= clock else { return }
+        machine.report = (failures, clock + .seconds(1))
+        let names = [CompanionWatch.name, ReadySettings.ownPrefix + "switch"]
+        for (name, failure) in zip(names, failures) {
             hosts[host].process?.jobs.readiness
                 .take(name, failure: failure, from: Self.reportConnection, at: clock)
-        } else {
-            hosts[host].process?.jobs.close(Self.reportConnection)
         }
+        schedule(.daemon, on: host)
+    }
+
+    private mutating func pauseCompanion(_ host: Int) {
+        let (machine, clock) = (hosts[host].machine, local(host))
+        report(machine.failures.step(machine.seen, at: clock), on: host)
         var next = clock + .milliseconds(machine.supervisor?.isPolling == true ? 10 : 250)
         if let lease = machine.seen.lease {
             next = min(next, clock < lease.stopAt ? lease.stopAt : lease.killAt)
@@ -120,11 +129,12 @@ extension World {
         case .clearDemotion:
             if machine.files.isFenced { machine.files.markers = [:] }
             (machine.files.isFenced, machine.files.hasObjected) = (false, false)
-            machine.hasEndedFile = false
+            machine.verdicts = []
         case .letGo:
             machine.seen.hold = .none
             letGo(host)
-        case .inherit, .log, .warn, .exit: break
+        case .exit: end(.companion, on: host, for: calmSince == nil ? Self.second * 5 : 0)
+        case .inherit, .log, .warn: break
         }
     }
 
@@ -142,13 +152,11 @@ extension World {
     mutating func runGuard(_ host: Int) {
         let machine = hosts[host].machine
         if machine.guardRest.isEmpty {
-            let hasCompanion = !machine[.companion].isDead
             machine.guardRest = machine.guardRules.step(
                 hasUnits: machine.files.listed != nil,
                 lease: leaseTimes(host),
                 isWoken: true,
-                isStopping: machine.handOver == .final,
-                hasCompanion: hasCompanion,
+                isUnattended: machine.files.listed != nil && machine.handOver == .unattended,
                 at: local(host)
             )
             rest(.guardian, on: host, until: machine.guardRules.deadline)
@@ -176,11 +184,27 @@ extension World {
             guard machine.files.grants[.leader] != nil, jobDice.one(in: 2) else { return }
             for unit in units { request("stop", of: unit, on: host) }
             while !machine.guardRest.isEmpty { perform(machine.guardRest.removeFirst(), on: host) }
-        case .stopForCompanion:
-            let units = machine.files.listed ?? []
-            if stop(units, on: host), units.allSatisfy({ machine[$0].isDown }) {
-                machine.hasEndedFile = true
+        case .stopForCompanion: stopForCompanion(host)
+        case .retract: machine.verdicts = []
+        }
+    }
+
+    private mutating func stopForCompanion(_ host: Int) {
+        let machine = hosts[host].machine
+        let units = machine.files.listed ?? []
+        var states: [String: UnitState]?
+        if stop(units, on: host) {
+            // The guard does not look for processes that a unit has left.
+            states = units.reduce(into: [:]) {
+                $0[$1] = UnitState(active: machine[$1].active, job: machine[$1].job)
             }
+        }
+        let hasFence = !setup.set.fence.isEmpty
+        switch GuardRules.verdict(machine.files, hasFence: hasFence, states: states) {
+        case .undemoted: if machine.fullUntil <= now { machine.files.hasObjected = true }
+        case let verdict? where !machine.verdicts.contains(verdict):
+            machine.verdicts.append(verdict)
+        default: break
         }
     }
 

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A host with units is ready only while its companion says so, once a second:
+//
+//      last report ──── 4 s ────▶ missing ──── MoveAfter=, if the gate is open ────▶ not ready
+//
+// systemd keeps started units running without a companion, so their leader is in no hurry.
+
+package import ElectTypes
+
+/// Decides from the reports of the companion whether it can start and stop units.
+package struct CompanionWatch {
+    /// The name of the report in SetReady. Its time is `MoveAfter=`, if that is set.
+    package static let name = ReadySettings.ownPrefix + "companion"
+    package static let validity = Span.seconds(1) + ReadySettings.grace
+
+    private var connection: UInt64?
+    /// Nil before the first update. The companion then has the usual time to find a new daemon.
+    private var validUntil: Instant?
+    /// When the daemon noticed it, which is later than `validUntil` after a stall of the host.
+    private var missingSince: Instant?
+    /// As the last companion has reported it. That may have read a newer file than the daemon.
+    private var moveAfter: Span?
+    /// Why a companion that still reports cannot work.
+    package private(set) var failure: String?
+    /// Whether its connection has ended, and no other companion has reported since.
+    private(set) var hasLeft = false
+    private(set) var deadline = Instant.never
+
+    /// Whether this host has units, and the last report has expired.
+    package var isMissing: Bool { missingSince != nil }
+
+    /// The first report on a connection proves nothing, because a companion may crash at each start.
+    mutating func take(failure: String?, moveAfter: Span?, from sender: UInt64, at now: Instant) {
+        self.moveAfter = moveAfter
+        if failure == nil, sender == connection { validUntil = now + Self.validity }
+        (connection, self.failure, hasLeft) = (sender, failure, false)
+    }
+
+    mutating func close(_ closed: UInt64) {
+        if closed == connection { (connection, failure, hasLeft) = (nil, nil, true) }
+    }
+
+    /// Returns why this host is not ready; nil if it is.
+    mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) -> String? {
+        let end = validUntil ?? now + Self.validity
+        validUntil = end
+        missingSince = facts.hasJob && end <= now ? missingSince ?? now : nil
+        deadline = facts.hasJob ? missingSince ?? end : .never
+        if let missingSince, staysLeader, facts.isGateOpen {
+            let moveAfter = moveAfter ?? facts.moveAfter
+            deadline = moveAfter == .zero ? .never : missingSince + max(moveAfter, facts.silence)
+        }
+        guard deadline <= now else { return failure }
+        deadline = .never
+        return failure ?? "electd-switch does not report: run 'systemctl status electd-switch'"
+    }
+}
+
+/// The companion's half: decides when its report says that systemd hangs.
+package struct SystemdWatch {
+    /// systemd does not answer during a reload, which can take seconds.
+    package static let patience = Span.seconds(10)
+    private var silentSince: Instant?
+
+    package init() {}
+
+    package mutating func failure(isSilent: Bool, at now: Instant) -> String? {
+        silentSince = isSilent ? silentSince ?? now : nil
+        let isLost = now - (silentSince ?? now) >= Self.patience
+        return isLost ? "electd-switch cannot reach systemd" : nil
+    }
+}

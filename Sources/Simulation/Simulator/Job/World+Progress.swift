@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// At least once (electd(7)). After the random faults, one host of most worlds stays broken. A job can
+// outlive such a defect, so one last fault ends it:
+//
+//      faults end, ──▶ the job runs ──▶ last fault ──▶ the job runs for `settleTime`
+//      defect begins
+//          '─── outage ───'                 '─ outage ─'          each outage ≤ `jobBound`
+
+import Election
+import Jobs
+import Paxos
+
+struct JobProgress {
+    /// Since when the job has been up, and where.
+    var up: (host: Int, since: Moment)?
+    /// How long the job has been down since the last fault, without the waits that electd(7) allows.
+    var outage: Moment = 0
+    var lastFaultAt: Moment = 0
+    var isLastFaultDue = false
+    /// When random faults last had a hand-over called off, and the longest pause after that.
+    var callOff: (at: Moment, pause: Moment) = (0, 0)
+    /// The defect of this world, and whether a service has stayed down by its own `Restart=no`.
+    var defect: Machine.Defect?
+    var wasLeftDown = false
+}
+
+extension World {
+    private static let look = second / 10
+    /// After this time, no earlier fault can still end the job.
+    private static let settleTime = 15 * second
+
+    mutating func expectJob() {
+        for host in hosts.indices { endJobFaults(on: host) }
+        jobWatch.progress.lastFaultAt = now
+        if !plan.has(.ripple) { breakForGood(victim()) }
+        watchJob()
+    }
+
+    private mutating func endJobFaults(on host: Int) {
+        let machine = hosts[host].machine
+        (machine.isCheckFailing, machine.fullUntil) = (false, min(machine.fullUntil, now - 1))
+        machine.dueAt = machine.dueAt.mapValues { min($0, now + Self.second) }
+        for part in setup.parts {
+            machine[part].absentUntil = min(machine[part].absentUntil, now - 1)
+        }
+        startByHand(on: host)
+        wakeParts(of: host)
+    }
+
+    private mutating func breakForGood(_ host: Int) {
+        guard !faultDice.one(in: 4), mayFail(.companion, on: host), !hosts[host].staysDown,
+            let defect = setup.hasUnits ? faultDice.choose(Machine.Defect.allCases) : .failingCheck
+        else { return }
+        let machine = hosts[host].machine
+        trace.note(now, host, 51, 0, "stays broken: \(defect)")
+        (machine.defect, jobWatch.progress.defect) = (defect, defect)
+        jobWatch.progress.isLastFaultDue = true
+        switch defect {
+        case .failingCheck: machine.isCheckFailing = true
+        case .failingService: kill([JobSetup.service], on: host)
+        case .busyMount: break
+        case .noCompanion: end(.companion, on: host, for: Self.second)
+        case .fullRun: machine.fullUntil = 1 << 60
+        case .silentSystemd: stall(.systemd, on: host, for: 1 << 60)
+        }
+    }
+
+    private mutating func strikeLast(_ host: Int) {
+        trace.note(now, host, 49, 0, "THE LAST FAULT")
+        jobWatch.progress.isLastFaultDue = false
+        (jobWatch.progress.outage, jobWatch.progress.lastFaultAt) = (0, now)
+        jobWatch.progress.up = nil
+        switch faultDice.below(4) {
+        case 0 where setup.hasUnits: kill([JobSetup.service], on: host)
+        case 1: stop(host)
+        case 2:
+            // The lease runs out, and the broken host may be the next leader.
+            crash(host, power: false)
+            queue.plan(.boot(host: host), at: now + plan.lease)
+        default: order(.transfer(to: nil), on: host)
+        }
+    }
+
+    mutating func noteCallOff() {
+        // A wait that began during the faults may end after them.
+        let limit = (setup.holdLimit + JobControl.killLimit).nanoseconds
+        guard now < (calmSince ?? now) + limit else { return }
+        let pause = max(jobWatch.progress.callOff.pause * 2, 2 * Self.second)
+        jobWatch.progress.callOff = (now, min(pause, 60 * Self.second))
+    }
+
+    func isJobUp(_ host: Int) -> Bool {
+        let machine = hosts[host].machine
+        guard setup.hasUnits else { return machine.isCommandRunning && machine.exitAt == nil }
+        return machine.files.grants[.leader] != nil && machine[JobSetup.service].hasProcesses
+            && setup.members.allSatisfy { machine[$0].active == "active" }
+    }
+
+    mutating func watchJob() {
+        queue.plan(.watchJob, at: now + Self.look)
+        let host = hosts.indices.first { leads($0) && isJobUp($0) }
+        if host != jobWatch.progress.up?.host { jobWatch.progress.up = host.map { ($0, now) } }
+        if let (host, since) = jobWatch.progress.up {
+            if jobWatch.progress.isLastFaultDue, faultDice.one(in: 30) { return strikeLast(host) }
+            isOver = now - since > Self.settleTime && !jobWatch.progress.isLastFaultDue
+            return
+        }
+        if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
+        if !mayWait { jobWatch.progress.outage += Self.look }
+        guard jobWatch.progress.outage > jobBound else { return }
+        isOver = true
+        guard isJobPossible else { return }
+        let bound = Span(nanoseconds: jobBound)
+        violate("jobRunsAgain", "the job has run nowhere for \(bound); " + activities)
+    }
+
+    /// The time that electd(7) states. After the faults, units need less than a second for a step.
+    private var jobBound: Moment {
+        let progress = jobWatch.progress
+        var time = Span.seconds(5)
+        // A command may ignore SIGTERM, and these units do not stop.
+        if !setup.hasUnits || [.busyMount, .silentSystemd].contains(progress.defect) {
+            time = time + setup.holdLimit + JobControl.killLimit
+        }
+        if progress.wasLeftDown { time = time + timeToLeave(.failingService) }
+        if let defect = progress.defect { time = time + timeToLeave(defect) }
+        // A clock may lose a tenth.
+        return bound + time.nanoseconds * 11 / 10
+    }
+
+    /// From the election of a broken host until the next one leads.
+    private func timeToLeave(_ defect: Machine.Defect) -> Span {
+        let notice: Span =
+            switch defect {
+            case .failingCheck: setup.ready.interval
+            case .failingService: setup.moveAfter
+            case .busyMount: .zero
+            case .noCompanion, .fullRun: CompanionWatch.validity + max(setup.moveAfter, silence())
+            case .silentSystemd: SystemdWatch.patience + setup.holdLimit
+            }
+        return notice + plan.settings.lease * 2
+    }
+
+    /// The hosts that can run the job.
+    private var ableHosts: [Host] {
+        hosts.filter { host in
+            !host.staysDown && host.machine.defect == nil
+                && history.newest?.state.member(host.node)?.mayLead == true
+        }
+    }
+
+    /// An unready leader may wait for a host that has failed before, and after a hand-over that was
+    /// called off.
+    private var mayWait: Bool {
+        guard let leader, hosts[leader].process?.jobs.readiness.reasons.isEmpty == false else {
+            return false
+        }
+        let (callOff, lastFaultAt) = (jobWatch.progress.callOff, jobWatch.progress.lastFaultAt)
+        if now - callOff.at < callOff.pause * 11 / 10 { return true }
+        // A relapse doubles the time of `MoveAfter=`, so all earlier ones together were as long.
+        let verdict = setup.moveAfter > .zero ? setup.moveAfter.nanoseconds * 11 + lastFaultAt : 0
+        let longestUnready = max(Readiness.waits.upperBound.nanoseconds, verdict)
+        return now - lastFaultAt < longestUnready * 11 / 10
+            && !ableHosts.contains { $0.process?.jobs.readiness.reasons.isEmpty == true }
+    }
+
+    /// Whether the conditions of the promise hold.
+    private var isJobPossible: Bool {
+        guard isElectable, !ableHosts.isEmpty else { return false }
+        guard let leader, setup.hasUnits else { return true }
+        let machine = hosts[leader].machine
+        // A unit that cannot be ended is reported instead.
+        let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
+        let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
+        if machine.defect == .busyMount, !machine[JobSetup.mount].isDown { return false }
+        if machine.defect == .silentSystemd, hasMount || isPromoted { return false }
+        let lacksCompanion = machine.defect != nil && machine[.companion].isDead
+        if lacksCompanion, isPromoted, machine.files.hasObjected { return false }
+        // The settings keep a dead job here: a clean exit with `Restart=no`, or nowhere to move.
+        if machine.isLeftDown, machine[JobSetup.service].result == "success",
+            machine.files.grants[.leader] != nil, machine.defect != .silentSystemd
+        {
+            return false
+        }
+        guard machine.files.grants[.leader] != nil else { return true }
+        let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
+        return canMove
+            || !(machine.isLeftDown || machine.defect == .failingService || lacksCompanion)
+    }
+}

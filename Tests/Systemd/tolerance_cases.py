@@ -1,0 +1,182 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A leader that cannot run units gives up leadership, and one that is disturbed only briefly keeps its job."""
+
+import contextlib
+import os
+import signal
+import time
+
+from address_cases import there_alone
+from fleet import expect, fleet, page, status
+from hosts import Failed, eventually
+from network_watch import Holders
+from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says, service_network
+
+WRONG = "/etc/electd/electd.conf.d/wrong.conf"
+MISSING = "electd-switch does not report"
+
+
+@contextlib.contextmanager
+def without_companion(machine):
+    """A typing error makes the companion fail for good."""
+    machine.write(WRONG, "[Switch]\nFense=x\n")
+    try:
+        machine.run("systemctl", "restart", "electd-switch")
+        yield
+    finally:
+        everywhere(f"rm {WRONG}; systemctl reset-failed; systemctl restart electd-switch", [machine])
+
+
+@contextlib.contextmanager
+def full_run(machine):
+    """The file system shrinks first, because it is in the memory of this computer."""
+    size, used = machine.run("df", "--output=size,used", "/run", check=True).stdout.split()[-2:]
+    everywhere(f"mount -o remount,size={int(used) + 64}k /run", [machine])
+    try:
+        machine.run("dd", "if=/dev/zero", "of=/run/filler", "bs=4k", "count=1000")
+        yield
+    finally:
+        everywhere(f"rm /run/filler; mount -o remount,size={size}k /run", [machine])
+
+
+@contextlib.contextmanager
+def lease(length):
+    everywhere(f"electctl set lease={length}", fleet.machines[:1])
+    try:
+        time.sleep(3)
+        yield all_ready()
+    finally:
+        everywhere(f"electctl set lease={fleet.lease}", fleet.machines[:1])
+
+
+def job_leaves(leader, within=30):
+    """Waits until another machine runs the job, and returns that one."""
+
+    def look():
+        time.sleep(0.2)
+        return next((machine for machine in fleet.others(leader) if machine.is_active("job")), None)
+
+    try:
+        taker = eventually(f"the job leaves {leader.name}", look, within=within)
+    except Failed as failed:
+        journals = "\n".join(machine.journal("-u", "electd*", "-n", "20") for machine in fleet.machines)
+        raise Failed(f"{failed}: {journals}") from None
+    expect(leader.run("pgrep", "-fx", "sleep infinity").returncode == 1, "the job runs on two hosts")
+    return taker
+
+
+def companion_fails_for_good():
+    """without its companion a follower is not ready, and a leader has the guard stop the job after MoveAfter="""
+    fleet.ready()
+    with configured("[Switch]\nMoveAfter=3s\n") as leader:
+        second, third = fleet.others(leader)
+        with without_companion(second):
+            says(second, MISSING)
+            with without_companion(leader):
+                expect(job_leaves(leader) is third, "a host without a companion leads")
+                expect(leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped")
+                says(leader, MISSING)
+        all_ready()
+        fleet.transfer(leader)
+        fleet.job_runs_on(leader)
+
+
+def companion_never_ran():
+    """the generator tells electd that it needs a companion; a job without one runs on until it is transferred"""
+    leader = fleet.ready()
+    follower = fleet.others(leader)[0]
+    everywhere("systemctl stop electd-switch; rm /run/electd-switch/report", [follower])
+    says(follower, MISSING)
+    fleet.ready()
+    all_ready()
+    lines = fleet.job_lines(leader)
+    with without_companion(leader):
+        time.sleep(7)
+        expect(fleet.agreed() is leader, "a running job has moved without MoveAfter=")
+        fleet.job_went_on(leader, lines)
+        leader.run("electctl", "transfer")
+        job_leaves(leader)
+    all_ready()
+
+
+def run_is_full():
+    """a new leader with a full /run hands over, and a stop there still lets the job end in order"""
+    leader = fleet.ready()
+    broken = fleet.others(all_ready())[0]
+    with full_run(broken):
+        epoch = page(leader).epoch
+        everywhere(f"electctl transfer --to {broken.name}", [leader])
+        eventually("a third leader", lambda: page(leader).epoch > epoch + 1, within=20)
+        leader = job_leaves(broken)
+    fleet.ready()
+    with full_run(leader):
+        everywhere("systemctl kill -s KILL electd-switch; timeout 20 systemctl stop electd", [leader])
+        expect(leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped")
+        job_leaves(leader)
+    fleet.ready()
+    afresh()
+
+
+def systemd_hangs_on_the_leader():
+    """if systemd hangs on the leader, the guard kills the job after HoldLimit=, and another host starts it"""
+    fleet.ready()
+    with configured("[Node]\nHoldLimit=3s\n") as leader:
+        os.kill(leader.pid(), signal.SIGSTOP)
+        try:
+            job_leaves(leader, within=40)
+        finally:
+            os.kill(leader.pid(), signal.SIGCONT)
+        all_ready()
+        fleet.transfer(leader)
+        fleet.job_runs_on(leader)
+
+
+def short_carrier_loss():
+    """a carrier loss of 0.2 s moves neither job nor address, and a lasting one moves both"""
+    fleet.ready()
+    with service_network(), Holders(fleet.machines, ADDRESS), lease("10s") as leader:
+        try:
+            everywhere(f"systemctl enable --now {UNIT}")
+            there_alone(leader, address=ADDRESS)
+            epoch, lines = page(leader).epoch, fleet.job_lines(leader)
+            for _ in range(3):
+                cable(leader, "down")
+                time.sleep(0.2)
+                cable(leader, "up")
+                time.sleep(2.5)
+            expect(page(leader).epoch == epoch and not status(leader).get("unready"), "the leader has changed")
+            fleet.job_went_on(leader, lines)
+            cable(leader, "down")
+            there_alone(job_leaves(leader), address=ADDRESS)
+        finally:
+            everywhere(f"systemctl disable --now {UNIT}")
+    afresh()
+
+
+def stalled_host():
+    """a stall within the promised silence ends no job, even if the daemon wakes before its checker and companion"""
+    fleet.ready()
+    helpers = "electd-check electd-switch"
+    with configured("[Ready]\nCommand=true\nStrict=yes\n[Switch]\nMoveAfter=1s\n"), lease("20s") as leader:
+        epoch, lines = page(leader).epoch, fleet.job_lines(leader)
+        pids = leader.run("sh", "-c", f"systemctl show -P MainPID {helpers}").stdout.split()
+        daemon = leader.show("electd", "MainPID")["MainPID"]
+        os.kill(leader.pid(), signal.SIGSTOP)
+        try:
+            stall = f"kill -STOP {daemon} $*; sleep 6; kill -CONT {daemon}; sleep 0.5; kill -CONT $*"
+            leader.run("sh", "-c", stall, "sh", *pids, check=True)
+        finally:
+            os.kill(leader.pid(), signal.SIGCONT)
+        time.sleep(3)
+        expect(all_ready() is leader and page(leader).epoch == epoch, "the leader has changed")
+        fleet.job_went_on(leader, lines)
+
+
+CASES = [
+    companion_fails_for_good,
+    companion_never_ran,
+    run_is_full,
+    systemd_hangs_on_the_leader,
+    short_carrier_loss,
+    stalled_host,
+]
