@@ -305,9 +305,10 @@ def small_mtu_is_named(setting: Setting) -> None:
 
 def candidates_behind_small_mtu(setting: Setting) -> None:
     """the first two candidates get promises, but their long Accepts never arrive; another host is elected"""
-    with hosts(setting, 5) as (network, cluster):
+    # The two cannot promise afterwards, because a promise contains what they have accepted.
+    with hosts(setting, 7) as (network, cluster):
         leader = lead_from_first(cluster)
-        label(leader, [host.name for host in cluster.hosts], 4)
+        label(leader, [leader.name], 4)
         for host in cluster.hosts[1:3]:
             ask(leader, "set", host.name, "priority=200")
         slot = leader.status()["decree"]
