@@ -33,12 +33,12 @@ extension Replica {
     }
 
     /// The voters are still bound to this host, and would elect it again at once. So the other
-    /// candidates go first until a lease after that.
+    /// candidates go first: each may wait a lease for its turn, and again after a second canvass.
     mutating func abdicate(_ why: String, at now: Instant) {
         callOffHandover(why, at: now)
         release(to: nil, at: now)
         let freeAt = max(now + settings.lease, voter.voterGuard.peaceAt)
-        candidate.resigned(me, until: freeAt + settings.lease)
+        candidate.resigned(me, until: freeAt + settings.lease * (electorate.count * 2))
     }
 
     // The old leader releases the voters.
