@@ -58,6 +58,8 @@ static int prepare(const struct clinux_launch_settings *launch, const char *user
         signal(SIGPIPE, SIG_DFL);
     }
     if (*user != 0 && become(user) < 0) return -1;
+    // Another user must not get the files that this process has inherited.
+    if (*user != 0) closefrom(3);
     // A change of the user clears this, so it comes afterwards.
     if (launch->signal_at_parent_end != 0) {
         (void)prctl(PR_SET_PDEATHSIG, launch->signal_at_parent_end);

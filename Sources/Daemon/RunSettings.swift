@@ -127,7 +127,10 @@ final class Reload {
             var configuration = try Configuration(options)
             // The host name matters only for a new identity.
             if configuration.places[.nodeName] == nil { configuration.nodeName = started.nodeName }
-            try configuration.requireUser()
+            // The checker may run in another container, which has that user.
+            if settings.configuration.userProblem(exists: Launch.hasUser) == nil {
+                try configuration.requireUser()
+            }
             read = try RunSettings(configuration, environment)
         } catch {
             node.say(.error, error.sentence)

@@ -26,8 +26,12 @@ struct CheckCommand: ParsableCommand {
         guard once else { return try Checker(log: standardError).run(read: file.read) }
         let configuration = try file.read()
         if configuration.ready.checks.isEmpty { return standardError(Checker.nothingToCheck) }
-        if file.belongsToService { try takeEnvironmentOfService() }
         let ownUser = Look.program("id", "-un")?.split(separator: "\n").first ?? "\(geteuid())"
+        if effectiveUser() == 0, (try? FileIdentity("/run/systemd/system")) != nil {
+            try takeEnvironmentOfServices()
+        } else if file.belongsToService {
+            throw Failure(.refused, "only root can run the checks as electd-check.service does")
+        }
         var hasPassed = true
         try SingleCheck.runAll(of: configuration) { check in
             hasPassed = hasPassed && check.failure == nil
@@ -37,17 +41,16 @@ struct CheckCommand: ParsableCommand {
     }
 
     /// A check often fails only in the service, which lacks the PATH or the proxy of a terminal.
-    private func takeEnvironmentOfService() throws(Failure) {
-        guard effectiveUser() == 0 else {
-            throw Failure(.refused, "only root can run the checks as electd-check.service does")
-        }
-        let running = Look.mainProcess(of: "electd-check.service").flatMap {
-            Look.file("/proc/\($0)/environ")?.split(separator: "\0")
-        }
-        guard
-            let variables = running
-                ?? Look.program("systemctl", "show-environment")?.split(separator: "\n")
+    ///
+    /// The environment of the running service must not be copied: a check can name itself as the
+    /// main process, and root would then run programs from its PATH.
+    private func takeEnvironmentOfServices() throws(Failure) {
+        guard let variables = Look.program("systemctl", "show-environment")?.split(separator: "\n")
         else { throw Failure(.failure, "cannot ask systemd for the environment of its services") }
+        let dropIns = Look.program("systemctl", "show", "-P", "DropInPaths", "electd-check.service")
+        for path in dropIns?.split(whereSeparator: \.isWhitespace) ?? [] {
+            standardError("warning: \(path) changes electd-check.service, but not this run")
+        }
         clearenv()
         for parts in variables.map({ $0.split(separator: "=", maxSplits: 1) }) where !parts.isEmpty
         {

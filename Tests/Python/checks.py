@@ -114,8 +114,14 @@ def reload_reaches_the_checker():
         host = cluster.others(cluster.start())[0]
         with checker(host) as process:
             eventually("the host is ready", lambda: not status(host).get("unready_reasons"))
+            # A shorter interval counts at once.
+            runs = host.directory / "runs"
+            for count, interval in ((1, "1min"), (3, "200ms")):
+                configure(host, f"Command=echo >>{runs}\nInterval={interval}")
+                host.send(signal.SIGHUP)
+                eventually(f"{count} runs", lambda n=count: runs.exists() and len(runs.read_text()) >= n)
             # The reason does not wait for the hundredth failure.
-            configure(host, "Command=true\nCommand=! true\nFailures=100\nInterval=10s")
+            configure(host, "Command=true\nCommand=! true\nFailures=100")
             host.send(signal.SIGHUP)
             says(host, "Command=! true: exit status 1")
             assert "check --once" in findings(host)["not-ready"]["step"]
@@ -133,6 +139,25 @@ def reload_reaches_the_checker():
             configure(host, f"Command=touch {host.directory}/ran")
             process.send_signal(signal.SIGHUP)
             eventually("the new check runs", (host.directory / "ran").exists)
+
+
+def restart_keeps_the_tolerance():
+    """a follower stays ready if the first run of a new checker fails"""
+    with prepared("") as cluster:
+        host = cluster.others(cluster.start())[0]
+        fail, passed = host.directory / "fail", host.directory / "passed"
+        configure(host, f"Command=! rm {fail} && touch {passed}\nFailures=5")
+        host.send(signal.SIGHUP)
+        with checker(host):
+            eventually("a run passes", passed.exists)
+            eventually("the host is ready", lambda: not status(host).get("unready_reasons"))
+        before = host.journal
+        fail.touch()
+        with checker(host):
+            eventually("a run fails", lambda: not fail.exists())
+            passed.unlink()
+            eventually("a run passes", passed.exists)
+        assert "exit status" not in host.journal[len(before) :], host.journal
 
 
 def stall_fails_no_check():
@@ -166,18 +191,22 @@ def absent_user_and_address_are_named():
         for code, text in (check_config(), once(host)):
             assert code == 78 and sentence in text, text
         assert sentence in findings(host)["ready-user"]["sentence"]
+        for number, lines in enumerate(("User=nobdy\nCommand=true", "User=nobdy\nLink=lo"), 1):
+            configure(host, lines)
+            host.send(signal.SIGHUP)
+            eventually("a reload that adds no mistake", lambda n=number: host.journal.count("was reloaded") == n)
+        assert check_config() == (0, "")
+        configure(host, "User=nobdy\nCommand=true")
         host.send(signal.SIGHUP)
         eventually("the reload is refused", lambda: sentence in host.journal and "not reloaded" in host.journal)
-        configure(host, "User=nobdy\nLink=lo")
-        assert check_config() == (0, "")
         configure(host, "[Node]\nAddress=192.0.2.77")
         code, text = check_config()
         assert code == 0 and f"{host.configuration}:16: no interface of this host has 192.0.2.77" in text, text
 
 
 CASES = [
-    once_shows_each_check, no_process_is_left, reload_reaches_the_checker, stall_fails_no_check,
-    absent_user_and_address_are_named,
+    once_shows_each_check, no_process_is_left, reload_reaches_the_checker, restart_keeps_the_tolerance,
+    stall_fails_no_check, absent_user_and_address_are_named,
 ]
 
 if __name__ == "__main__":

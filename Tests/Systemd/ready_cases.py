@@ -106,14 +106,18 @@ def checks_need_no_second_service():
 
 
 def once_runs_as_the_service():
-    """`check --once` has the user and the environment of the service; a reload refuses an unknown user"""
+    """`check --once` has the user and the environment of a service; a reload refuses an unknown user"""
     fleet.ready()
-    with configured("[Ready]\nCommand=id -un; echo proxy=$http_proxy; [ -z $http_proxy ]\n") as leader:
-        for _ in ("with the service", "without it"):
-            done = leader.run("env", "http_proxy=terminal", "electctl", "check", "--once")
-            expect(done.returncode == 0 and "output  electd-check\n          proxy=\n" in done.stdout, f"{done}")
-            everywhere("systemctl stop electd-check", [leader])
-        everywhere(f"systemctl start electd-check; echo User=nobdy >>{DROP_IN}", [leader])
+    with configured("[Ready]\nCommand=id -un && echo $EXTRA && [ ! -L /proc/self/fd/7 ]\n") as leader:
+        # Neither the terminal nor a process of the service, which a check can replace, may add a variable.
+        extra = "/etc/systemd/system/electd-check.service.d/extra.conf"
+        leader.write(extra, "[Service]\nEnvironment=EXTRA=service\n")
+        everywhere("systemctl daemon-reload; systemctl restart electd-check", [leader])
+        for file in ("electd.conf", "./electd.conf"):
+            done = leader.run("sh", "-c", f"EXTRA=terminal electctl check --once --config /etc/electd/{file} 7</")
+            expect(done.returncode == 0 and done.stdout.endswith("output  electd-check\n"), f"{done}")
+            expect(extra in done.stderr, f"the drop-in is not named: {done}")
+        everywhere(f"rm {extra}; systemctl daemon-reload; echo User=nobdy >>{DROP_IN}", [leader])
         expect(leader.run("systemctl", "reload", "electd").returncode != 0, "the reload succeeds")
         expect("no user 'nobdy'" in leader.journal("-u", "electd", "-n", "10"), "the journal does not name the user")
         expect(leader.is_active("electd-check"), "the old checks have ended")

@@ -15,7 +15,9 @@ final class Check {
     }
 
     let condition: ReadySettings.Condition
-    var settings: ReadySettings
+    var settings: ReadySettings {
+        didSet { due = min(due, .now() + settings.interval) }
+    }
     /// Nil for the user of this process.
     var user: String?
     /// The descriptor for everything that a command prints; nil discards it.
@@ -45,11 +47,11 @@ final class Check {
 
     var isTesting: Bool { test != nil }
 
-    func advance(at now: Instant, leads: Bool = false) {
+    func advance(at now: Instant) {
         runTests(at: now)
-        // Without a result the host is not ready either, and its status would not say why. But on a
-        // leader, electd may still have the result of an earlier checker.
-        if statement == nil, let lastFailure, !leads || began + settings.validity <= now {
+        // Until then electd may have the result of an earlier checker. Afterwards the host is not
+        // ready in any case, and its status must say why.
+        if statement == nil, let lastFailure, began + settings.validity <= now {
             state(lastFailure)
         }
     }

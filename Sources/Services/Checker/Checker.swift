@@ -102,14 +102,13 @@ package struct Checker {
             if page == nil {
                 page = try? LeasePageReader(path: LeasePageReader.path(beside: socket))
             }
-            let leads = page?.lease() != nil
-            for check in checks { check.advance(at: .now(), leads: leads) }
+            for check in checks { check.advance(at: .now()) }
             let statements = checks.compactMap(\.statement)
             reporter.state(statements.isEmpty ? [Self.noStatement] : statements)
             let failure = reporter.failure?.description
             if let failure, failure != logged { log("cannot report: \(failure)") }
             logged = failure
-            notifier.finishTurn(extraTime: leads ? extraTime(page?.read()) : .zero)
+            notifier.finishTurn(extraTime: page?.lease() == nil ? .zero : extraTime(page?.read()))
             if reporter.configuredAt != configuredAt { continue }
             let due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
             let descriptors = [signals.descriptor.rawValue, links.descriptor.rawValue]

@@ -47,7 +47,7 @@ enum ReadyFinding: Finding, Equatable {
             "run 'electctl check --once' as root to see the user and the output of the command"
         case .host: "correct that; for its history run 'journalctl -u electd -u electd-check'"
         case .recovering: "wait; 'journalctl -u electd' says what had failed"
-        case .user: "no check runs until you have corrected it; then run 'systemctl reload electd'"
+        case .user: "correct it, then run 'systemctl reload electd'"
         case .members: "run 'electctl status' there to see why"
         case .leaderUnit: "remove it from Unit=; electd-recipes(7) has a probe for such a job"
         }
