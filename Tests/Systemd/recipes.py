@@ -144,7 +144,7 @@ def probe_of_a_hung_job():
 
     def answers(machine):
         time.sleep(0.2)
-        return machine.run("curl", "-fsm", "1", "127.0.0.1").returncode == 0
+        return machine.run("curl", "-sm", "1", "127.0.0.1").returncode == 0
 
     def probes():
         return [machine for machine in fleet.machines if machine.is_active("nginx-probe")]
@@ -152,7 +152,7 @@ def probe_of_a_hung_job():
     site = "/etc/nginx/sites-enabled/probed"
     with removed_afterwards("nginx nginx-probe"), configured("[Switch]\nMoveAfter=10s\n") as leader:
         try:
-            everywhere(f"rm -f /etc/nginx/sites-enabled/*; echo 'server {{ listen 80; return 200; }}' >{site}")
+            everywhere(f"rm -f /etc/nginx/sites-enabled/*; echo 'server {{ listen 80; return 403; }}' >{site}")
             follow("A probe", fleet.machines)
             eventually("nginx answers", lambda: answers(leader))
             process = leader.show("nginx", "MainPID")
@@ -162,7 +162,8 @@ def probe_of_a_hung_job():
             eventually("nginx answers again", lambda: answers(leader))
             eventually("the probe runs again", lambda: probes() == [leader])
             expect(fleet.agreed() is leader, "one hang has moved the job")
-            everywhere(f"sed -i s/200/500/ {site}; systemctl reload nginx", [leader])
+            # With this code nginx closes each connection without an answer.
+            everywhere(f"sed -i s/403/444/ {site}; systemctl reload nginx", [leader])
             eventually("the job moves", lambda: any(answers(m) for m in fleet.others(leader)), within=60)
             eventually("the probe has moved too", lambda: probes() == [fleet.agreed()])
         finally:
