@@ -117,22 +117,36 @@ groups:
             They differ by {{ $value | humanizePercentage }}. Above 10 % two hosts could lead at once. Run
             'electctl doctor', and check the time daemons and the clock source of virtual machines.
 
-      # A cluster has a job if a unit is missing, or if a job ran during the last week. Remove the second condition
-      # if your only jobs are started by cron.
+      # Without units, the cluster has a job if one ran during the last week. Remove that condition if your only jobs
+      # are started by cron. Release 0.2.0 has no state, only missing units.
       - alert: ElectdJobNotRunning
         expr: |
           electd_is_leader == 1 and electd_job_running == 0 and on (job, instance) (
             instance:electd_up == 1 and on (job, cluster) (
-              instance:electd_up and on (job, instance)
-                (electd_units{state="missing"} > 0 or max_over_time(electd_job_running[1w]) == 1)
+              instance:electd_up and on (job, instance) (
+                electd_job_state{state=~"starting|stopping|failed|stopped"} == 1
+                  or electd_job_state{state="unknown"} == 1 and on (job, instance) electd_is_leader == 1
+                  or electd_units{state="missing"} > 0
+                  or max_over_time(electd_job_running[1w]) == 1
+              )
             )
-          )
+          ) unless on (job, instance) electd_job_state{state="off"} == 1
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} leads, and the leader's job does not run there"
-          description: Run 'systemctl status electd-leader.target' and 'electctl status' there.
+          description: The first line of 'electctl status' says why, on any host.
+
+      - alert: ElectdJobNotInstalled
+        expr: |
+          electd_members_without_job > 0 and electd_is_leader == 1 and on (job, instance) instance:electd_up == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} hosts may lead, and lack the job"
+          description: "'electctl status' names them."
 
       - alert: ElectdStrayUnit
         expr: electd_units{state="stray"} > 0 and on (job, instance) instance:electd_up == 1

@@ -51,6 +51,12 @@ public struct Status: Hashable, Sendable, Decodable {
     public var unready: [String] = []
     /// Why this host is not ready; empty if it is ready.
     public var unreadyReasons: [String] = []
+    /// Whether the job runs; nil before release 0.3.0.
+    public var job: JobStatus?
+    /// The members that may lead, and have no units for the leader although another member has.
+    public var withoutJob: [String] = []
+    /// The last outage since the daemon's start.
+    public var lastOutage: Outage?
     /// A fixed word for the reason of this answer, such as `expired`.
     public var cause: String
     /// The same as a sentence.
@@ -108,6 +114,9 @@ public struct Status: Hashable, Sendable, Decodable {
         prerequisite = try object.decodeIfPresent(String.self, forKey: .prerequisite)
         unready = try object.decodeIfPresent([String].self, forKey: .unready) ?? []
         unreadyReasons = try object.decodeIfPresent([String].self, forKey: .unreadyReasons) ?? []
+        job = try object.decodeIfPresent(JobStatus.self, forKey: .job)
+        withoutJob = try object.decodeIfPresent([String].self, forKey: .withoutJob) ?? []
+        lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
         cause = try object.decode(String.self, forKey: .cause)
         text = try object.decode(String.self, forKey: .text)
     }
@@ -125,6 +134,9 @@ public struct Status: Hashable, Sendable, Decodable {
         case prerequisite
         case withoutNewKey = "without_new_key"
         case unreadyReasons = "unready_reasons"
+        case job
+        case withoutJob = "without_job"
+        case lastOutage = "last_outage"
     }
 }
 
@@ -165,6 +177,9 @@ extension Status: JSONWritable {
             if let prerequisite { writer.field("prerequisite", prerequisite) }
             if !unready.isEmpty { writer.field("unready", unready) }
             if !unreadyReasons.isEmpty { writer.field("unready_reasons", unreadyReasons) }
+            if let job { writer.field("job", job.write) }
+            if !withoutJob.isEmpty { writer.field("without_job", withoutJob) }
+            if let lastOutage { writer.field("last_outage", lastOutage.write) }
             writer.field("cause", cause)
             writer.field("text", text)
         }
@@ -260,6 +275,10 @@ extension Status {
         line("PAUSED_UNTIL_BOOTTIME_NS", pausedUntil, to: &bytes)
         line("CAUSE", cause, to: &bytes)
         line("TEXT", text, to: &bytes)
+        if let job {
+            line("JOB", job.state, to: &bytes)
+            line("JOB_TEXT", job.text, to: &bytes)
+        }
         let digits = String(answer.validUntil).utf8.count
         return MovingText(bytes, places: [end - digits..<end])
     }

@@ -141,7 +141,7 @@ extension Node {
             "How long the answer of this host is still valid.",
             .init(answer.role == .unsure ? .zero : Instant(answer.validUntil) - now)
         )
-        addJob(to: &page, leads: answer.role == .leader)
+        addJob(status, to: &page)
         page.add(
             "electd_paused",
             .gauge,
@@ -285,20 +285,28 @@ extension Node {
         )
     }
 
-    private func addJob(to page: inout Exposition, leads: Bool) {
-        let report = UnitReport(text: text(of: .report))
-        let companion = Int32(text(of: .pid).filter(\.isNumber))
-        // The companion holds the leadership even if it has no unit.
-        let hasJob = jobs.holders.contains {
-            control?.process(of: $0) != companion || !report.all(.running).isEmpty
-        }
+    private func addJob(_ status: Status, to page: inout Exposition) {
         page.add(
             "electd_job_running",
             .gauge,
-            "Whether the leader's job runs here: a unit or a program that holds the leadership runs, "
-                + "and no unit of electd-leader.target is missing.",
-            .init(leads && hasJob && report.all(.missing, .starting, .stopping).isEmpty)
+            "Whether the leader's job runs here.",
+            .init(status.answer.role == .leader && status.job?.kind == .running)
         )
+        page.add(
+            "electd_job_state",
+            .gauge,
+            "1 for the state of the job in the cluster, as this host knows it.",
+            JobState.Kind.allCases.map {
+                .init($0 == status.job?.kind ? 1 : 0, ("state", $0.rawValue))
+            }
+        )
+        page.add(
+            "electd_members_without_job",
+            .gauge,
+            "Members that may lead, and lack the job that another member has.",
+            .init(status.withoutJob.count)
+        )
+        let report = UnitReport(text: text(of: .report))
         let states = [
             ("running", report.all(.running)),
             ("missing", report.all(.missing)),

@@ -33,6 +33,9 @@ extension Node: ControlHost {
         status.unready = replica.unreadyMembers.map(\.name)
         status.unreadyReasons = reporter.readiness.reasons
         status.text += reporter.history.leaderChange?.addition(to: status.answer) ?? ""
+        status.withoutJob = replica.membersWithoutJob.map(\.name)
+        status.job = JobStatus(replica.jobState(at: now), in: status)
+        status.lastOutage = jobReporter.lastOutage
         return status
     }
 

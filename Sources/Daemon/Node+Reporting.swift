@@ -96,7 +96,7 @@ extension Node {
         connect(at: now)
     }
 
-    private func writeFiles(at now: Instant) {
+    func writeFiles(at now: Instant) {
         reporter.counters.noteAnswer(reporter.publisher.published.standing, at: now)
         let status = status(at: now)
         manager?.note(status)
@@ -107,8 +107,10 @@ extension Node {
 
     func finishTurn() {
         followJobs()
+        followJobState()
         reportReadiness()
         reportIgnoredLines()
+        reportJobState()
         let now = Instant.now()
         if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }

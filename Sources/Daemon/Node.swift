@@ -39,6 +39,7 @@ final class Node {
     var keyIsRecentUntil = Instant.zero
     var jobs: JobControl
     var units = SwitchFacts()
+    var jobReporter = JobReporter()
     private var requestIDs: SplitMix64
 
     var control: ControlServer?
@@ -296,6 +297,7 @@ final class Node {
         next = earlier(next, writer.deadline)
         next = earlier(next, diskDeadline)
         next = earlier(next, jobs.deadline)
+        next = earlier(next, jobReporter.deadline)
         next = earlier(next, measurements.deadline)
         next = earlier(next, missedHeartbeats.deadline)
         return earlier(next, lifetime.stopBy) ?? .never
@@ -372,6 +374,9 @@ struct CachedReplica: ~Copyable {
     var runsJobs: Bool { replica.runsJobs }
     var unreadyReason: String? { replica.unreadyReason }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
+    var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
+    var jobExists: Bool { replica.jobExists }
+    func jobState(at now: Instant) -> JobState? { replica.jobState(at: now) }
     func view(at now: Instant) -> View { replica.view(at: now) }
     func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }
 }

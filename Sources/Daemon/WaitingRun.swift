@@ -98,6 +98,7 @@ extension WaitingRun: ControlHost {
         )
         status.membersUntil = 0
         status.prerequisite = missing.word
+        status.job = JobStatus(nil, in: status)
         return status
     }
 

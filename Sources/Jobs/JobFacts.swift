@@ -3,7 +3,7 @@
 package import ElectTypes
 
 /// Everything that the state of the job depends on, on the host that leads.
-package struct JobFacts {
+package struct JobFacts: Equatable {
     /// Nil unless this host leads. The state is then the one with which its leadership would begin.
     package var epoch: UInt64?
     /// Whether this host has units for the leader.
@@ -24,6 +24,14 @@ package struct JobFacts {
     package var block: String?
 
     package init() {}
+
+    /// Takes the facts that the daemon's rules have.
+    package mutating func take(_ jobs: JobControl, handsOver: Bool) {
+        let (readiness, companion) = (jobs.readiness, jobs.readiness.companion)
+        silence = companion.failure ?? (companion.isMissing ? "electd-switch does not report" : nil)
+        block = readiness.isBlocked ? readiness.reasons.first : nil
+        (awaitsHolders, self.handsOver) = (jobs.awaitsHolders, handsOver || jobs.isStopping)
+    }
 }
 
 extension Observation {

@@ -17,7 +17,7 @@ struct Electctl: ParsableCommand {
                 electctl join                # on each other host; paste the token
 
             Use the cluster:
-                electctl status              # who leads, and which hosts are up
+                electctl status              # whether the job runs, who leads, which hosts are up
                 electctl wait-leader         # wait for a leader, and print its name
                 electctl run -- the-one-job  # run a command only while this host leads
                 electctl transfer            # move the leader and its job to another host
@@ -36,7 +36,7 @@ struct Electctl: ParsableCommand {
             CommandGroup(
                 name: "Information",
                 subcommands: [
-                    StatusCommand.self, LeaderCommand.self, IsLeaderCommand.self,
+                    StatusCommand.self, JobCommand.self, LeaderCommand.self, IsLeaderCommand.self,
                     WaitLeaderCommand.self, WatchCommand.self, MembersCommand.self,
                     SettingsCommand.self, HistoryCommand.self, TimingCommand.self,
                     MetricsCommand.self,

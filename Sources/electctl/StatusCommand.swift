@@ -10,7 +10,7 @@ import Linux
 struct StatusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show who leads, the quorum and the members.",
+        abstract: "Show whether the job runs, who leads, the quorum and the members.",
         discussion: "Exits with status 4 if this host does not know who leads."
     )
 
@@ -42,21 +42,39 @@ extension Status {
         _ paint: Paint,
         units: UnitReport = UnitReport([])
     ) -> [String] {
-        [
+        let head = [
             "Cluster  \(cluster)",
             "Host     \(selfName), \(standing(at: now, paint))",
             "Leader   \(leadership(at: now, paint))",
             "Quorum   \(majority(paint))",
             "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(text)",
-        ] + pause(at: now, paint) + keyChange(paint) + readiness(paint) + repairs(paint)
-            + units.page(paint) + [""]
-            + memberTable(at: now, paint)
+        ]
+        let parts: [[String]] = [
+            verdict(at: now, paint), head, outage(at: now), pause(at: now, paint), keyChange(paint),
+            readiness(paint), repairs(paint), units.page(paint), [""], memberTable(at: now, paint),
+        ]
+        return Array(parts.joined())
     }
 
     var summary: String {
         let leader =
             answer.leader.map { "\($0) leads under epoch \(answer.epoch)" } ?? "unsure: \(text)"
-        return "\(leader); \(quorum.reachable) of \(quorum.voters) voters reachable"
+        let work = job.flatMap { $0.host == nil || $0.kind == .none ? nil : "; \($0.text)" } ?? ""
+        return "\(leader); \(quorum.reachable) of \(quorum.voters) voters reachable\(work)"
+    }
+
+    /// It has no label, because scripts take the label `Job` for a fault.
+    private func verdict(at now: UInt64, _ paint: Paint) -> [String] {
+        guard let job else { return [] }
+        let line = job.sentence(at: Instant(now)).printable
+        return [
+            job.kind == .running ? paint.good(line) : job.kind == .none ? line : paint.bad(line)
+        ]
+    }
+
+    private func outage(at now: UInt64) -> [String] {
+        guard let last = lastOutage else { return [] }
+        return ["Outage   \(last.ended) (\(brief(now, minus: last.endedBoottime))): \(last.text)"]
     }
 
     private func standing(at now: UInt64, _ paint: Paint) -> String {
@@ -138,9 +156,10 @@ extension Status {
     }
 
     private func state(of member: Member, at now: UInt64) -> String {
-        let agreed =
-            (member.up ? "up" : "down") + (member.drained ? ", drained" : "")
-            + (unready.contains(member.name) ? ", not ready" : "")
+        var agreed = member.up ? "up" : "down"
+        if member.drained { agreed += ", drained" }
+        if unready.contains(member.name) { agreed += ", not ready" }
+        if withoutJob.contains(member.name) { agreed += ", lacks the job" }
         if member.name == selfName { return "\(agreed), this host" }
         // A member that went down often must answer for a while before it is up again.
         if member.reachable { return member.up ? agreed : "\(agreed), answers again" }
@@ -153,10 +172,6 @@ extension Status {
     }
 }
 
-/// Returns the time between the two in at most two units, such as `1h 5min`.
 private func brief(_ later: UInt64, minus earlier: UInt64) -> String {
-    let span = max(.zero, Instant(later) - Instant(earlier))
-    let cut: Span =
-        span < .seconds(1) ? .milliseconds(span.wholeMilliseconds) : .seconds(span.wholeSeconds)
-    return cut.timeSpan.split(separator: " ").prefix(2).joined(separator: " ")
+    (Instant(later) - Instant(earlier)).brief
 }

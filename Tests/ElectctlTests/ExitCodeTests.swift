@@ -11,7 +11,7 @@ struct ExitCodeTests {
     /// The commands that need electd, with the fewest arguments.
     static let asking = [
         "status", "leader", "is-leader", "wait-leader", "watch", "members", "history", "timing",
-        "metrics", "settings",
+        "metrics", "settings", "job",
         "doctor --config /nowhere", "transfer", "drain", "undrain db2", "pause --for 1min",
         "resume", "run --no-wait",
         "add db4", "remove db3", "replace db3 --by db4", "set lease=1s", "set db3 priority=1",

@@ -15,6 +15,7 @@ import disks
 import evidence
 import doctor
 import hangs
+import job_state
 import keys
 import leases
 import limits
@@ -31,6 +32,6 @@ if __name__ == "__main__":
     modules = [
         networks, membership, keys, disks, limits, users, strangers, doctor, measures, evidence,
         releases, containers, container_recipe, addresses,
-        leases, moves, outages, hangs,
+        leases, moves, outages, hangs, job_state,
     ]
     sys.exit(cases.run([case for module in modules for case in module.CASES]))

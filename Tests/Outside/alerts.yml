@@ -230,6 +230,39 @@ tests:
         exp_samples:
           - { labels: '{alertname="ElectdJobNotRunning",instance="b"}', value: 1 }
 
+  - name: a job that never ran has failed, one is off, and one is not installed on the leader
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="a"}', values: 1x20 }
+      - { series: 'electd_build_info{job="db",instance="a",cluster="a"}', values: 1x20 }
+      - { series: 'electd_has_leader{job="db",instance="a"}', values: 1x20 }
+      - { series: 'electd_is_leader{job="db",instance="a"}', values: 1x20 }
+      - { series: 'electd_job_running{job="db",instance="a"}', values: 0x20 }
+      - { series: 'electd_job_state{job="db",instance="a",state="failed"}', values: 1x20 }
+      - { series: 'up{job="db",instance="b"}', values: 1x20 }
+      - { series: 'electd_build_info{job="db",instance="b",cluster="b"}', values: 1x20 }
+      - { series: 'electd_has_leader{job="db",instance="b"}', values: 1x20 }
+      - { series: 'electd_is_leader{job="db",instance="b"}', values: 1x20 }
+      - { series: 'electd_job_running{job="db",instance="b"}', values: 1 0x19 }
+      - { series: 'electd_job_state{job="db",instance="b",state="off"}', values: 0 1x19 }
+      - { series: 'up{job="db",instance="c"}', values: 1x20 }
+      - { series: 'electd_build_info{job="db",instance="c",cluster="c"}', values: 1x20 }
+      - { series: 'electd_has_leader{job="db",instance="c"}', values: 1x20 }
+      - { series: 'electd_is_leader{job="db",instance="c"}', values: 1x20 }
+      - { series: 'electd_job_running{job="db",instance="c"}', values: 0x20 }
+      - { series: 'electd_job_state{job="db",instance="c",state="absent"}', values: 1x20 }
+      - { series: 'electd_members_without_job{job="db",instance="c"}', values: 1x20 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="ElectdJobNotRunning",instance="a"}', value: 1 }
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="ElectdJobNotRunning",instance="a"}', value: 1 }
+          - { labels: '{alertname="ElectdJobNotInstalled",instance="c"}', value: 1 }
+
   - name: a change of the key is never finished
     interval: 1m
     input_series:

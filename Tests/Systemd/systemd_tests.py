@@ -24,6 +24,7 @@ import ready_cases
 import recovery_cases
 import service_cases
 import setup_cases
+import state_cases
 import tolerance_cases
 import unit_cases
 from fleet import fleet
@@ -39,6 +40,7 @@ CASES = [
     *install_cases.CASES,
     *ready_cases.CASES,
     *tolerance_cases.CASES,
+    *state_cases.CASES,
     *service_cases.CASES,
     *host_cases.CASES,
     *key_cases.CASES,

@@ -129,6 +129,8 @@ package struct JobControl {
     /// The connections of all programs that have called Hold or KeepHold.
     package var connections: [UInt64] { claims.map(\.connection) }
 
+    var awaitsHolders: Bool { holdersReturnBy != nil }
+
     // Inputs. Each takes effect in the next step.
 
     package mutating func configure(_ ready: ReadySettings, leads: Bool, at now: Instant) {

@@ -124,6 +124,7 @@ extension Diagnosis {
             ).examined(),
             examine(versions: figures.hosts, daemon: status.version, program: Release.version),
         ]
+        if let job = examine(jobOf: status, at: .now()) { examinations.append(job) }
         if let ready = examine(readinessOf: status, configuration) {
             examinations.append(ready)
         }

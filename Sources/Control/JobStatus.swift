@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+/// Whether the leader's job runs, as every host knows it. It is a hint, and never a permission to
+/// act.
+public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
+    /// A fixed word such as `running` or `failed`; electd-status(5) lists them.
+    public var state: String
+    /// The leader; nil while there is none.
+    public var host: String?
+    /// The unit that is the cause of this state.
+    public var unit: String?
+    public var reason: String?
+    /// What happens next, or what to do.
+    public var next: String?
+    /// When this state began, on `CLOCK_BOOTTIME` in nanoseconds. It is negative if that was before
+    /// the boot of this host.
+    public var since: Int64
+    /// When `MoveAfter=` moves the job, on the same clock.
+    public var movesAt: Int64?
+    /// All this as a sentence, without the times.
+    public var text = ""
+
+    package var kind: JobState.Kind { JobState.Kind(rawValue: state) ?? .unknown }
+
+    private enum CodingKeys: String, CodingKey {
+        case state, host, unit, reason, next, text
+        case since = "since_boottime_ns"
+        case movesAt = "moves_at_boottime_ns"
+    }
+
+    public func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("state", state)
+            if let host { writer.field("host", host) }
+            if let unit { writer.field("unit", unit) }
+            if let reason { writer.field("reason", reason) }
+            if let next { writer.field("next", next) }
+            writer.field("since_boottime_ns", since)
+            if let movesAt { writer.field("moves_at_boottime_ns", movesAt) }
+            writer.field("text", text)
+        }
+    }
+}
+
+extension JobStatus {
+    private static let moves = "the job moves"
+
+    /// - Parameter job: nil without a leader, or with one of an older release.
+    package init(_ job: JobState?, in status: Status) {
+        (state, host) = ((job?.kind ?? .unknown).rawValue, status.answer.leader)
+        since = job?.since.nanoseconds ?? Int64(clamping: status.sinceBoottime)
+        if let job {
+            unit = job.unit.isEmpty ? nil : job.unit
+            reason = job.reason.isEmpty ? nil : job.reason
+            next = Self.next(after: job, in: status)
+            if next == Self.moves { movesAt = job.movesAt?.nanoseconds }
+        } else if host == nil {
+            (reason, next) = ("this host knows no leader", "the next leader starts it")
+        } else {
+            reason = "the leader has an older release"
+        }
+        text = sentence(at: nil)
+    }
+
+    private static func next(after job: JobState, in status: Status) -> String? {
+        switch job.kind {
+        case .none, .running: return nil
+        case .starting, .stopping: return job.unit.isEmpty ? nil : "waiting for \(job.unit)"
+        case .stopped: return "it stays stopped until 'systemctl start \(job.unit)' there"
+        case .absent: return "install it there, or run 'electctl transfer'"
+        case .off: return "'electctl set jobs=on' starts it"
+        case .unknown: return job.unit.isEmpty ? nil : "run 'systemctl status \(job.unit)' there"
+        case .failed: break
+        }
+        let hasSuccessor = status.members.contains { member in
+            !member.leader && member.role == .voter && member.priority > 0 && !member.drained
+                && member.up && !(status.unready + status.withoutJob).contains(member.name)
+        }
+        if !hasSuccessor { return "no other host can take over" }
+        if status.pausedUntil > 0 { return "the pause keeps it there" }
+        let isUnready = status.unready.contains { $0 == status.answer.leader }
+        return isUnready || job.movesAt != nil ? moves : "it stays there without MoveAfter="
+    }
+
+    /// The state in one line, with its times if there is a `now`.
+    package func sentence(at now: Instant?) -> String {
+        let (place, subject) = (host.map { " on \($0)" } ?? "", unit ?? "the job")
+        let age = now.map { ($0 - Instant(nanoseconds: since)).brief }
+        let (lasts, length) = age.map { ("has been", " for \($0)") } ?? ("is", "")
+        let ago = age.map { " \($0) ago" } ?? ""
+        var line =
+            switch kind {
+            case .none: "there is no job\(place): no units, and no program holds the leadership"
+            case .running: "the job runs\(place)"
+            case .starting, .stopping: "the job \(lasts) \(state)\(place)\(length)"
+            case .failed: "\(subject) failed\(place)\(ago)"
+            case .stopped: "\(subject) was stopped\(place)\(ago)"
+            case .absent: "the job \(lasts) down\(length): it is not installed\(place), which leads"
+            case .off: "the job is off on all hosts"
+            case .unknown: "the state of the job\(place) is unknown"
+            }
+        if let reason { line += " (\(reason))" }
+        if let next { line += "; \(next)" }
+        if let now, let due = movesAt.map(Instant.init(nanoseconds:)), now < due {
+            line += " in \((due - now).brief)"
+        }
+        return line
+    }
+}
+
+/// A time without a leader or without the job, as this host saw it.
+public struct Outage: Hashable, Sendable, Decodable, JSONWritable {
+    /// `leader` or `job`.
+    public var of: String
+    public var milliseconds: UInt64
+    /// For people: `2026-11-21T01:20:01Z`.
+    public var ended: String
+    /// The same on `CLOCK_BOOTTIME`, in nanoseconds.
+    public var endedBoottime: UInt64
+    /// A sentence with the length, and how it began.
+    public var text: String
+
+    package init(
+        of: String,
+        milliseconds: UInt64,
+        ended: String,
+        endedBoottime: UInt64,
+        text: String
+    ) {
+        (self.of, self.milliseconds, self.text) = (of, milliseconds, text)
+        (self.ended, self.endedBoottime) = (ended, endedBoottime)
+    }
+
+    private enum CodingKeys: String, CodingKey {
+        case of, ended, text
+        case milliseconds = "length_ms"
+        case endedBoottime = "ended_boottime_ns"
+    }
+
+    public func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("of", of)
+            writer.field("length_ms", milliseconds)
+            writer.field("ended", ended)
+            writer.field("ended_boottime_ns", endedBoottime)
+            writer.field("text", text)
+        }
+    }
+}
+
+extension Span {
+    /// In at most two units, such as `1h 5min`.
+    package var brief: String {
+        let cut: Span =
+            self < .seconds(1) ? .milliseconds(wholeMilliseconds) : .seconds(wholeSeconds)
+        return max(.zero, cut).timeSpan.split(separator: " ").prefix(2).joined(separator: " ")
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectTypes
+
+/// The state of the job, if it does not run, or the members that lack it.
+struct JobFinding: Finding, Equatable {
+    let word: String
+    let isFault: Bool
+    let sentence: String
+    let step: String
+
+    /// An operator may be installing or removing the job host by host.
+    private static let absence = Span.seconds(600)
+
+    init?(_ job: JobStatus, at now: Instant) {
+        // Without a leader, the finding about the leader is enough.
+        guard let host = job.host else { return nil }
+        switch job.kind {
+        case .none, .running: return nil
+        case .failed, .stopped: isFault = true
+        case .starting, .stopping, .off: isFault = false
+        case .absent: isFault = now - Instant(nanoseconds: job.since) >= Self.absence
+        case .unknown: isFault = job.unit != nil
+        }
+        (word, sentence) = ("job-\(job.state)", job.sentence(at: now))
+        step =
+            job.unit.map { "run 'journalctl -u \($0)' on \(host)" }
+            ?? "run 'electctl status' on \(host)"
+    }
+
+    init(lacking names: [String]) {
+        (word, isFault) = ("job-not-installed", false)
+        sentence =
+            "the job is not installed on \(names.joined(separator: ", ")), so it cannot move there"
+        step = "install and enable its units there, or run 'electctl set \(names[0]) priority=0'"
+    }
+}
+
+/// Returns nil if the cluster has no job, or this host knows no leader.
+func examine(jobOf status: Status, at now: Instant) -> Examination? {
+    guard let job = status.job, let host = job.host, job.kind != .none else { return nil }
+    var findings = JobFinding(job, at: now).map { [$0] } ?? []
+    let others = status.withoutJob.filter { $0 != host }
+    if !others.isEmpty { findings.append(JobFinding(lacking: others)) }
+    return Examination("job", saw: "\(job.state) on \(host)", findings)
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectTypes
+import FakeElectd
+import FoundationEssentials
+import Testing
+
+@testable import electctl
+
+@Suite("the state of the job, in words")
+struct JobTests {
+    private let now = Instant.zero + .seconds(12)
+
+    /// db2 leads, and db1 can take over.
+    private func status(_ job: JobState?, _ change: (inout Status) -> Void = { _ in }) -> Status {
+        var status = Samples.status()
+        change(&status)
+        status.job = JobStatus(job, in: status)
+        return status
+    }
+
+    private func line(_ job: JobState?, _ change: (inout Status) -> Void = { _ in }) -> String {
+        status(job, change).page(at: UInt64(now), Paint(isOn: false))[0]
+    }
+
+    @Test("the first line says where the job has failed, why, and what happens next")
+    func failure() {
+        var job = JobState(.failed, unit: "app.service", reason: "signal")
+        let failed = "app.service failed on db2 12s ago (signal); "
+        #expect(line(job) == failed + "it stays there without MoveAfter=")
+        #expect(line(job) { $0.unready = ["db2"] } == failed + "the job moves")
+        job.movesAt = now + .seconds(18)
+        #expect(line(job) == failed + "the job moves in 18s")
+        #expect(line(job) { $0.pausedUntil = .max } == failed + "the pause keeps it there")
+        #expect(
+            line(job) { $0.withoutJob = ["db1", "db3"] } == failed + "no other host can take over"
+        )
+    }
+
+    @Test("each state has a line of its own, which no reader takes for a labelled one")
+    func lines() {
+        let lines = JobState.Kind.allCases.map { line(JobState($0)) } + [line(nil)]
+        #expect(Set(lines).count == lines.count)
+        #expect(lines.allSatisfy { $0.first?.isLowercase == true })
+        #expect(line(JobState(.running)) == "the job runs on db2")
+    }
+
+    @Test("the doctor's faults are a job that is down unasked, and a silent companion")
+    func findings() {
+        func faults(_ job: JobState?, after time: Span = .zero) -> [Bool]? {
+            examine(jobOf: status(job), at: now + time)?.findings.map(\.isFault)
+        }
+        #expect(faults(JobState(.none)) == nil)
+        #expect(faults(JobState(.running)) == [])
+        for kind in [JobState.Kind.failed, .stopped, .unknown] {
+            #expect(faults(JobState(kind, unit: "a.service")) == [true])
+        }
+        for job in [nil, JobState(.off), JobState(.absent), JobState(.starting)] {
+            #expect(faults(job) == [false])
+        }
+        #expect(faults(JobState(.absent), after: .seconds(600)) == [true])
+        let lacking = status(JobState(.running)) { $0.withoutJob = ["db1"] }
+        #expect(examine(jobOf: lacking, at: now)?.findings.map(\.word) == ["job-not-installed"])
+    }
+
+    @Test("the JSON keeps every field, and a time before the boot")
+    func json() throws {
+        var job = JobState(.failed, unit: "a", reason: "b", movesAt: now)
+        job.since = Instant(nanoseconds: -5)
+        var status = status(job) { $0.withoutJob = ["db3"] }
+        status.lastOutage = Outage(
+            of: "job",
+            milliseconds: 1,
+            ended: "c",
+            endedBoottime: 2,
+            text: "d"
+        )
+        #expect(try JSONDecoder().decode(Status.self, from: Data(status.json)) == status)
+    }
+}

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The state of the job on real daemons, also beside hosts of release 0.2.0."""
+
+import contextlib
+import pathlib
+import signal
+import subprocess
+import tempfile
+import time
+
+from commands import does, expect, findings
+from hosts import Cluster, eventually
+from releases import PROGRAMS, unpack
+
+
+@contextlib.contextmanager
+def running(host, *words):
+    command = [str(host.programs / "electctl"), words[0], "--socket", str(host.socket), *words[1:]]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
+
+
+def all_say(hosts, state):
+    for host in hosts:
+        eventually(f"{host.name} says {state}", lambda: time.sleep(0.05) or host.status()["job"]["state"] == state)
+
+
+def give_units(host):
+    """Writes the report of a companion. No companion runs, so the host soon becomes unready."""
+    directory = pathlib.Path(f"{host.runtime}-switch")
+    directory.mkdir(exist_ok=True)
+    (directory / "report").write_text("target electd-leader.target\nidle app.service\n")
+
+
+def program_is_the_job():
+    """every host knows that a program holds the leadership, a script waits for it, and a failover is an outage"""
+    with Cluster(PROGRAMS, election="Lease=2s") as cluster, contextlib.ExitStack() as stack:
+        leader = cluster.start()
+        follower, third = cluster.others(leader)
+        all_say(cluster.hosts, "none")
+        does(follower, "job", status=3)
+        does(follower, "job", "--wait", "--timeout", "100ms", status=124)
+        watch = stack.enter_context(running(follower, "watch"))
+        watch.stdout.readline()
+        waiter = stack.enter_context(running(follower, "job", "--wait"))
+        for host in cluster.hosts:
+            stack.enter_context(running(host, "run", "--", "sleep", "600"))
+        line = f"the job runs on {leader.name}"
+        expect(waiter.communicate(timeout=30)[0] == line + "\n" and waiter.returncode == 0, waiter)
+        expect(next(event for event in watch.stdout if " job: " in event).endswith(line + "\n"), "another event")
+        expect(does(follower, "status").splitlines()[0] == line, "another first line")
+        expect('electd_job_state{state="running"} 1' in does(follower, "metrics"), "no metric")
+        eventually("the file", lambda: "\nELECTD_JOB=running\n" in (follower.runtime / "status.env").read_text())
+
+        # A restart of the leader's daemon ends no job.
+        leader.send(signal.SIGUSR1)
+        leader.ended()
+        leader.start()
+        time.sleep(2)
+        all_say(cluster.hosts, "running")
+        expect("last_outage" not in follower.status(), follower.journal)
+
+        leader.kill()
+        outage = eventually("an outage", lambda: (last := follower.status().get("last_outage")) and last["of"] == "job" and last)
+        expect(outage["length_ms"] > 1500, outage)
+        expect(outage["text"] in follower.journal and outage["text"] in does(follower, "status"), follower.journal)
+        expect("there was no leader for " in follower.journal, follower.journal)
+        third.kill()
+        all_say([follower], "unknown")
+        does(follower, "job", status=4)
+
+
+def job_among_old_hosts():
+    """under an old leader the state is unknown; a new leader knows it, and avoids the host that lacks the job"""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+        unpack("176cabd3", pathlib.Path(name))
+        with Cluster(name, election="Lease=2s") as cluster:
+            new, lacking, old = cluster.hosts
+            new.programs = lacking.programs = pathlib.Path(PROGRAMS)
+            cluster.start()
+
+            def transfer(host):
+                eventually("the transfer", lambda: lacking.electctl("transfer", "--to", host.name)[0] == 0)
+                eventually(f"{host.name} leads", lambda: cluster.agreed() is host)
+
+            with running(old, "run", "--", "sleep", "600"), running(new, "run", "--", "sleep", "600"):
+                transfer(old)
+                expect("older release" in does(new, "job", status=4), new.status())
+                expect("job-unknown" in findings(new), "the doctor is silent")
+                transfer(new)
+                all_say([new, lacking], "running")
+                expect(does(old, "leader") == new.name, old.status())
+                # Each release reads the status of the other.
+                for reader, host in ((old, new), (new, old)):
+                    command = [reader.programs / "electctl", "status", "--socket", host.socket]
+                    expect("Cluster  test" in subprocess.check_output(command, text=True), reader.name)
+
+            # The old host may have the job, so it goes before the next one in the list.
+            give_units(new)
+            eventually("the difference", lambda: lacking.status().get("without_job") == [lacking.name])
+            epoch = new.page().epoch
+            new.send(signal.SIGTERM)
+            expect(cluster.agreed([lacking, old], above=epoch) is old, old.journal)
+            expect(old.page().epoch == epoch + 1, "there was more than one hand-over")
+            expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
+
+
+CASES = [program_is_the_job, job_among_old_hosts]

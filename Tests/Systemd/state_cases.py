@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What every host says about the job, and hosts that lack it."""
+
+import time
+
+from fleet import expect, fleet, page, status
+from hosts import eventually
+from ready_cases import everywhere
+
+
+def all_say(state, words="", machines=None):
+    """Waits for the state on each machine, and for the words in the first line of its status."""
+    for machine in machines or fleet.machines:
+        eventually(f"{machine.name} says {state}", lambda: time.sleep(0.1) or status(machine)["job"]["state"] == state)
+        line = machine.run("electctl", "status").stdout.splitlines()[0]
+        expect(words in line, f"{machine.name} says: {line}")
+
+
+def doctor_finds(machine, word, exit_status):
+    done = machine.run("electctl", "doctor", "--json")
+    expect(f'"{word}"' in done.stdout and done.returncode == exit_status, f"the doctor of {machine.name}: {done}")
+
+
+def followers_know_the_job():
+    """a follower says that the job was stopped, has failed, or has a silent companion, and names the outage"""
+    leader = fleet.ready()
+    follower = fleet.others(leader)[0]
+    drop_in = "/etc/systemd/system/job.service.d/fails.conf"
+    try:
+        all_say("running", f"the job runs on {leader.name}")
+        everywhere("systemctl stop job", [leader])
+        all_say("stopped", f"job.service was stopped on {leader.name}")
+        doctor_finds(follower, "job-stopped", 1)
+        leader.write(drop_in, "[Service]\nExecStartPre=false\nRestartSec=1h\n")
+        everywhere("systemctl daemon-reload; systemctl start --no-block job", [leader])
+        all_say("failed", "exit-code); it stays there without MoveAfter=")
+        expect(follower.run("electctl", "job").returncode == 3, "a script takes it for running")
+        everywhere(f"rm {drop_in}; systemctl daemon-reload; systemctl restart job", [leader])
+        follower.run("electctl", "job", "--wait", "--timeout", "20s", check=True)
+        outage = status(follower)["last_outage"]
+        expect(outage["length_ms"] > 1000 and "job.service was stopped" in outage["text"], outage)
+        everywhere("mkdir -p /run/systemd/system/electd-switch.service.d; "
+                   "printf '[Service]\\nExecStartPre=sleep 600\\n' >/run/systemd/system/electd-switch.service.d/late.conf; "
+                   "systemctl daemon-reload; systemctl kill -s KILL electd-switch", [leader])
+        all_say("unknown", "electd-switch does not report")
+        doctor_finds(follower, "job-unknown", 1)
+    finally:
+        everywhere(f"rm -f {drop_in} /run/systemd/system/electd-switch.service.d/late.conf; systemctl daemon-reload", [leader])
+        everywhere("systemctl kill -s KILL electd-switch; systemctl restart electd-switch", [leader])
+    all_say("running")
+
+
+def host_without_the_job():
+    """removing and installing the job host by host moves nothing, and a failover passes a host that lacks it"""
+    leader = fleet.ready()
+    others = fleet.others(leader)
+    epoch = page(leader).epoch
+    try:
+        everywhere("systemctl disable --now job", [leader])
+        all_say("absent", f"not installed on {leader.name}")
+        time.sleep(2)
+        everywhere("systemctl disable --now job", others)
+        all_say("none")
+        # The next host in the order of succession is forgotten.
+        lacking, heir = others
+        everywhere("systemctl enable --now job", [heir])
+        all_say("absent")
+        time.sleep(2)
+        everywhere("systemctl enable --now job", [leader])
+        all_say("running")
+        expect(page(leader).epoch == epoch, "the leadership has moved")
+        doctor_finds(heir, "job-not-installed", 0)
+        leader.pull_out()
+        expect(fleet.agreed(others, above=epoch) is heir and page(heir).epoch == epoch + 1, "the wrong host was elected")
+        all_say("running", f"the job runs on {heir.name}", others)
+        expect(status(heir)["without_job"] == [lacking.name], status(heir))
+    finally:
+        leader.plug_in()
+        everywhere("systemctl enable --now job")
+
+
+CASES = [followers_know_the_job, host_without_the_job]
