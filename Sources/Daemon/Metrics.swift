@@ -114,7 +114,7 @@ extension Node {
             "electd_renewal_delay_limit_seconds",
             .gauge,
             "The longest such delay that the leader's job survives.",
-            .init(timingReport(at: now).margin(stopGuard: settings.stopGuard).silence)
+            .init(timingReport(at: now).margin(stopGuard: settings.stopGuard, leads: leads).silence)
         )
         page.add(
             "electd_clock_seconds",

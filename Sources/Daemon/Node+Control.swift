@@ -74,7 +74,7 @@ extension Node: ControlHost {
 
     func timing(at now: Instant) -> TimingReply {
         let report = timingReport(at: now)
-        let margin = report.margin(stopGuard: settings.stopGuard)
+        let margin = report.margin(stopGuard: settings.stopGuard, leads: leads)
         var reply = report.reply
         reply.job = JobTiming(
             silence: UInt64(margin.silence),

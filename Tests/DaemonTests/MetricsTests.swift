@@ -162,8 +162,22 @@ struct TimingTests {
         #expect(report.reply.lease == 500 && report.reply.heartbeat == 100)
         #expect(report.reply.measured.map(\.name) == ["round_trip", "sync", "lateness"])
         #expect(report.reply.measured.map(\.count) == [2, 2, 1])
-        #expect(report.margin(stopGuard: nil).silence.millisecondsUp == 183)
-        #expect(report.margin(stopGuard: .milliseconds(200)).silence.millisecondsUp == 119)
+        #expect(report.margin(stopGuard: nil, leads: true).silence.millisecondsUp == 183)
+        #expect(
+            report.margin(stopGuard: .milliseconds(200), leads: true).silence.millisecondsUp == 119
+        )
+    }
+
+    @Test("the round trips of an outage do not shorten the silence that the job survives")
+    func afterOutage() {
+        var view = self.view(trips: [nil, 2, 900])
+        func silence(leads: Bool) -> Int64 {
+            TimingReport(view, syncs: measured(1), lateness: measured(1), longestGrant: .zero)
+                .margin(stopGuard: nil, leads: leads).silence.millisecondsUp
+        }
+        #expect(silence(leads: true) == 0 && silence(leads: false) > 183)
+        view.members[2].isReachable = false
+        #expect(silence(leads: true) == 183)
     }
 
     @Test("the longest delay of a renewal is kept for a day; an outage or a new epoch is none")

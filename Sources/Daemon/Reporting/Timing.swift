@@ -17,6 +17,8 @@ internal import Paxos
 struct TimingReport {
     private let settings: Settings
     private let roundTrips: [Span]
+    /// The longest one to a voter that still answers.
+    private let presentTrip: Span
     private let candidates: Int
     private let syncs: Measurements
     private let lateness: Measurements
@@ -29,6 +31,8 @@ struct TimingReport {
         settings = state?.settings ?? Settings()
         let voters = state?.voters ?? []
         roundTrips = view.members.filter { voters.contains($0.id) }.compactMap(\.roundTrip)
+        let answering = view.members.filter { voters.contains($0.id) && $0.isReachable }
+        presentTrip = answering.compactMap(\.roundTrip).max() ?? .zero
         candidates = state?.members.count { $0.mayLead && $0.isUp } ?? 1
         self.syncs = syncs
         self.lateness = lateness
@@ -77,11 +81,13 @@ struct TimingReport {
         )
     }
 
-    func margin(stopGuard: Span?) -> JobMargin {
+    /// - Parameter leads: Only a leader measures round trips. The last ones of a former leader may be
+    ///   those of the outage that ended its lease.
+    func margin(stopGuard: Span?, leads: Bool) -> JobMargin {
         JobMargin(
             lease: settings.lease,
             heartbeat: settings.heartbeat,
-            roundTrip: roundTrips.max() ?? .zero,
+            roundTrip: leads ? presentTrip : .zero,
             stopGuard.map { .stopGuard($0) } ?? .standard
         )
     }
