@@ -85,6 +85,9 @@ final class Process {
     var isReady = true
     var jobs = JobControl(holdLimit: .zero)
     var isFollowingJobs = false
+    /// What the replica knows about the job.
+    var hasJob: Bool?
+    var jobState: JobState?
     /// Whether it exits as soon as the replica allows it, and leaves its page as it is.
     var isRestarting = false
     /// The newest write that the process knows to be on disk.

@@ -74,6 +74,7 @@ struct World {
     /// How often a job was ended although its host stayed the leader.
     var jobsEnded = 0
     let setup: JobSetup
+    var installation: Installation
     var jobWatch = JobWatch()
     var jobDice: Dice
     var steps = 0
@@ -114,6 +115,7 @@ struct World {
         links = plan.links
         (setup, jobDice) = (JobSetup(plan), Dice(seed: plan.seed, 11))
         cuts = Array(repeating: Array(repeating: 0, count: plan.hosts), count: plan.hosts)
+        installation = Installation(plan)
         faultDice = Dice(seed: plan.seed, 3)
         netDice = Dice(seed: plan.seed, 4)
         diskDice = Dice(seed: plan.seed, 5)

@@ -37,6 +37,8 @@ struct JobSetup {
     /// The members of the leader's target. Without any, the job is a command of `electctl run`.
     var members: [String] = []
     var set = UnitSet([:])
+    /// The set of a host that lacks the job.
+    var setWithoutJob = UnitSet([:])
     var holdLimit = Span.seconds(90)
     var moveAfter = Span.zero
     var ready = ReadySettings()
@@ -68,6 +70,7 @@ struct JobSetup {
         promotion.hasStopCommand = true
         facts[Self.promotion] = promotion
         set = UnitSet(facts, fence: dice.one(in: 2) ? ["store.service"] : [])
+        setWithoutJob = UnitSet(facts.filter { $0.key == Side.follower.target })
     }
 
     var hasUnits: Bool { !members.isEmpty }
@@ -99,6 +102,7 @@ final class Machine {
     var block: JobControl.Block?
     var handOver: HandOver?
     var files = SwitchState()
+    var unitReport = UnitReport([])
     var verdicts: [GuardRules.Verdict] = []
     var fullUntil: Moment = 0
 

@@ -58,11 +58,12 @@ extension World {
             facts.hasFailedDemotion = machine.files.hasObjected
             facts.hasGuardStopped = machine.verdicts.contains(.ended)
             facts.canGuardKill = machine.verdicts.contains(.killable)
-            facts.hasJob = setup.hasUnits
+            facts.hasJob = hasJob(host)
             facts.isGateOpen = machine.files.grants[.leader] != nil
             (facts.silence, facts.moveAfter) = (silence(), setup.moveAfter)
             facts.isOff = !process.runsJobs
             let effects = process.jobs.step(facts, at: local(host))
+            if effects.isEmpty, passJobState(host, process) { continue }
             if effects.isEmpty { return rest(.daemon, on: host, until: process.jobs.deadline) }
             for effect in effects where hosts[host].process === process {
                 if isInterrupted(.halfStep, .daemon, on: host) { return fall(host, power: false) }

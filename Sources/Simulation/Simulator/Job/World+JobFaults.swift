@@ -28,6 +28,8 @@ extension World {
             stall(.systemd, on: host, for: time)
         case .fullRun where setup.hasUnits && mayFail(.companion, on: host):
             machine.fullUntil = now + time
+        case .unit where setup.hasUnits && installation.isUneven && faultDice.one(in: 4):
+            toggleInstallation(on: host)
         case .unit where setup.hasUnits: disturbUnits(on: host)
         default: break
         }

@@ -104,13 +104,14 @@ extension World {
         if let (host, since) = jobWatch.progress.up {
             if jobWatch.progress.isLastFaultDue, faultDice.one(in: 30) { return strikeLast(host) }
             isOver = now - since > Self.settleTime && !jobWatch.progress.isLastFaultDue
+            if isOver { jobStateIsTrue(isUp: true) }
             return
         }
         if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
         if !mayWait { jobWatch.progress.outage += Self.look }
         guard jobWatch.progress.outage > jobBound else { return }
         isOver = true
-        guard isJobPossible else { return }
+        guard isJobPossible else { return jobStateIsTrue(isUp: false) }
         let bound = Span(nanoseconds: jobBound)
         violate("jobRunsAgain", "the job has run nowhere for \(bound); " + activities)
     }
@@ -145,7 +146,7 @@ extension World {
     /// The hosts that can run the job.
     private var ableHosts: [Host] {
         hosts.filter { host in
-            !host.staysDown && host.machine.defect == nil
+            !host.staysDown && host.machine.defect == nil && (hasJob(host.index) || !setup.hasUnits)
                 && history.newest?.state.member(host.node)?.mayLead == true
         }
     }
@@ -169,6 +170,7 @@ extension World {
     private var isJobPossible: Bool {
         guard isElectable, !ableHosts.isEmpty else { return false }
         guard let leader, setup.hasUnits else { return true }
+        guard hasJob(leader) else { return !mayLeadWithoutJob(leader, among: ableHosts) }
         let machine = hosts[leader].machine
         // A unit that cannot be ended is reported instead.
         let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty

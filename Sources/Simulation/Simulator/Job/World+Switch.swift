@@ -46,7 +46,9 @@ extension World {
         machine.seen.files = readFiles(machine)
         machine.seen.isCurrent = systemdAnswers(host)
         if machine.seen.isCurrent {
-            (machine.seen.set, machine.seen.units) = (setup.set, machine.units)
+            (machine.seen.set, machine.seen.units) = (
+                hasJob(host) ? setup.set : setup.setWithoutJob, machine.units
+            )
         }
         for news in readHold(host) {
             machine.seen.hold = news.state == .held ? .held : news.state == .lost ? .lost : .letGo
@@ -82,6 +84,7 @@ extension World {
     }
 
     private mutating func pauseCompanion(_ host: Int) {
+        writeUnitReport(host)
         let (machine, clock) = (hosts[host].machine, local(host))
         report(machine.failures.step(machine.seen, at: clock), on: host)
         var next = clock + .milliseconds(machine.supervisor?.isPolling == true ? 10 : 250)

@@ -19,7 +19,8 @@ extension World {
     mutating func request(_ job: String, of unit: String, on host: Int) {
         guard systemdAnswers(host) || jobDice.one(in: 2) else { return }
         let machine = hosts[host].machine
-        for one in [unit] + setup.set[unit].needs {
+        for one in [unit] + setup.set[unit].needs
+        where hasJob(host) || !setup.set.leader.units.contains(one) {
             let state = machine[one]
             if state.job.isEmpty,
                 job == "start" ? state.active == "active" : state.isDown
