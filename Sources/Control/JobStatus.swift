@@ -68,10 +68,13 @@ extension JobStatus {
         switch job.kind {
         case .none, .running: return nil
         case .starting, .stopping: return job.unit.isEmpty ? nil : "waiting for \(job.unit)"
+        case .stopped where !job.reason.isEmpty: return "unmask and start it there"
         case .stopped: return "it stays stopped until 'systemctl start \(job.unit)' there"
         case .absent: return "install it there, or run 'electctl transfer'"
         case .off: return "'electctl set jobs=on' starts it"
         case .unknown: return job.unit.isEmpty ? nil : "run 'systemctl status \(job.unit)' there"
+        case .failed where job.reason == JobState.cannotEnd:
+            return "the job cannot move: run 'electctl doctor' there"
         case .failed: break
         }
         let hasSuccessor = status.members.contains { member in
@@ -92,7 +95,7 @@ extension JobStatus {
         let ago = age.map { " \($0) ago" } ?? ""
         var line =
             switch kind {
-            case .none: "there is no job\(place): no units, and no program holds the leadership"
+            case .none: "there is no job\(place): no unit runs, and no program holds the leadership"
             case .running: "the job runs\(place)"
             case .starting, .stopping: "the job \(lasts) \(state)\(place)\(length)"
             case .failed: "\(subject) failed\(place)\(ago)"

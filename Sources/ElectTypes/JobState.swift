@@ -11,6 +11,9 @@ public struct JobState: Hashable, Sendable {
     /// In bytes, for the unit and for the reason.
     public static let textLimit = 255
 
+    /// The reason of a failure that no hand-over can cure.
+    public static let cannotEnd = "it cannot be ended"
+
     public var kind: Kind
     /// The unit that is the cause of this state; empty if there is none.
     public private(set) var unit: String

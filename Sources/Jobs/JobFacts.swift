@@ -37,9 +37,11 @@ package struct JobFacts: Equatable {
 extension Observation {
     fileprivate static let ending = "ending"
 
+    func isMasked(_ unit: String) -> Bool { self.set[unit].load == "masked" && self[unit].isDown }
+
     /// The line of the report that says for which epoch the other lines hold.
     package var targetLine: [UnitReport.Line] {
-        guard names(.leader).count > 1 else { return [] }
+        guard !names(.leader).dropFirst().allSatisfy({ isMasked($0) }) else { return [] }
         let closed = files.listed == nil ? "" : Self.ending
         return [
             .init(.target, set.leader.target, files.grants[.leader].map { "\($0.epoch)" } ?? closed)
@@ -61,8 +63,7 @@ extension JobState {
         if facts.hasJob, let silence = facts.silence {
             self.init(.unknown, unit: Self.companion, reason: silence)
         } else if let stuck = facts.report.all(.stuck, .undemoted).first, facts.hasJob {
-            let reason = stuck.kind == .stuck ? "it cannot end" : "its stop command has failed"
-            self.init(.failed, unit: stuck.unit, reason: reason)
+            self.init(.failed, unit: stuck.unit, reason: Self.cannotEnd)
         } else if let end, !gate.isEmpty || facts.hasHolder {
             self.init(.stopping, unit: awaited ?? "", reason: end)
         } else if facts.isOff {
@@ -72,7 +73,7 @@ extension JobState {
         } else if let end {
             self.init(facts.handsOver ? .stopping : .failed, reason: end)
         } else if let epoch = facts.epoch, gate == "\(epoch)" {
-            self.init(behindOpenGate: facts.report, at: now)
+            self.init(behindOpenGate: facts.report, hasHolder: facts.hasHolder, at: now)
         } else {
             self.init(gate == Observation.ending ? .stopping : .starting, unit: awaited ?? "")
         }
@@ -80,7 +81,7 @@ extension JobState {
 
     private init(withoutUnits facts: JobFacts, block: String?) {
         if facts.hasHolder {
-            self.init(.running)
+            self.init(.running, reason: facts.jobExists ? "as a program, without the units" : "")
         } else if facts.awaitsHolders {
             self.init(.unknown, reason: "electd has just restarted")
         } else if facts.jobExists {
@@ -90,7 +91,7 @@ extension JobState {
         }
     }
 
-    private init(behindOpenGate report: UnitReport, at now: Instant) {
+    private init(behindOpenGate report: UnitReport, hasHolder: Bool, at now: Instant) {
         let missing = report.all(.missing)
         let stopped = missing.first { $0.detail == "inactive stopped" }
         let unstarted = missing.first { $0.detail.hasSuffix(" not-started") }
@@ -112,10 +113,13 @@ extension JobState {
             )
         } else if let stopped {
             self.init(.stopped, unit: stopped.unit)
+        } else if let masked = report.all(.idle).first(where: { $0.detail == "masked" }) {
+            self.init(.stopped, unit: masked.unit, reason: masked.detail)
         } else if let line = starting ?? unstarted {
             self.init(.starting, unit: line.unit)
         } else {
-            self.init(.running)
+            // Tasks that have finished are not a running job.
+            self.init(hasHolder || !report.all(.running).isEmpty ? Kind.running : Kind.none)
         }
     }
 }

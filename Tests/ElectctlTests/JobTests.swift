@@ -30,6 +30,8 @@ struct JobTests {
         let failed = "app.service failed on db2 12s ago (signal); "
         #expect(line(job) == failed + "it stays there without MoveAfter=")
         #expect(line(job) { $0.unready = ["db2"] } == failed + "the job moves")
+        let stuck = JobState(.failed, unit: "a.mount", reason: JobState.cannotEnd)
+        #expect(line(stuck).contains("; the job cannot move"))
         job.movesAt = now + .seconds(18)
         #expect(line(job) == failed + "the job moves in 18s")
         #expect(line(job) { $0.pausedUntil = .max } == failed + "the pause keeps it there")

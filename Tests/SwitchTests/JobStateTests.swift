@@ -33,6 +33,23 @@ import Testing
         )
     }
 
+    @Test("a masked member and a finished task are not a running job")
+    func nothingRuns() {
+        var seen = Observation()
+        var (target, masked) = (UnitFacts(), UnitFacts())
+        (target.needs, masked.load) = (["a.service", "b.service"], "masked")
+        seen.set = UnitSet([Side.leader.target: target, "a.service": masked])
+        seen.files.grants[.leader] = Grant(epoch: 7, since: 0)
+        seen.units["b.service"] = UnitState(active: "active", sub: "running", job: "")
+        let report = UnitReport(seen.targetLine + seen.states).text
+        #expect(state(report) == JobState(.stopped, unit: "a.service", reason: "masked"))
+        seen.units = [:]
+        seen.set = UnitSet([Side.leader.target: target, "a.service": masked, "b.service": masked])
+        #expect(seen.targetLine.isEmpty)
+        #expect(state(open("idle a")).kind == JobState.Kind.none)
+        #expect(state(open("idle a")) { $0.hasHolder = true }.kind == .running)
+    }
+
     @Test("units that ran for a follower, or in another epoch, are not the job")
     func staleReport() {
         #expect(state("target t\nrunning follow.service") == JobState(.starting))

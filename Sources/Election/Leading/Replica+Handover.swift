@@ -141,6 +141,13 @@ extension Replica {
         return readySuccessors(by: decided, at: now).first { peer in
             guard let member = decided.state.member(peer.id), member.priority > own.priority
             else { return false }
+            // A host of an older release would hand on to a better one that lacks the job.
+            let lacking = peer.hasUnits == nil ? membersWithoutJob : []
+            if lacking.contains(where: {
+                (decided.state.member($0)?.priority ?? 0) > member.priority
+            }) {
+                return false
+            }
             // A host that was made the leader and never led may be reachable only from
             // here. It waits longer.
             let wait = wait * (1 << min(peer.failedHandovers, 10))

@@ -27,6 +27,7 @@ extension Observation {
     private func line(of unit: String, _ side: Side) -> UnitReport.Line {
         let (state, facts) = (self[unit], set[unit])
         guard files.grants[side] != nil else { return line(ofClosed: unit, side) }
+        if isMasked(unit), set[side].members.contains(unit) { return .init(.idle, unit, "masked") }
         guard set[side].expected.contains(unit), facts.load != "masked" else {
             return .init(state.isDown ? .idle : .running, unit)
         }

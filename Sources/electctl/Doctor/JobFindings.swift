@@ -41,7 +41,7 @@ struct JobFinding: Finding, Equatable {
 func examine(jobOf status: Status, at now: Instant) -> Examination? {
     guard let job = status.job, let host = job.host, job.kind != .none else { return nil }
     var findings = JobFinding(job, at: now).map { [$0] } ?? []
-    let others = status.withoutJob.filter { $0 != host }
+    let others = status.withoutJob.filter { $0 != host || job.kind != .absent }
     if !others.isEmpty { findings.append(JobFinding(lacking: others)) }
     return Examination("job", saw: "\(job.state) on \(host)", findings)
 }
