@@ -152,10 +152,37 @@ def passing_host_among_old_hosts():
             expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
 
 
+def control_among_old_hosts():
+    """jobs=off names the host to upgrade, and a pause ends with the vote of an old host"""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+        unpack("176cabd3", pathlib.Path(name))
+        with Cluster(name, election="Lease=1s") as cluster:
+            old, first, second = cluster.hosts
+            first.programs = second.programs = pathlib.Path(PROGRAMS)
+            cluster.start()
+            for leader in (old, first):
+                eventually("the transfer", lambda: second.electctl("transfer", "--to", leader.name)[0] == 0)
+                cluster.agreed()
+                code, said = second.electctl("set", "jobs=off")
+                expect(code == 5 and f"{old.name} has an older release" in said, said)
+            does(second, "drain", old.name)
+            does(second, "set", "jobs=off")
+            does(second, "undrain", old.name)
+            does(second, "pause", "--for", "1d")
+            first.kill()
+            does(second, "resume")
+            expect(cluster.agreed([old, second]) is second, second.journal)
+            expect(second.electctl("transfer")[0] == 5, "a host that cannot lead was named")
+            does(second, "set", "jobs=on")
+            eventually("the transfer", lambda: second.electctl("transfer", "--to", old.name)[0] == 0)
+            expect(cluster.agreed([old, second]) is old, old.journal)
+
+
 CASES = [
     back_to_each_earlier_release,
     voters_of_an_earlier_release,
     commands_during_an_upgrade,
     readiness_among_old_hosts,
     passing_host_among_old_hosts,
+    control_among_old_hosts,
 ]

@@ -11,6 +11,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Host"))
 import address_cases
 import cases
 import comparison
+import control_cases
 import daemon_cases
 import example_cases
 import harm_cases
@@ -46,6 +47,7 @@ CASES = [
     *key_cases.CASES,
     *example_cases.CASES,
     *job_cases.CASES,
+    *control_cases.CASES,
     *unit_cases.CASES,
     *harm_cases.CASES,
     *comparison.CASES,

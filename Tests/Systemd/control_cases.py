@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The operator takes control of the job and gives it back, with the commands that the manual and the messages name."""
+
+import re
+import time
+
+import ticks
+from fleet import expect, fleet, status
+from hosts import eventually
+from job_cases import job, runs_on
+from lease_page import boottime
+from ready_cases import DROP_IN
+
+
+def electctl(machine, *words):
+    return machine.run("electctl", *words, check=True).stdout
+
+
+def advice(text):
+    """The words of the last command that a message names."""
+    return re.findall(r"run 'electctl ([^']*)'", text)[-1].split()
+
+
+def warnings(machine):
+    return machine.journal("-p", "warning", "-u", "electd", "-u", "electd-switch", "-u", "electd-guard")
+
+
+def job_stays_off_and_pause_ends():
+    """jobs=off outlasts a failover and a reboot, and resume elects a leader after the old one has died"""
+    with job(stop=0.5) as leader:
+        second, third = fleet.others(leader)
+        try:
+            electctl(second, "set", "jobs=off")
+            off = boottime()
+            electctl(second, "pause", "--for", "1d")
+            leader.cut()
+            eventually("no leader", lambda: status(third)["cause"] == "paused")
+            electctl(third, *advice(status(third)["text"]))
+            expect(fleet.agreed([second, third]) is third, "another host leads")
+            expect("pause ended" in electctl(third, "history", "-n3"), "the history lacks the end of the pause")
+            leader.boot()
+            fleet.transfer(leader)
+            leader.run("systemctl", "start", "ticking", check=True)
+            time.sleep(1)
+            expect("jobs=off" in electctl(leader, "settings").split(), "the setting is lost")
+            expect(not ticks.runs(fleet.machines, off), f"the job ran: {ticks.runs(fleet.machines, off)}")
+        finally:
+            if not leader.pid():
+                leader.boot()
+            second.run("sh", "-c", "electctl resume; electctl set jobs=on")
+        runs_on(fleet.agreed())
+
+
+def history_has_the_reason():
+    """a transfer logs no warning, a failed check is recorded as such, and an ignored line is named with its command"""
+    with job() as first:
+        leader, third = fleet.others(first)
+        before = [warnings(machine) for machine in fleet.machines]
+        fleet.transfer(leader)
+        runs_on(leader)
+        for machine, old in zip(fleet.machines, before):
+            expect(warnings(machine) == old, f"{machine.name} warns: {warnings(machine)[len(old) :]}")
+        try:
+            leader.write(DROP_IN, "[Node]\nPriority=99\n[Ready]\nUnit=absent\nFailures=1\nInterval=200ms\n")
+            leader.run("systemctl", "reload", "electd", check=True)
+            eventually("another leader", lambda: fleet.agreed() is not leader)
+            named = [line for line in warnings(leader).splitlines() if "Priority=" in line][-1]
+            expect(named[named.index("if the file") :] in " ".join(leader.run("electctl", "doctor").stdout.split()), named)
+            electctl(leader, *advice(named))
+            expect("Priority=" not in leader.run("electctl", "doctor").stdout, "the advice has no effect")
+            for text in (electctl(third, "history"), electctl(third, "status"), third.journal("-u", "electd")):
+                expect("(unready: Unit=absent" in text, text)
+        finally:
+            leader.run("sh", "-c", f"rm {DROP_IN}; systemctl reload electd; electctl set {leader.name} priority=100")
+            eventually("all hosts are ready", lambda: not status(third).get("unready"))
+
+
+CASES = [job_stays_off_and_pause_ends, history_has_the_reason]
