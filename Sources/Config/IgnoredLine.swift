@@ -38,6 +38,14 @@ extension Configuration {
             + ignoredLines(beside: settings)
     }
 
+    /// `Address=`, if it differs. `electctl doctor` has its own finding for it.
+    package func ignoredAddress(of name: String, agreed: [String]) -> IgnoredLine? {
+        let own = addresses.map(\.description)
+        guard Set(own) != Set(agreed) else { return nil }
+        let arguments = "\(name) address=\(own.joined(separator: ","))"
+        return ignored(.address, "address=\(agreed.joined(separator: ","))", arguments)
+    }
+
     private func ignoredLines(beside agreed: SettingsChange) -> [IgnoredLine] {
         func milliseconds(_ span: Span) -> UInt32 { UInt32(clamping: span.wholeMilliseconds) }
         let own: [(key: ConfigurationKey, setting: Setting, value: UInt32)] = [

@@ -14,13 +14,14 @@ extension Node {
         let status = status(at: .now())
         guard let own = status.members.first(where: { $0.name == name }) else { return }
         settings.uncheckedFile = nil
-        let lines = file.ignoredLines(
+        var lines = file.ignoredLines(
             of: own.name,
             role: (own.waitsFor ?? own.role).rawValue,
             priority: own.priority,
             label: { own.labels[$0] },
             settings: status.settings?.values ?? [:]
         )
+        if let line = file.ignoredAddress(of: name, agreed: own.addresses) { lines.append(line) }
         for line in lines { warn("\(line.sentence); \(line.step)") }
     }
 }

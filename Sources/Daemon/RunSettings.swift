@@ -153,14 +153,10 @@ final class Reload {
                     + "name back, because electd would not start again"
             )
         }
-        // `reportIgnoredLines` names the other keys that the cluster has agreed on.
-        let founding = current.changes(from: old).filter { $0 == .clusterName || $0 == .address }
-        if !founding.isEmpty {
-            let keys = founding.map(\.description).joined(separator: ", ")
+        if current.clusterName != old.clusterName {
             node.say(
                 .warning,
-                "the change of \(keys) has no effect, because the cluster exists already; see "
-                    + "'electctl set --help'"
+                "the change of Name= in [Cluster] has no effect: a cluster keeps its name"
             )
         }
         node.reload(current)

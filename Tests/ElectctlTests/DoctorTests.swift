@@ -124,7 +124,7 @@ struct DoctorTests {
         different.configured = ["10.9.0.1:7377"]
         let found = different.examined().findings
         #expect(found.map(\.word) == ["address-different"])
-        #expect(found[0].step.hasSuffix("with address=10.9.0.1:7377"))
+        #expect(found[0].step.hasSuffix("set db1 address=10.9.0.1:7377'"))
         var taken = addresses("10.0.0.2:7377")
         taken.unbindable = [("0.0.0.0:7377", "Address already in use")]
         #expect(words(taken.examined()) == ["address-unbindable"])

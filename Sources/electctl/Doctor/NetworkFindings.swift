@@ -10,7 +10,7 @@ enum AddressFinding: Finding, Equatable {
     case unknown(member: String, address: String)
     case loopback(member: String, address: String)
     case none(member: String)
-    case different(file: [String], agreed: [String])
+    case different(member: String, file: [String], agreed: [String])
     case unbindable(address: String, reason: String)
     case outdated(member: String, address: String)
     case absent(member: String, host: String)
@@ -43,7 +43,7 @@ enum AddressFinding: Finding, Equatable {
         case .loopback(let member, let address):
             "\(member) has the loopback address \(address), which no other host can reach"
         case .none(let member): "\(member) has no address"
-        case .different(let file, let agreed):
+        case .different(_, let file, let agreed):
             "Address= is \(file.joined(separator: " ")), but the cluster uses "
                 + "\(agreed.joined(separator: " "))"
         case .unbindable(let address, let reason):
@@ -63,8 +63,8 @@ enum AddressFinding: Finding, Equatable {
             "add \(address) to DNS or /etc/hosts here, or set a numeric address with 'electctl set'"
         case .loopback(let member, _), .none(let member), .outdated(let member, _):
             "run 'electctl set \(member) address=HOST:PORT' with an address that all members can reach"
-        case .different(let file, _):
-            "if the file is right, run 'electctl set' with address=\(file.joined(separator: ","))"
+        case .different(let member, let file, _):
+            "if the file is right, run 'electctl set \(member) address=\(file.joined(separator: ","))'"
         case .absent(let member, _):
             "unless a router forwards it (NAT), run 'electctl set \(member) address=HOST:PORT'"
         case .floating:
@@ -112,7 +112,7 @@ struct AddressFigures {
         if let own = members.first(where: { $0.name == selfName }), !configured.isEmpty,
             Set(own.addresses) != Set(configured)
         {
-            findings.append(.different(file: configured, agreed: own.addresses))
+            findings.append(.different(member: selfName, file: configured, agreed: own.addresses))
         }
         let saw =
             listen.isEmpty
