@@ -5,6 +5,7 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
+import Linux
 
 struct SetCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -47,7 +48,33 @@ struct SetCommand: ParsableCommand {
             change = .set(settings)
             what += " and, to fit it, heartbeat=\(Setting.heartbeat.text(heartbeat))"
         }
+        let began = Instant.now()
         try options.make(change, force: risk.force, done: "set \(what)")
+        if case .set(let settings) = change, settings.jobs == false { try waitForJob(since: began) }
+    }
+
+    /// Waits until the leader reports that the job has ended. The leader may change meanwhile.
+    private func waitForJob(since began: Instant) throws(Failure) {
+        let limit = options.patience.limit(at: options.socket.path)
+        var hasReported = options.quiet
+        while true {
+            var electd = try options.socket.connect()
+            let status: Status
+            do { status = try electd.status() } catch { throw Failure(error) }
+            if status.settings?.jobs == true {
+                throw Failure(.failure, "another command has set jobs=on")
+            }
+            if status.job?.kind == .off { return }
+            let (waited, state) = (Instant.now() - began, status.job?.text ?? status.text)
+            if let limit, Duration(waited) >= limit {
+                throw Failure(.timedOut, "jobs=off is set, but the job may still run: \(state)")
+            }
+            if !hasReported, waited >= silence {
+                standardError("electctl: \(state)")
+                hasReported = true
+            }
+            sleep(for: .milliseconds(50))
+        }
     }
 
     /// A fifth of a new lease, if the present heartbeat is too long for it and no other is given.

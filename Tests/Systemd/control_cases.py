@@ -27,9 +27,11 @@ def warnings(machine):
 
 def job_stays_off_and_pause_ends():
     """jobs=off outlasts a failover and a reboot, and resume elects a leader after the old one has died"""
-    with job(stop=0.5) as leader:
+    with job(stop=3) as leader:
         second, third = fleet.others(leader)
         try:
+            early = second.run("electctl", "set", "jobs=off", "--timeout", "1s")
+            expect(early.returncode == 124 and "ticking.service" in early.stderr, early)
             electctl(second, "set", "jobs=off")
             off = boottime()
             electctl(second, "pause", "--for", "1d")
