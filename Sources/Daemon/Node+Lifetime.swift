@@ -97,7 +97,9 @@ extension Node {
             say(.info, "datagrams dropped in this run: \(network.sessions.drops)")
         }
         let now = Instant.now()
-        if lifetime.isRestarting { return reporter.publisher.noteRestart(at: now) }
+        // The next run may be of an older release, which would start the job under an inherited lease.
+        let keepsLease = replica.runsJobs || jobs.isHeld || !leads
+        if lifetime.isRestarting, keepsLease { return reporter.publisher.noteRestart(at: now) }
         reporter.publisher.close(status(at: now), at: now)
     }
 

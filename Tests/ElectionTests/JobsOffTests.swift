@@ -9,7 +9,7 @@ import Testing
 @Suite("jobs=off beside an older release") struct JobsOffTests {
     private let stage = Stage()
     private let refusal =
-        "n1 has an older release, which cannot lead with jobs=off; upgrade or drain it"
+        "an older release cannot lead with jobs=off; upgrade n1 first"
 
     init() {
         stage.run("founded n1 n2 n3", "units n2 n3", "advance 1s")
@@ -19,6 +19,8 @@ import Testing
     func refused(leader: String) {
         stage.run("ask n1 transfer \(leader)", "advance 1s", "ask n3 set jobs=off", "advance 1s")
         #expect(stage.tells("n3 refused: \(refusal)") && stage.newest?.settings.runsJobs == true)
+        stage.run("ask n3 set jobs=on max-voters=5", "advance 1s")
+        #expect(stage.newest?.settings.maxVoters == 5)
     }
 
     @Test(

@@ -62,10 +62,9 @@ struct Refused: Error, Hashable {
 }
 
 extension Refused {
-    init(olderHost host: NodeID) {
-        self = Refused(
-            "\(host) has an older release, which cannot lead with jobs=off; upgrade or drain it"
-        )
+    init(olderHosts hosts: [NodeID]) {
+        let names = hosts.map(\.name).joined(separator: ", ")
+        self = Refused("an older release cannot lead with jobs=off; upgrade \(names) first")
     }
 }
 
@@ -155,6 +154,7 @@ struct ChangeRules {
         } else {
             let successors = Succession.successors(of: decided)
             guard let next = best(of: successors) else {
+                try demandRelease(of: successors, for: state.settings)
                 throw Refused(
                     "no other voter that may lead is heard and up to date; start one, undrain it, "
                         + "or set its priority above 0",
@@ -348,6 +348,7 @@ struct ChangeRules {
         // Some members may be able to lead only by this change.
         let others = state.members.filter { $0.mayLead && $0.isUp }.map(\.id)
         guard let successor = best(of: successors + others) else {
+            try demandRelease(of: successors, for: state.settings)
             let isLagging = state.members.contains { $0.mayLead && health(of: $0.id).isHeard }
             throw Refused(
                 "\(leader) leads, and no other voter that may lead is heard and up to date; "
@@ -382,10 +383,12 @@ struct ChangeRules {
     private func demandRelease(for state: ClusterState) throws(Refused) {
         let isNew = state.settings.runsJobs != decided.state.settings.runsJobs
         let leaders = state.members.filter { isNew ? $0.mayLead : $0.id == state.leader }
-        let older = leaders.first {
-            $0.id != leader && !health(of: $0.id).understands(state.settings)
-        }
-        if let older { throw Refused(olderHost: older.id) }
+        try demandRelease(of: leaders.map(\.id), for: state.settings)
+    }
+
+    private func demandRelease(of nodes: [NodeID], for settings: Settings) throws(Refused) {
+        let older = nodes.filter { $0 != leader && !health(of: $0).understands(settings) }
+        if !older.isEmpty { throw Refused(olderHosts: older) }
     }
 
     /// Voters without a live majority could choose no further decree (hazard 7). Without `force`,

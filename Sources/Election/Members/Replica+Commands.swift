@@ -37,14 +37,17 @@ extension Replica {
 
     private mutating func asked(_ request: Ask, at now: Instant) {
         if carriesOut(at: now) { return take(Order(ask: request, from: me), at: now) }
+        var request = request
         let leader = isHalted ? nil : heardLeader(at: now)?.leader
         do throws(Refused) {
             if let objection = request.command.objection { throw Refused(objection) }
-            // Such a leader could not read the command, and would never reply.
-            if case .settings(let change) = request.command, change[.jobs] != nil, let leader,
-                peer(leader)?.hasUnits == nil
+            // A leader of an older release could not read `jobs=`, and would never reply.
+            if case .settings(var change) = request.command, let jobs = change[.jobs], let leader,
+                peer(leader)?.hasUnits == nil, settings.runsJobs
             {
-                throw Refused(olderHost: leader)
+                if jobs == 0 { throw Refused(olderHosts: [leader]) }
+                change[.jobs] = nil
+                request = Ask(id: request.id, command: .settings(change), force: request.force)
             }
             if request.command == .resume, try resume(by: request.id, under: leader, at: now) {
                 return queue.doubt(request, of: me, until: now + forwardPatience)
