@@ -253,6 +253,8 @@ extension Setting {
             // Each of these settings has a narrower range, which the leader checks.
             if let count = UInt8(text) { return UInt32(count) }
             throw OperatorValueError("'\(text)' must be a small whole number; see electctl(1)")
+        case .yesOrNo where self == .jobs && (try? OperatorValue.boolean(text)) == nil:
+            throw OperatorValueError("'\(text)' is neither on nor off")
         case .yesOrNo: return try OperatorValue.boolean(text) ? 1 : 0
         case .admission:
             let admission: Admission = try OperatorValue.choice(text, "rule of admission")

@@ -94,6 +94,7 @@ struct RunCommand: ParsableCommand {
         if !noWait { lockMemory() }
         // A command that does not wait must not attract leadership.
         readiness.state(noWait ? [] : [SetReady(name: program, isReady: true)])
+        var reported: String?
         while true {
             if noWait {
                 try demandLeadership()
@@ -116,10 +117,15 @@ struct RunCommand: ParsableCommand {
                 var page = try openPage()
                 if page.lease()?.epoch == epoch { return try run(epoch, page, hold, readiness) }
             }
+            let obstacle = block(beside: socket.path)
             if noWait {
-                let why = block(beside: socket.path) ?? "this host is giving up leadership"
+                let why = obstacle ?? "this host is giving up leadership"
                 throw Failure(.no, "\(why), so the command was not run")
             }
+            if let obstacle, obstacle != reported {
+                standardError("electctl: waiting, because \(obstacle)")
+            }
+            reported = obstacle
             sleep(for: .milliseconds(100))
         }
     }
