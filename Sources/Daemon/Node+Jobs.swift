@@ -73,7 +73,8 @@ extension Node {
         facts.isGateOpen = units.isGateOpen
         if facts.hasUnits, isEnding {
             (facts.hasFailedDemotion, facts.hasGuardStopped) = (has(.undemoted), has(.ended))
-            facts.canGuardKill = has(.killable)
+            facts.canGuardKill = isFresh(.killable)
+            facts.isPaused = isPaused
         }
         return facts
     }
@@ -109,7 +110,7 @@ extension Node {
         case .abdicate:
             let why =
                 "electd-switch cannot end the units on \(name), so its guard does, and the next "
-                + "leader is elected when the lease has run out"
+                + "leader is elected when the lease has run out; repeat any command then"
             warn(why)
             step(.asked(.abdicate(why)), at: .now())
         case .stop:
@@ -139,11 +140,24 @@ extension Node {
         if let stuck = UnitReport(text: text(of: .report)).all(.stuck).first {
             why = "\(stuck.unit) cannot end on \(name): \(stuck.detail); \(ProcessStatus.advice)"
         }
+        if jobs.isUnattended, isPaused {
+            why =
+                "electd-switch cannot end the units on \(name), so the next leader must be elected: "
+                + "run 'electctl resume' first"
+        }
         warn(why)
         step(.asked(.callOff(why)), at: .now())
     }
 
     private func has(_ file: SwitchFile) -> Bool { unsafe access(path(of: file), F_OK) == 0 }
+
+    /// The guard writes its verdict five times a second. An old one may be from a guard that has died.
+    private func isFresh(_ file: SwitchFile) -> Bool {
+        var status = stat()
+        return unsafe stat(path(of: file), &status) == 0 && time(nil) - status.st_mtim.tv_sec <= 2
+    }
+
+    private var isPaused: Bool { replica.view(at: .now()).pauseLeft != nil }
 
     private func path(of file: SwitchFile) -> String {
         "\(settings.switchDirectory)/\(file.rawValue)"

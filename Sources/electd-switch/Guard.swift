@@ -83,7 +83,9 @@ struct Guard: ~Copyable {
     private func stopForCompanion() {
         let state = files.state
         let hasFence = files.read(.fence)?.isEmpty == false
-        switch GuardRules.verdict(state, hasFence: hasFence, states: stop(state.listed ?? [])) {
+        let escapes = !UnitReport(text: files.read(.report) ?? "").all(.escapes).isEmpty
+        let states = stop(state.listed ?? [])
+        switch GuardRules.verdict(state, hasFence: hasFence, escapes: escapes, states: states) {
         case .ended: try? files.write(.ended, "")
         case .killable: try? files.write(.killable, "")
         case .undemoted(let units): try? files.write(.undemoted, lines: units)

@@ -156,6 +156,15 @@ import Testing
         #expect(host.effects.contains(.abdicate) && !host.effects.contains(.held(false)))
     }
 
+    @Test("in a pause, a transfer without a companion is called off before the guard acts")
+    func pause() {
+        let host = Host(leads: true, runsUnits: true)
+        host.pass(4000)
+        (host.facts.handsOver, host.facts.isPaused) = (true, true)
+        host.step()
+        #expect(host.effects.contains(.callOff) && !host.effects.contains(.write(nil, .unattended)))
+    }
+
     @Test("if systemd hangs, HoldLimit= ends as the guard has said", arguments: [false, true])
     func guardKills(canKill: Bool) {
         let host = Host(leads: true, runsUnits: true)
@@ -177,7 +186,8 @@ import Testing
         }
         files.listed = ["a.service"]
         #expect(verdict(nil) == .killable && verdict("failed") == .ended)
-        files.markers = ["a.service": .finished("1")]
+        #expect(GuardRules.verdict(files, hasFence: true, escapes: true, states: nil) == nil)
+        files.markers = ["a.service": .begun]
         #expect(verdict(nil) == nil && verdict(nil, hasFence: true) == .killable)
         #expect(verdict("inactive") == .ended && verdict("failed") == .undemoted(["a.service"]))
         #expect(verdict("failed", hasFence: true) == .ended)

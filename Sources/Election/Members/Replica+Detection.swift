@@ -29,6 +29,8 @@ extension Replica {
             tell(older)
         }
         if hello.isStopping {
+            // A leader whose programs outlast its stop sends no Release, which would end a pause.
+            if node == learner.decided?.leader { candidate.endPause() }
             stopResending(.hello, to: node)
             return maintenance.hurry(at: now)
         }

@@ -41,6 +41,8 @@ package struct JobControl {
         package var handsOver = false
         /// Whether the cluster has agreed on `jobs=off`.
         package var isOff = false
+        /// Whether elections are paused. No other host could follow an abdication then.
+        package var isPaused = false
         /// The silence of the network that the job survives.
         package var silence = Span.zero
         package var moveAfter = Span.zero
@@ -203,7 +205,7 @@ package struct JobControl {
         var awaited: HandOver?
         if leads, facts.hasUnits, mustEnd {
             if handsOver { awaited = isStopping ? .final : .revocable }
-            if isUnattended { awaited = .unattended }
+            if isUnattended, isStopping || isBlocked || !facts.isPaused { awaited = .unattended }
         }
         if block != due || handOver != awaited || writeAt <= now {
             (block, handOver, writeAt) = (due, awaited, .never)
@@ -247,7 +249,7 @@ package struct JobControl {
     }
 
     /// Whether no companion will end the units. systemd starts none while electd stops.
-    private var isUnattended: Bool {
+    package var isUnattended: Bool {
         let companion = readiness.companion
         return companion.isMissing || companion.failure != nil || (isStopping && companion.hasLeft)
     }
@@ -278,12 +280,13 @@ package struct JobControl {
             if facts.hasFailedDemotion { return isUnattended ? .keepVoters : .none }
             return facts.hasGuardStopped || isLate ? .keepVoters : .hold
         }
-        if isUnattended, facts.hasGuardStopped || (isLate && facts.canGuardKill) {
+        let isFutile = isUnattended && facts.isPaused
+        if isUnattended, !isFutile, facts.hasGuardStopped || (isLate && facts.canGuardKill) {
             // Other programs keep their time to end.
             let isAwaited = formerWorkEndsBy != nil || claims.contains(where: \.delays)
             return isLate || !isAwaited ? .abdicate : .hold
         }
-        guard isLate || facts.hasFailedDemotion else { return .hold }
+        guard isLate || isFutile || facts.hasFailedDemotion else { return .hold }
         unitsWait = nil
         return .callOff
     }

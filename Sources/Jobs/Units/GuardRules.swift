@@ -81,20 +81,24 @@ package struct GuardRules {
 
     /// Returns nil while a mount or a promotion without a fence remains: no kill ends those.
     ///
-    /// - Parameter states: of the listed units; nil if systemd has not replied.
-    package static func verdict(_ files: SwitchState, hasFence: Bool, states: [String: UnitState]?)
-        -> Verdict?
-    {
+    /// - Parameters:
+    ///   - escapes: whether a unit starts processes outside its control group.
+    ///   - states: of the listed units; nil if systemd has not replied.
+    package static func verdict(
+        _ files: SwitchState,
+        hasFence: Bool,
+        escapes: Bool = false,
+        states: [String: UnitState]?
+    ) -> Verdict? {
         let unfenced = hasFence ? [] : files.promoted
         // The guard's own request may still be queued, also for a unit that has ended.
         guard let states, states.values.allSatisfy({ $0.isDown && ["", "stop"].contains($0.job) })
         else {
             let hasMount = (files.listed ?? []).contains(where: \.isMount)
-            return unfenced.isEmpty && !hasMount ? .killable : nil
+            return unfenced.isEmpty && !hasMount && !escapes ? .killable : nil
         }
-        let failed = unfenced.filter {
-            states[$0]?.active == "failed" && files.markers[$0]?.isFinished == true
-        }
+        // Without a companion, no marker shows whether the promotion had succeeded.
+        let failed = unfenced.filter { states[$0]?.active == "failed" }
         return failed.isEmpty ? .ended : .undemoted(failed)
     }
 

@@ -57,7 +57,7 @@ struct JobSetup {
     private mutating func addUnits(_ dice: inout Dice) {
         parts = [.daemon, .companion, .guardian, .systemd]
         members = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
-        moveAfter = .seconds(dice.one(in: 2) ? 3 : 0)
+        moveAfter = .seconds(dice.one(in: 4) ? 0 : 3)
         kind = dice.choose([.restarting, .restarting, .never, .instance, .script]) ?? kind
         var facts: [String: UnitFacts] = [:]
         facts[Side.leader.target, default: .init()].needs = members

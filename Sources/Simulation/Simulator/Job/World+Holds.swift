@@ -59,6 +59,8 @@ extension World {
             facts.hasGuardStopped = machine.verdicts.contains(.ended)
             facts.canGuardKill = machine.verdicts.contains(.killable)
             facts.hasJob = hasJob(host)
+            facts.isPaused =
+                facts.handsOver && process.replica.view(at: local(host)).pauseLeft != nil
             facts.isGateOpen = machine.files.grants[.leader] != nil
             (facts.silence, facts.moveAfter) = (silence(), setup.moveAfter)
             facts.isOff = !process.runsJobs
@@ -101,7 +103,9 @@ extension World {
             step(host, .asked(.abdicate("units")))
         case .stop:
             handOverReachesUnits(host)
+            let isHeld = hosts[host].process?.jobs.isHeld == true
             step(host, .asked(.stop))
+            if isHeld { stopGivesUpLease(host) }
         }
     }
 

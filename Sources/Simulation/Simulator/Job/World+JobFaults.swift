@@ -108,7 +108,9 @@ extension World {
             machine.forgetStops()
             hosts[host].process?.jobs.close(Self.reportConnection)
             letGo(host)
-        case .guardian: (machine.guardRules, machine.guardRest) = (GuardRules(), [])
+        case .guardian:
+            (machine.guardRules, machine.guardRest) = (GuardRules(), [])
+            machine.verdicts.removeAll { $0 == .killable }
         default: break
         }
     }

@@ -178,7 +178,9 @@ extension World {
         if machine.defect == .busyMount, !machine[JobSetup.mount].isDown { return false }
         if machine.defect == .silentSystemd, hasMount || isPromoted { return false }
         let lacksCompanion = machine.defect != nil && machine[.companion].isDead
-        if lacksCompanion, isPromoted, machine.files.hasObjected { return false }
+        if lacksCompanion, isPromoted, machine[JobSetup.promotion].active == "failed" {
+            return false
+        }
         // The settings keep a dead job here: a clean exit with `Restart=no`, or nowhere to move.
         if machine.isLeftDown, machine[JobSetup.service].result == "success",
             machine.files.grants[.leader] != nil, machine.defect != .silentSystemd

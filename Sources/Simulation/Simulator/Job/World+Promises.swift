@@ -79,6 +79,15 @@ extension World {
         )
     }
 
+    /// Called after a stop has given up on the units. Each renewal would delay the next leader.
+    mutating func stopGivesUpLease(_ host: Int) {
+        guard let process = hosts[host].process, !process.isPaused, leads(host) else { return }
+        violate(
+            "stopGivesUpLease",
+            "\(hosts[host].node) has given up on its units, and still leads"
+        )
+    }
+
     /// Called when a leader abdicates. Nothing may be left that outlasts a kill.
     mutating func killsEndTheJob(_ host: Int) {
         require(hosts[host].machine[JobSetup.mount].isDown, host, "a leader abdicates with a mount")
