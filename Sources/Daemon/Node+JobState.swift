@@ -20,6 +20,7 @@ struct JobReporter {
     fileprivate var readAt = Instant.zero
     /// What the replica knows.
     fileprivate var state: JobState?
+    fileprivate var hasUnits: Bool?
     /// What was published.
     fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
         nil, nil, []
@@ -38,12 +39,18 @@ struct JobReporter {
 }
 
 extension Node {
-    /// Tells the replica whether this host has units, and the state of its job.
+    /// The replica must know this before it learns that the host is not ready, and hands over.
+    func passUnits() {
+        guard hasLeaderUnits != jobReporter.hasUnits else { return }
+        jobReporter.hasUnits = hasLeaderUnits
+        step(.asked(.units(hasLeaderUnits)), at: .now())
+    }
+
+    /// Tells the replica the state of this host's job.
     func followJobState() {
         let now = Instant.now()
         let (old, isDue) = (jobReporter.facts, now - jobReporter.readAt >= JobReporter.pause)
         if isDue { jobReporter.readAt = now }
-        if hasLeaderUnits != old?.hasJob { step(.asked(.units(hasLeaderUnits)), at: now) }
         let facts = jobFacts(after: old ?? JobFacts(), readsReport: isDue)
         guard isDue || facts != old else { return }
         jobReporter.facts = facts

@@ -34,6 +34,7 @@ extension Node {
             passUnreadyReason()
             let now = Instant.now()
             let effects = jobs.step(jobFacts(at: now), at: now)
+            passUnits()
             if effects.isEmpty { return }
             for effect in effects { perform(effect) }
         }

@@ -41,7 +41,10 @@ extension Observation {
 
     /// The line of the report that says for which epoch the other lines hold.
     package var targetLine: [UnitReport.Line] {
-        guard !names(.leader).dropFirst().allSatisfy({ isMasked($0) }) else { return [] }
+        // A unit with `PartOf=` stays in the set after it was disabled, but nothing starts it.
+        let hasMember = self.set.leader.members.contains(where: { !isMasked($0) })
+        let isRunning = all(.leader).dropFirst().contains(where: { !self[$0].hasEnded })
+        guard hasMember || (isRunning && files.listed != nil) else { return [] }
         let closed = files.listed == nil ? "" : Self.ending
         return [
             .init(.target, set.leader.target, files.grants[.leader].map { "\($0.epoch)" } ?? closed)

@@ -46,6 +46,9 @@ import Testing
         seen.units = [:]
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked, "b.service": masked])
         #expect(seen.targetLine.isEmpty)
+        (target.needs, target.dependents) = ([], ["disabled.service"])
+        seen.set = UnitSet([Side.leader.target: target])
+        #expect(seen.targetLine.isEmpty)
         #expect(state(open("idle a")).kind == JobState.Kind.none)
         #expect(state(open("idle a")) { $0.hasHolder = true }.kind == .running)
     }
