@@ -64,7 +64,8 @@ def program_is_the_job():
         expect("last_outage" not in follower.status(), follower.journal)
 
         leader.kill()
-        outage = eventually("an outage", lambda: (last := follower.status().get("last_outage")) and last["of"] == "job" and last)
+        eventually("an outage", lambda: follower.status().get("last_outage", {}).get("of") == "job")
+        outage = follower.status()["last_outage"]
         expect(outage["length_ms"] > 1500, outage)
         expect(outage["text"] in follower.journal and outage["text"] in does(follower, "status"), follower.journal)
         expect("there was no leader for " in follower.journal, follower.journal)
@@ -86,8 +87,8 @@ def job_among_old_hosts():
                 eventually("the transfer", lambda: lacking.electctl("transfer", "--to", host.name)[0] == 0)
                 eventually(f"{host.name} leads", lambda: cluster.agreed() is host)
 
-            with running(old, "run", "--", "sleep", "600"), running(new, "run", "--", "sleep", "600"):
-                transfer(old)
+            transfer(old)
+            with running(new, "run", "--", "sleep", "600"):
                 expect("older release" in does(new, "job", status=4), new.status())
                 expect("job-unknown" in findings(new), "the doctor is silent")
                 transfer(new)
@@ -98,13 +99,14 @@ def job_among_old_hosts():
                     command = [reader.programs / "electctl", "status", "--socket", host.socket]
                     expect("Cluster  test" in subprocess.check_output(command, text=True), reader.name)
 
-            # The old host may have the job, so it goes before the next one in the list.
-            give_units(new)
-            eventually("the difference", lambda: lacking.status().get("without_job") == [lacking.name])
+            # The leader becomes unready. The old host may have the job, so it goes before the next one in the list.
             epoch = new.page().epoch
-            new.send(signal.SIGTERM)
-            expect(cluster.agreed([lacking, old], above=epoch) is old, old.journal)
-            expect(old.page().epoch == epoch + 1, "there was more than one hand-over")
+            give_units(new)
+            expect(cluster.agreed(above=epoch) is old and old.page().epoch == epoch + 1, new.journal)
+            expect(lacking.status().get("without_job") == [lacking.name], lacking.status())
+            # When the old leader dies, the unready host with the job comes to lead.
+            old.kill()
+            eventually("the host with the job leads", lambda: cluster.agreed([new, lacking], above=epoch + 1) is new)
             expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
 
 

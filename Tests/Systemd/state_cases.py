@@ -26,6 +26,7 @@ def followers_know_the_job():
     leader = fleet.ready()
     follower = fleet.others(leader)[0]
     drop_in = "/etc/systemd/system/job.service.d/fails.conf"
+    late = "/etc/systemd/system/electd-switch.service.d/late.conf"
     try:
         all_say("running", f"the job runs on {leader.name}")
         everywhere("systemctl stop job", [leader])
@@ -39,13 +40,12 @@ def followers_know_the_job():
         follower.run("electctl", "job", "--wait", "--timeout", "20s", check=True)
         outage = status(follower)["last_outage"]
         expect(outage["length_ms"] > 1000 and "job.service was stopped" in outage["text"], outage)
-        everywhere("mkdir -p /run/systemd/system/electd-switch.service.d; "
-                   "printf '[Service]\\nExecStartPre=sleep 600\\n' >/run/systemd/system/electd-switch.service.d/late.conf; "
-                   "systemctl daemon-reload; systemctl kill -s KILL electd-switch", [leader])
+        leader.write(late, "[Service]\nExecStartPre=sleep 600\n")
+        everywhere("systemctl daemon-reload; systemctl kill -s KILL electd-switch", [leader])
         all_say("unknown", "electd-switch does not report")
         doctor_finds(follower, "job-unknown", 1)
     finally:
-        everywhere(f"rm -f {drop_in} /run/systemd/system/electd-switch.service.d/late.conf; systemctl daemon-reload", [leader])
+        everywhere(f"rm -f {drop_in} {late}; systemctl daemon-reload", [leader])
         everywhere("systemctl kill -s KILL electd-switch; systemctl restart electd-switch", [leader])
     all_say("running")
 
@@ -71,7 +71,7 @@ def host_without_the_job():
         expect(page(leader).epoch == epoch, "the leadership has moved")
         doctor_finds(heir, "job-not-installed", 0)
         leader.pull_out()
-        expect(fleet.agreed(others, above=epoch) is heir and page(heir).epoch == epoch + 1, "the wrong host was elected")
+        expect(fleet.agreed(others, above=epoch) is heir and page(heir).epoch == epoch + 1, "a wrong host has led")
         all_say("running", f"the job runs on {heir.name}", others)
         expect(status(heir)["without_job"] == [lacking.name], status(heir))
     finally:
