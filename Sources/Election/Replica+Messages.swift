@@ -17,7 +17,7 @@ extension Replica {
         if let theirs = message.cluster, let ours = learner.decided?.cluster ?? own.wantedCluster,
             theirs != ours
         {
-            return heardOtherCluster(from: node, at: now)
+            return heardOtherCluster(message.body, from: node, at: now)
         }
         noteReturn(of: node, at: now)
         let (newest, quiet) = (learner.slot, quietOfCopies)
@@ -193,6 +193,7 @@ extension Replica {
         )
         (hello.isReady, hello.hasUnits) = (isReady, job.hasUnits)
         hello.outlived = electorate.filter(recovery.outlived.contains)
+        hello.generation = learner.decided?.state.generation ?? 0
         return hello
     }
 

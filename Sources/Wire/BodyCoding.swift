@@ -283,6 +283,7 @@ extension Hello {
         if isStopping { row.put(Tag.stopping, true) }
         row.put(units: [hasUnits])
         for node in outlived { row.put(Tag.outlived, node) }
+        if generation > 0 { row.put(Tag.generation, generation) }
     }
 
     init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
@@ -311,6 +312,10 @@ extension Hello {
         outlived = try row.list(Tag.outlived, atMost: ClusterState.memberLimit) {
             field throws(FieldError) in try NodeID(field)
         }
+        generation =
+            try row.field(ifAny: Tag.generation)?.reading { field throws(FieldError) in
+                try field.number(UInt32.self)
+            } ?? 0
     }
 }
 

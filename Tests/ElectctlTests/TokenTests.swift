@@ -36,10 +36,11 @@ struct TokenTests {
     func clusterID() throws {
         var named = token
         named.clusterID = ClusterID([UInt8](repeating: 0xAB, count: 16))
+        named.generation = 0xABAB_ABAB
         #expect(
-            named.text.contains("electd_token1_0069") && named.text.count == token.text.count + 42
+            named.text.contains("electd_token1_0069") && named.text.count == token.text.count + 50
         )
-        #expect(named.text.dropLast(8).hasSuffix(String(repeating: "ab", count: 16)))
+        #expect(named.text.dropLast(8).hasSuffix(String(repeating: "ab", count: 20)))
         #expect(try Token(in: Array("\(named.text)\nabc".utf8)) == named)
         #expect(try Token(in: Array("\(token.text)\n\(named.text.suffix(40))".utf8)) == token)
     }

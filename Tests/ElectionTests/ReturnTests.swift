@@ -104,6 +104,22 @@ import Testing
         #expect(leaders == ["n1", "n3"])
     }
 
+    @Test("an image from before the recovery is no survivor, but a second recovery makes one")
+    func laterClustersOnly() throws {
+        stage.run("founded n1 n2 n3 lease=400ms", "image n1", "crash n2 n3")
+        try recover("n1")
+        stage.run("wipe n2 n3", "start n2 n3", "advance 5s", "crash", "advance 1s")
+        #expect(stage["n2"].record.decided?.state.voters.count == 3)
+        let current = stage["n1"].record
+        stage.run("rollback n1", "start", "advance 3s")
+        #expect(leaders == ["n2"] && stopped.isEmpty)
+        stage.run("crash")
+        stage["n1"].record = current
+        try recover("n1")
+        stage.run("start n2 n3", "advance 2s")
+        #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
+    }
+
     @Test("a start waits only for a voter that is silent, and a second at most")
     func ordinaryStart() {
         stage.run("founded n1 n2 n3 lease=4s", "crash", "advance 10s", "start", "advance 100ms")

@@ -137,7 +137,6 @@ def hosts_return_after_a_recovery():
         assert findings(first)["cluster-split"] and "n2 is in another cluster" in first.electctl("status")[1]
         token = run(first, "token").stdout
         refused(second, "join --yes", old, "from before the recovery")
-        refused(first, "join --yes", old, "run 'electctl leave --force' first")
         refused(second, "join", token, "add --yes")
         run(second, "join --yes", token)
         assert (second.state / "joins").read_bytes().hex() == first.status()["cluster_id"]
@@ -145,6 +144,10 @@ def hosts_return_after_a_recovery():
         set_up(third, "join --yes", token)
         assert run(second, "join", token).stderr.endswith("1 of 3 hosts may fail\n")
         assert "cluster-split" not in findings(first)
+        # A playbook has stored the old token.
+        for host in (first, second, third):
+            said = run(host, "join --yes", old).stderr
+            assert advised(said) == ["leave --force"] and said.endswith("1 of 3 hosts may fail\n"), said
 
 
 CASES = [

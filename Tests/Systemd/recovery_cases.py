@@ -152,7 +152,7 @@ def recovery_by_mistake():
         expect(job_process(h1) == job, "the job of the majority was interrupted")
         h2.reboot()
         eventually("the majority has a leader again", lambda: status(h2).get("leader"), within=30)
-        (step,) = advice(electctl(h3, "join", token_of(h1), code=5))
+        (step,) = advice(electctl(h3, "join", token_of(h1)))[:1]
         electctl(h3, f"{step} --yes")
         expect("h3" not in watch.places["job"], "the job still runs on h3")
         said = electctl(h3, "join --timeout 15s", token_of(h1), code=124)

@@ -67,7 +67,7 @@ struct MessageSample: CustomTestStringConvertible {
             .hello(
                 {
                     var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
-                    hello.outlived = [Sample.db3]
+                    (hello.outlived, hello.generation) = ([Sample.db3], 9)
                     return hello
                 }()
             )

@@ -34,8 +34,10 @@ public enum RootError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ClusterState {
-    /// Whether a recovery began this cluster, which no other step gives so high an epoch.
-    public var isRecovered: Bool { epoch >> 32 > 0 }
+    /// The upper half of the epoch. Each recovery raises it, and nothing else does.
+    public var generation: UInt32 { UInt32(epoch >> 32) }
+
+    var isRecovered: Bool { generation > 0 }
 }
 
 extension Record {

@@ -5,7 +5,7 @@ import Paxos
 /// Decides whether this host gives way to a voter that was recovered without it (R25, recovery).
 ///
 /// An identity gets into another cluster only by `electctl recover`. So a voter of the newest
-/// decree that names another cluster is a *survivor*. It was recovered by mistake if the old
+/// decree that names a later cluster is a *survivor*. It was recovered by mistake if the old
 /// cluster still has a leader:
 ///
 ///     meets a survivor ── hears a leader, or a member that has outlived it ──▶ continues
@@ -58,10 +58,17 @@ struct RecoveryWatch: Hashable, Sendable {
 }
 
 extension Replica {
-    mutating func heardOtherCluster(from node: NodeID, at now: Instant) {
+    mutating func heardOtherCluster(_ body: Message.Body, from node: NodeID, at now: Instant) {
         let isNews = withPeer(node) { $0.namedOtherCluster(at: now) }
         if isNews { tell(.otherCluster(node)) }
-        guard isMember(me), electorate.contains(node) else { return }
+        guard isMember(me), electorate.contains(node), let state = learner.decided?.state else {
+            return
+        }
+        // An old image of a survivor's disk is in an earlier cluster. A founded cluster has no
+        // earlier one, so there a survivor of any release counts.
+        if state.isRecovered {
+            guard case .hello(let hello) = body, hello.generation > state.generation else { return }
+        }
         recovery.met(node, lease: settings.lease, at: now)
         if recovery.abstains { abandonBallots() }
     }

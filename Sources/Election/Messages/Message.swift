@@ -85,6 +85,8 @@ public struct Hello: Hashable, Sendable {
     public var hasUnits: Bool?
     /// The voters that were recovered while the sender's cluster kept a leader (R25, recovery).
     public var outlived: [NodeID] = []
+    /// `ClusterState.generation` of the sender; 0 from releases before 0.3.0.
+    public var generation: UInt32 = 0
 
     public init(
         run: UInt64,

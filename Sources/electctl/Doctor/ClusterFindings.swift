@@ -34,8 +34,8 @@ enum ClusterFinding: Finding, Equatable {
     var step: String {
         switch self {
         case .split:
-            "decide which cluster stays, run 'electctl token' there, and 'electctl join' on each host "
-                + "of the other one"
+            "run 'electctl token' on the recovered host, and 'electctl join' on the others; if the "
+                + "recovery was a mistake, run 'electctl leave --force' and 'electctl join' there"
         case .otherKey:
             "run 'electctl status' there: if that is the cluster of this host, run 'electctl leave' "
                 + "and 'electctl join' here"

@@ -56,7 +56,8 @@ struct JoinCommand: ParsableCommand {
     }
 
     private mutating func join(with token: Token) throws(Failure) {
-        if let name = try giveUpIdentity(for: token) { options.name = options.name ?? name }
+        var token = token
+        if let name = try giveUpIdentity(for: &token) { options.name = options.name ?? name }
         if try plan(token, correcting: true).isOutdated { try startOver(for: token) }
         var host = try plan(token, correcting: false)
         host.wantToMove()
@@ -134,10 +135,28 @@ struct JoinCommand: ParsableCommand {
 
     /// Sets the identity of a former member aside, so that the host joins as a new one. The
     /// configuration stays. Returns the name of that member if the configuration has another.
-    private func giveUpIdentity(for token: Token) throws(Failure) -> String? {
+    ///
+    /// A token from before the recovery of this host's cluster loses its id, and so changes nothing:
+    /// a playbook may have stored it.
+    private func giveUpIdentity(for token: inout Token) throws(Failure) -> String? {
         let files = try SetupFiles(path: options.file.path(), cluster: token.cluster)
         let configuration = files.configuration
         let state = try configuration.hostState(evenIfRemoved: true)
+        if token.clusterID != nil, let cluster = state?.cluster, cluster.name == token.cluster {
+            if let survivor = files.tombstone?.survivor, token.generation <= cluster.generation {
+                throw Failure(
+                    .refused,
+                    "the token is from before the recovery: run 'electctl token' on \(survivor) again"
+                )
+            }
+            if token.generation < cluster.generation {
+                token.clusterID = nil
+                standardError(
+                    "the token is from before the recovery of this cluster; if that was a mistake, "
+                        + "run 'electctl leave --force' first"
+                )
+            }
+        }
         guard files.copyObjection == nil, let reason = try reasonToFollow(token, files, state)
         else {
             return nil
@@ -168,30 +187,14 @@ struct JoinCommand: ParsableCommand {
     private func reasonToFollow(_ token: Token, _ files: SetupFiles, _ state: HostState?)
         throws(Failure) -> String?
     {
-        if let tombstone = files.tombstone {
-            guard let survivor = tombstone.survivor, let id = token.clusterID,
-                id == state?.clusterID
-            else { return tombstone.text }
-            throw Failure(
-                .refused,
-                "the token is from before the recovery: run 'electctl token' on \(survivor) again"
-            )
-        }
+        if let tombstone = files.tombstone { return tombstone.text }
         guard let state, state.member != nil, let cluster = state.cluster,
             let own = state.clusterID,
             cluster.name == token.cluster,
             try files.configuration.clusterKeys()?.contains(where: token.keys.contains) ?? false
         else { return nil }
-        guard let wanted = token.clusterID else {
-            // A token of release 0.2.0 has no id, but a survivor may have shown its own.
-            let apart = files.configuration.status()?.inOtherCluster ?? []
-            let survivor = cluster.voters.first { apart.contains("\($0)") }
-            return survivor.map { "\($0) was recovered without \(state.name)" }
-        }
-        if wanted == own { return nil }
-        let difference =
-            "\(state.name) is in the cluster \(own), and the token is of \(wanted)"
-            + (cluster.isRecovered ? ", perhaps from before the recovery" : "")
+        guard let wanted = token.clusterID, wanted != own else { return nil }
+        let difference = "\(state.name) is in the cluster \(own), and the token is of \(wanted)"
         guard state.isOnlyVoter else { return difference }
         throw Failure(
             .refused,

@@ -151,7 +151,8 @@ extension Token {
             cluster: state?.cluster?.name ?? configuration.clusterName,
             addresses: Array(addresses.prefix(7)),
             keys: keys,
-            clusterID: state?.clusterID
+            clusterID: state?.clusterID,
+            generation: state?.cluster?.generation ?? 0
         )
     }
 }

@@ -73,7 +73,9 @@ struct SetupFiles {
     /// Why a start of electd would not help; nil if it may.
     var reasonNotToStart: String? {
         if let reason = tombstone?.sentence(at: statePath) ?? copyObjection { return reason }
-        guard Configuration.variables.isEmpty, configuration.places[.clusterName] == nil else {
+        guard Configuration.variables.isEmpty, configuration.places[.clusterName] == nil,
+            (try? FileIdentity("\(statePath)/record")) == nil
+        else {
             return nil
         }
         return "this host is in no cluster: run 'electctl create' or 'electctl join'"

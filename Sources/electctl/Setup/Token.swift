@@ -10,7 +10,8 @@ import State
 ///     length of all │ number of keys │ keys │ "name address address …" │ start of the SHA-256
 ///           2                1        32 each                                    4
 ///
-/// If a space ends the addresses, the id of the cluster follows, and a checksum of everything.
+/// If a space ends the addresses, the id (16) and generation (4) of the cluster follow, and a
+/// checksum of everything.
 /// Release 0.2.0 ignores the space, and all that follows the first checksum.
 ///
 /// Only letters and digits count, so a token survives line breaks, quotes and other encodings. The
@@ -22,6 +23,8 @@ struct Token: Equatable {
     var keys: [ClusterKey]
     /// Nil before the cluster is founded, and from release 0.2.0.
     var clusterID: ClusterID?
+    /// Shows whether the token is from before a recovery.
+    var generation: UInt32 = 0
 
     static let prefix = "electd_token1_"
     private static let checksumLength = 4
@@ -37,7 +40,12 @@ struct Token: Equatable {
         let body: [UInt8] = [UInt8(keys.count)] + keys.flatMap(\.bytes) + Array(words.utf8)
         let length = 2 + body.count + Self.checksumLength
         var bytes = Self.sealed([UInt8(length / 256), UInt8(length % 256)] + body)
-        if let clusterID { bytes = Self.sealed(bytes + clusterID.bytes) }
+        if let clusterID {
+            let number = [24, 16, 8, 0].map { (bits: UInt32) in
+                UInt8(truncatingIfNeeded: generation >> bits)
+            }
+            bytes = Self.sealed(bytes + clusterID.bytes + number)
+        }
         return Self.prefix + bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 
@@ -64,15 +72,15 @@ extension Token {
         let keys = stride(from: 3, to: keysEnd, by: ClusterKey.length).compactMap { start in
             ClusterKey(bytes: Array(content[start...].prefix(ClusterKey.length)))
         }
-        var id: ClusterID?
-        if words[1].hasSuffix(" ") {
-            let rest = try Self.take(ClusterID.length + Self.checksumLength, from: &digits)
-            guard Self.sealed(bytes + rest.prefix(ClusterID.length)) == bytes + rest else {
-                throw .damaged
-            }
-            id = ClusterID(rest)
+        self.init(cluster: cluster, addresses: addresses, keys: keys)
+        guard words[1].hasSuffix(" ") else { return }
+        let more = try Self.take(ClusterID.length + 4, from: &digits)
+        let checksum = try Self.take(Self.checksumLength, from: &digits)
+        guard Self.sealed(bytes + more).suffix(checksum.count) == checksum[...] else {
+            throw .damaged
         }
-        self.init(cluster: cluster, addresses: addresses, keys: keys, clusterID: id)
+        clusterID = ClusterID(more)
+        for byte in more.suffix(4) { generation = generation << 8 | UInt32(byte) }
     }
 
     /// The letters and digits after the prefix.
