@@ -30,8 +30,8 @@ public enum HomeMachine {
         guard let stored = try? directory.contents(file, limit: 64), stored != mark else {
             return nil
         }
-        return "\(directory.path) comes from a machine with another \(source), and a copy would "
-            + "expel the original: to make this a new host, run 'electctl leave' and 'electctl "
-            + "join'; if the original is gone, delete \(directory.path)/\(file), and start electd"
+        return "\(directory.path) was made under another \(source), and a copy would expel the "
+            + "original: if this is the same host, or the original is gone, delete "
+            + "\(directory.path)/\(file); on a copy, run 'electctl leave' and 'electctl join'"
     }
 }

@@ -63,6 +63,11 @@ struct RecoverCommand: ParsableCommand {
     private func begin(at path: String, _ names: [String]) throws(Failure) {
         let record: Record
         do { record = try inspect(path) } catch { throw Failure(error) }
+        if let directory = try? Directory.open(path),
+            let objection = HomeMachine.objection(to: directory)
+        {
+            throw Failure(.refused, objection)
+        }
         if !yes {
             try ask(
                 "\(record.riskOfRecovering(keeping: names)) \(record.limitsOfRecovery)",

@@ -117,6 +117,9 @@ def a_copy_does_not_start():
         assert copy.ended() == 78 and (copy.state / "record").read_bytes() == record
         assert advised(copy.journal) == ["leave", "join"] and findings(copy)["state-copied"]
         refused(copy, "join", token, "would expel the original")
+        refused(copy, "recover --keep n2 --yes", "", "would expel the original")
+        (second.state / "machine").write_text("of an earlier id")
+        assert findings(second)["state-copied"]
         assert not advised(run(copy, "leave").stderr)
         set_up(copy, "join", token)
         assert names(first) == ["n1", "n2", "n3"] and second.status()["role"] == "follower"

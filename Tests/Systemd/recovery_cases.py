@@ -198,7 +198,9 @@ def slips_are_corrected():
         spare.write("/etc/electd/electd.conf", "[Node]\nPriority=7\n")
         electctl(spare, "create prdo")
         expect("cannot fail over" in spare.run("electctl", "doctor").stdout, "the doctor has no remark")
-        electctl(spare, *advice(electctl(spare, "create prod", code=5)))
+        (step,) = advice(electctl(spare, "create prod", code=5))
+        expect("add --yes" in electctl(spare, step, code=2), "leave ends a cluster without a question")
+        electctl(spare, f"{step} --yes")
         expect(spare.run("systemctl", "is-system-running").stdout.strip() == "running", "a unit has failed")
         electctl(h1, "key rotate")
         for machine in (h2, h3):

@@ -60,7 +60,8 @@ enum StateFinding: Finding, Equatable {
             "if electd is of an older release, run 'systemctl restart electd'; otherwise run "
                 + "'journalctl -u electd'"
         case .held: "wait until it has started, or run 'journalctl -u electd'"
-        case .removed, .copied: "keep electd stopped, or follow the advice above"
+        case .copied: "follow the advice above: electd does not start until then"
+        case .removed: "keep electd stopped, or follow the advice above"
         case .unreadable:
             "run 'electctl doctor' as root; if the files are lost, see electd(7) for the loss of a disk"
         case .unwritable: "check the disk, its mount, and the owner of the directory"
@@ -109,10 +110,17 @@ struct StateFigures {
 func examine(filesOf setup: Setup) -> Examination {
     let paths = ["\(setup.stateDirectory)/record", "\(setup.runtimeDirectory)/lease"]
     let gone = paths.filter { unsafe access($0, F_OK) != 0 && errno == ENOENT }
+    var findings = gone.map { StateFinding.gone(path: $0) }
+    // The machine id may have changed since the start.
+    if let directory = try? Directory.open(setup.stateDirectory),
+        let objection = HomeMachine.objection(to: directory)
+    {
+        findings.append(.copied(objection))
+    }
     return Examination(
         "files",
         saw: gone.isEmpty ? "the record and the lease page are there" : "removed",
-        gone.map { StateFinding.gone(path: $0) }
+        findings
     )
 }
 

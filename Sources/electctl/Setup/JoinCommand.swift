@@ -72,13 +72,14 @@ struct JoinCommand: ParsableCommand {
         standardError(try host.startAndWait(asking: token.addresses))
     }
 
-    /// Sets the files of a failed attempt aside. As in any repeated command, the name and the role
+    /// Sets the files of a failed attempt aside. As in any repeated command, name, address and role
     /// stay unless an option changes them.
     private mutating func startOver(for token: Token) throws(Failure) {
         let files = try SetupFiles(path: options.file.path())
         let earlier = files.configuration
         if earlier.clusterName == token.cluster {
             if earlier.places[.nodeName] != nil { options.name = options.name ?? earlier.nodeName }
+            if !earlier.addresses.isEmpty { options.address = options.address ?? earlier.addresses }
             if role == nil {
                 (witness, observer) = (earlier.role == .witness, earlier.role == .observer)
             }

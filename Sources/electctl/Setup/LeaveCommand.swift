@@ -31,16 +31,26 @@ struct LeaveCommand: ParsableCommand {
         let isOut = files.tombstone != nil || files.copyObjection != nil
         let state = isOut ? nil : try files.configuration.hostState()
         var isRemoved = state?.isRemoved ?? false
-        var step = ""
-        if let state, state.member != nil, let cluster = state.cluster, cluster.members.count > 1 {
-            isRemoved = try remove(state, at: files.configuration.socket)
-            if !isRemoved, !state.isOnlyVoter {
-                step =
-                    "; \(cluster.name) still counts it: run 'electctl remove \(state.name)' on a member"
+        // The survivor of a recovery may have kept this host.
+        var isCounted = files.tombstone?.survivor != nil && files.copyObjection == nil
+        let name = try? files.configuration.hostState(evenIfRemoved: true)?.name
+        let service = Service(reading: file)
+        if let state, state.member != nil, let cluster = state.cluster {
+            if cluster.members.count > 1 {
+                isRemoved = try remove(state, at: files.configuration.socket)
+                isCounted = !isRemoved && !state.isOnlyVoter
+            } else if service != nil, files.isInUse, !yes {
+                try ask(
+                    "\(state.name) is the only member, so its cluster and its job end.",
+                    "leave"
+                )
             }
         }
+        var step = ""
+        if isCounted, let name {
+            step = "; if the others still list it, run 'electctl remove \(name)' on a member"
+        }
         if isRemoved { try waitForExit(files) }
-        let service = Service(reading: file)
         try files.stop(service)
         try service?.systemctl("disable")
         // A removed host exits with a status that systemd lists as a failure.

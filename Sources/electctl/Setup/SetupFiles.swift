@@ -128,6 +128,7 @@ struct SetupFiles {
         if rest == lines { return false }
         try Self.write(lines, to: "\(path).\(ending)", mode: 0o644)
         try Self.write(rest, to: path, mode: 0o644)
+        standardError("took out: " + lines.filter { !rest.contains($0) }.joined(separator: ", "))
         return true
     }
 
