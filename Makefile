@@ -90,6 +90,7 @@ test-host: build release-electbench ## tests that need root or systemd; skips wh
 
 test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
 	SERVICES=1 Tests/Systemd/run.sh
+	CRASHES=1 Tests/Systemd/run.sh
 	RECIPES=1 Tests/Systemd/run.sh
 
 long-run: build ## random faults on three machines with systemd: the job must never run twice; MINUTES=10 SEED=

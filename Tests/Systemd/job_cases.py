@@ -200,6 +200,7 @@ def slow_helpers():
 def hold_limit(limit):
     """Changes HoldLimit= on all hosts until the block ends."""
     path = "/etc/electd/electd.conf"
+    fleet.ready()
     good = {m.name: (m.root / path[1:]).read_text() for m in fleet.machines}
 
     def write(more):
@@ -208,7 +209,6 @@ def hold_limit(limit):
             machine.run("systemctl", "reload", "electd.service")
             machine.run("systemctl", "restart", "electd-switch.service")
 
-    fleet.ready()
     write(f"\n[Node]\nHoldLimit={limit}\n")
     try:
         yield

@@ -8,6 +8,7 @@
 #
 #   ALL=1                      on trixie (systemd 257) as well as on bookworm (252)
 #   SERVICES=1                 the cases of services.py instead, with Debian's own services
+#   CRASHES=1                  the cases of crashes.py instead, in which such services crash
 #   KEEPALIVED=1               also the case beside_keepalived, which compares electd-address@ with keepalived
 #   RECIPES=1                  the recipes of electd-recipes(7) instead; see recipes.py
 #   ELECTD_LAB_CACHE=DIR       the directory for the root file systems (default /var/cache/electd-lab)
@@ -19,6 +20,7 @@ if [ "$(id -u)" -eq 0 ]; then
 fi
 cases=systemd_tests
 [ -z "${SERVICES:-}" ] || cases=services
+[ -z "${CRASHES:-}" ] || cases=crashes
 [ -z "${RECIPES:-}" ] || cases=recipes
 status=0
 for suite in bookworm ${ALL:+trixie}; do

@@ -145,7 +145,7 @@ def named_services():
     everywhere(f"systemctl enable --now {own}")
     packaged = "postgresql.service nginx.service cron.service uuidd.socket"
     add(packaged)
-    # PostgreSQL has started without its mount. The companion would also undo the first stop of such an old process.
+    # PostgreSQL has started without its mount.
     everywhere(f"systemctl restart {packaged}")
     probes = {name: effects.process(name) for name in ("postgres", "nginx", "cron", "cron-job", "timed-job")}
     probes |= {

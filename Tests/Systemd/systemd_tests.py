@@ -23,6 +23,7 @@ import leader_cases
 import package_cases
 import ready_cases
 import recovery_cases
+import restart_cases
 import service_cases
 import setup_cases
 import state_cases
@@ -49,6 +50,7 @@ CASES = [
     *job_cases.CASES,
     *control_cases.CASES,
     *unit_cases.CASES,
+    *restart_cases.CASES,
     *harm_cases.CASES,
     *comparison.CASES,
     *package_cases.CASES,

@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Debian's own services crash on the leader. Each runs again there, or else on another host."""
+
+import pathlib
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
+
+import cases
+import effects
+from example_cases import example
+from fleet import expect, fleet, page
+from services import add, is_on, write
+from unit_cases import everywhere, soon
+
+PACKAGES = ("postgresql", "nginx-light", "isc-dhcp-server", "exim4-base", "exim4-daemon-light")
+PROBES = {name: effects.process(name) for name in ("nginx", "dhcpd", "exim4")} | {"postgres": effects.postgresql_write}
+
+
+def set_up(move_after):
+    fleet.ready()
+    write(
+        {
+            "/etc/default/isc-dhcp-server": "INTERFACESv4=eth0\n",
+            "/etc/dhcp/dhcpd.conf": "subnet 10.88.0.0 netmask 255.255.255.0 { range 10.88.0.200 10.88.0.210; }\n",
+            "/etc/electd/electd.conf.d/move.conf": f"[Switch]\nMoveAfter={move_after}\n",
+            "electd-leader.target.d/scripts.conf": example("electd-switch.8", "[Unit]\nWants=isc-dhcp-server"),
+        }
+    )
+    everywhere("""
+        runuser -u postgres -- psql -c 'CREATE ROLE root SUPERUSER LOGIN' -c 'CREATE TABLE writes (n int)' || :
+        systemctl restart electd-switch
+    """)
+    add("postgresql.service nginx.service")
+    return fleet.agreed()
+
+
+def is_gone(watch, name):
+    soon(f"{name} has ended", lambda: not watch.places[name])
+
+
+def crashed_services_restart():
+    """PostgreSQL, nginx, dhcpd and exim4 return after SIGKILL, and exim4 after an upgrade; a stop by hand lasts"""
+    leader = set_up("0")
+    with effects.Effects(fleet.machines, PROBES) as watch:
+        is_on(leader, watch)
+        watch.overlaps.clear()
+        for name in PROBES:
+            watch.gaps = {}
+            leader.run("pkill", "-KILL", "-x", name, check=True)
+            is_gone(watch, name)
+            is_on(leader, watch)
+            print(f"  {name} was away for {watch.gaps[name]:.1f} s")
+        leader.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive dpkg -i /root/packages/exim4*", check=True)
+        is_on(leader, watch)
+        leader.run("systemctl", "stop", "nginx", "isc-dhcp-server", "exim4", check=True)
+        leader.run("su", "postgres", "-c", "pg_ctlcluster $(pg_lsclusters -h | cut -d' ' -f1,2) stop", check=True)
+        time.sleep(5)
+        expect(not any(watch.places.values()), lambda: f"started again: {watch.places}{leader.journal('-n', '30')}")
+        leader.run("systemctl", "restart", "electd-leader.target", check=True)
+        is_on(leader, watch)
+        expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
+
+
+def broken_services_move():
+    """PostgreSQL, dhcpd and nginx each move the job if they cannot start again"""
+    files = {
+        "postgres": "/etc/postgresql/*/main/postgresql.conf",
+        "dhcpd": "/etc/dhcp/dhcpd.conf",
+        "nginx": "/etc/nginx/nginx.conf",
+    }
+    leader = set_up("8s")
+    with effects.Effects(fleet.machines, PROBES) as watch:
+        for name, file in files.items():
+            is_on(leader, watch)
+            epoch, began = page(leader).epoch, time.monotonic()
+            leader.run("sh", "-ec", f"echo broken = broken >>$(echo {file}); pkill -KILL -x {name}", check=True)
+            soon("another host leads", lambda host=leader, last=epoch: page(host).epoch > last, within=60)
+            leader.run("sh", "-ec", f"sed -i /^broken/d {file}; systemctl restart electd-switch", check=True)
+            leader = fleet.agreed(above=epoch)
+            is_on(leader, watch)
+            print(f"  {name}: all ran on the next host after {time.monotonic() - began:.1f} s")
+        expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
+
+
+if __name__ == "__main__":
+    fleet.packages = PACKAGES
+    with fleet:
+        fleet.client.cut()
+        sys.exit(cases.run([crashed_services_restart, broken_services_move]))

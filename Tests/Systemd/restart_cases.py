@@ -1,0 +1,212 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A dead job is restarted and then moved, a stopped one is not, and a hand-over needs no lucky companion."""
+
+import itertools
+import time
+
+import ticks
+from fleet import expect, fleet, page
+from job_cases import WANTED, hold_limit, job, permitted, runs_on
+from lease_page import boottime
+from ready_cases import afresh
+from unit_cases import (
+    INSTALL,
+    ONESHOT,
+    TICKS,
+    doctor_says,
+    everywhere,
+    installed,
+    is_ticking,
+    prints,
+    soon,
+    transferred,
+)
+
+REPORT = "cat /run/electd-switch/report"
+
+
+def instances(**services):
+    """A member that only stands for its instances, as postgresql.service does. These have no Restart= of electd."""
+    files = {
+        "db.service": f"[Unit]\nWants={' '.join(f'db@{name}.service' for name in services)}\n"
+        f"{ONESHOT}ExecStart=/bin/true\n{INSTALL}",
+        "db@.service": ticks.unit("%i", more="PartOf=db.service"),
+    }
+    return files | {f"db@{name}.service.d/own.conf": f"[Service]\n{lines}\n" for name, lines in services.items()}
+
+
+def script(start, stop=":"):
+    """systemd offers a reload if the usage names it."""
+    return f"#!/bin/sh\nusage='{{start|stop|reload}}'\ncase $1 in\nstart) {start}\n;;\nstop) {stop}\n;;\nesac\n"
+
+
+def crash(machine, *units):
+    machine.run("systemctl", "kill", "-s", "KILL", *units, check=True)
+
+
+def is_silent(machine, *names, seconds=3):
+    since = boottime()
+    time.sleep(seconds)
+    ticked = {run.name for run in ticks.runs([machine], since)} & set(names)
+    expect(not ticked, lambda: f"{ticked} ran: {machine.journal('-n', '30')}")
+
+
+def instances_restart():
+    """an instance that crashes is started again, unless its Restart= or RestartPreventExitStatus= forbids that"""
+    files = instances(plain="", never="Restart=no", prevented="RestartPreventExitStatus=SIGKILL")
+    with installed(files) as leader:
+        is_ticking(leader, "plain", "never", "prevented")
+        crash(leader, "db@plain", "db@never", "db@prevented")
+        prints(leader, REPORT, "missing db@never.service failed signal")
+        is_ticking(leader, "plain")
+        is_silent(leader, "never", "prevented")
+        prints(leader, REPORT, "failing db@")
+
+
+def stop_stays():
+    """`systemctl stop` moves and restarts nothing, even if the unit fails in it and is older than its gate"""
+    with installed(instances(clean="", rough="ExecStop=/bin/false"), switch="MoveAfter=1s") as leader:
+        is_ticking(leader, "clean", "rough")
+        epoch = page(leader).epoch
+        leader.run("rm", "/run/electd-switch/permitted", check=True)
+        soon("the gate is open again", lambda: permitted(leader))
+        prints(leader, "echo $(grep -c $(cut -d' ' -f2 /run/electd-switch/permitted) /run/electd-switch/notes)", "5")
+        leader.run("systemctl", "stop", "db@clean", "db@rough", check=True)
+        for name in ("clean", "rough"):
+            prints(leader, REPORT, f"missing db@{name}.service inactive stopped")
+        leader.run("systemctl", "restart", "electd-switch", check=True)
+        is_silent(leader, "clean", "rough")
+        expect(page(leader).epoch == epoch, "the job has moved")
+        doctor_says(leader, "db@rough.service")
+
+
+def scripts_restart():
+    """a SysV script is restarted when its daemon dies and then moved, but one without a daemon is left alone"""
+    scripts = {
+        "daemon": script(f"[ -e /run/broken ] || {TICKS} daemon &", "pkill -f '[t]icks daemon'; :"),
+        "rules": script("echo start >>/run/rules"),
+    }
+    files = {
+        "electd-leader.target.d/scripts.conf": "[Unit]\nWants=daemon.service rules.service\n",
+        "other.service": ticks.unit("other", WANTED),
+    }
+    fleet.ready()
+    for machine, name in itertools.product(fleet.machines, scripts):
+        machine.write(f"/etc/init.d/{name}", scripts[name], mode=0o755)
+    with installed(files, switch="MoveAfter=5s") as leader:
+        is_ticking(leader, "daemon")
+        leader.run("sh", "-ec", "systemctl reload rules; sleep 1; systemctl daemon-reload", check=True)
+        crash(leader, "daemon")
+        is_ticking(leader, "daemon")
+        epoch = page(leader).epoch
+        leader.run("touch", "/run/broken", check=True)
+        crash(leader, "daemon")
+        prints(leader, REPORT, "missing daemon.service active no-process")
+        is_ticking(fleet.agreed(above=epoch), "daemon")
+        expect(leader.run("cat", "/run/rules").stdout == "start\n", "the script without a daemon was restarted")
+        everywhere("systemctl stop daemon rules; rm -f /run/broken /run/rules /etc/init.d/daemon /etc/init.d/rules")
+    afresh()
+
+
+def bound_units_return():
+    """after a crash, the units start again that BindsTo= has stopped, also if the target has that line"""
+    files = {
+        "base.service": ticks.unit("base", WANTED),
+        "bound.service": ticks.unit("bound", WANTED, more="BindsTo=base.service\nAfter=base.service"),
+    }
+    target = {"electd-leader.target.d/bound.conf": "[Unit]\nBindsTo=base.service\n"}
+    for more in ({}, target):
+        with installed(files | more) as leader:
+            is_ticking(leader, "base", "bound")
+            crash(leader, "base")
+            time.sleep(0.5)
+            is_ticking(leader, "base", "bound")
+            leader.run("systemctl", "stop", "base", check=True)
+            is_silent(leader, "base", "bound")
+            leader.run("systemctl", "start", "base", check=True)
+            is_ticking(leader, "base", "bound")
+    leader.run("systemctl", "start", "electd-leader.target", check=True)
+
+
+def failing_everywhere():
+    """a job that fails on every host visits each, and then rests for longer after each round"""
+    with installed({"broken.service": f"[Service]\nExecStart=/bin/false\n{INSTALL}"}, switch="MoveAfter=1s") as leader:
+        epoch, times = page(leader).epoch, []
+        while len(times) < 8:
+            soon("the job moves", lambda last=epoch: page(leader).epoch > last, within=90)
+            epoch = page(leader).epoch
+            times.append(time.monotonic())
+        stays = [later - earlier for earlier, later in itertools.pairwise(times)]
+        expect(times[7] - times[4] > times[4] - times[1] + 5, f"it has stayed for {stays} s")
+    afresh()
+
+
+def failed_stop_is_repeated():
+    """an unready leader whose stop command fails hands over within seconds"""
+    files = {
+        "route.service": f"{ONESHOT}ExecStart=/bin/mkdir /run/route\nExecStop=/bin/rmdir /run/route\n{INSTALL}",
+        "work.service": ticks.unit("work", WANTED, service="ExecStartPre=/bin/test ! -e /run/broken\n"),
+    }
+    with installed(files, switch="MoveAfter=1s") as leader:
+        prints(leader, "cat /run/electd-switch/undo/*", "finished")
+        epoch = page(leader).epoch
+        leader.run("sh", "-ec", "rmdir /run/route; touch /run/broken", check=True)
+        crash(leader, "work")
+        is_ticking(fleet.agreed(above=epoch), "work")
+        expect("the stop command of route.service failed" in leader.journal("-u", "electd"), "no stop has failed")
+        leader.run("rm", "/run/broken")
+    afresh()
+
+
+def default_limits():
+    """with all defaults, systemd kills a unit that ignores SIGTERM before the transfer is called off"""
+    with job(stop=999) as leader:
+        asked = leader.start("electctl", "transfer")
+        expect(asked.wait() == 0, "the transfer was refused")
+        runs_on(fleet.agreed())
+
+
+def transfer_after_a_restart():
+    """a transfer reaches a companion that starts after it began; with HoldLimit=0 that one kills the job"""
+    for limit, stop in (("20s", 0), ("0", 99)):
+        with hold_limit(limit), job(stop=stop) as leader:
+            # Until the watchdog restarts it.
+            leader.run("systemctl", "kill", "-s", "STOP", "electd-switch", check=True)
+            heir = fleet.others(leader)[0]
+            asked = leader.start("electctl", "transfer", "--to", heir.name)
+            prints(leader, "ls /run/electd", "handover")
+            crash(leader, "electd-switch")
+            expect(asked.wait() == 0, lambda host=leader: host.journal("-n", "30"))
+            runs_on(heir)
+
+
+def stop_without_a_companion():
+    """if the companion dies as electd stops, promotion and demotion finish before another host promotes"""
+    files = {
+        "promote.service": f"{ONESHOT}ExecStart=/bin/sh -c 'systemd-run -u primary {TICKS} primary; sleep 3'\n"
+        f"ExecStop=/bin/sh -c 'sleep 1; systemctl stop primary'\n{INSTALL}",
+        "electd-switch.service.d/slow.conf": "[Service]\nRestartSec=2s\n",
+    }
+    with installed(files) as leader:
+        for state in ("active", "activating"):
+            leader = transferred(fleet.ready())
+            prints(leader, "systemctl show -p ActiveState promote", f"={state}\n")
+            epoch = page(leader).epoch
+            leader.run("sh", "-ec", "systemctl kill -s KILL electd-switch; systemctl stop electd", check=True)
+            # This succeeds only if the demotion has not stopped it.
+            was_left = leader.run("systemctl", "stop", "primary").returncode == 0
+            expect(not was_left, lambda host=leader: host.journal("-n", "30"))
+            is_ticking(fleet.agreed(fleet.others(leader), above=epoch), "primary")
+
+
+CASES = [
+    instances_restart,
+    stop_stays,
+    scripts_restart,
+    bound_units_return,
+    failing_everywhere,
+    failed_stop_is_repeated,
+    default_limits,
+    transfer_after_a_restart,
+    stop_without_a_companion,
+]
