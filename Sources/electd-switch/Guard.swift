@@ -74,17 +74,19 @@ struct Guard: ~Copyable {
                 for (_, address) in floatingAddresses(of: units) { try? address.remove() }
             case .fence: files.fence()
             case .stop(let units): if stop(units) != nil { rules.noteStop() }
-            case .stopForCompanion: stopForCompanion()
+            case .stopForCompanion(let spares): stopForCompanion(sparesPromotion: spares)
             case .retract: try files.removeVerdict()
             }
         }
     }
 
-    private func stopForCompanion() {
+    private func stopForCompanion(sparesPromotion: Bool) {
         let state = files.state
+        let spared = sparesPromotion ? state.promoted : []
+        let states = stop(state.listed ?? [], unlessStarting: spared)
+        if spared.contains(where: { states?[$0]?.isStarting == true }) { return }
         let hasFence = files.read(.fence)?.isEmpty == false
         let escapes = !UnitReport(text: files.read(.report) ?? "").all(.escapes).isEmpty
-        let states = stop(state.listed ?? [])
         switch GuardRules.verdict(state, hasFence: hasFence, escapes: escapes, states: states) {
         case .ended: try? files.write(.ended, "")
         case .killable: try? files.write(.killable, "")
@@ -101,16 +103,27 @@ struct Guard: ~Copyable {
         say(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
     }
 
-    /// Returns the states of the units; nil unless systemd has received the requests.
-    private func stop(_ units: [String]) -> [String: UnitState]? {
+    /// Returns the states of the units; nil unless systemd has replied.
+    private func stop(_ units: [String], unlessStarting spared: [String] = []) -> [String:
+        UnitState]?
+    {
         guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return nil }
+        if !spared.isEmpty {
+            // Two calls share the time of one.
+            bus.setLimit(.milliseconds(50))
+            guard let found = states(of: spared, bus) else { return nil }
+            if found.values.contains(where: \.isStarting) { return found }
+        }
         let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital, .link).isEmpty
         // This process may be late, and the gate open again.
         guard !files.has(.permitted) else { return nil }
         for unit in units { try? bus.stop(unit, alone: reachesVital) }
         // Requests that the service manager has not read are lost with the connection.
-        let patterns =
-            [Side.leader.target] + units.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
+        return states(of: [Side.leader.target] + units, bus)
+    }
+
+    private func states(of units: [String], _ bus: borrowing UnitBus) -> [String: UnitState]? {
+        let patterns = units.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
         return (try? bus.units(matching: patterns))?.reduce(into: [:]) {
             $0[$1.name] = UnitState(active: $1.active, sub: $1.sub, job: $1.job)
         }

@@ -18,7 +18,8 @@ package struct GuardRules {
         /// run a demotion, close a socket, or cancel a restart that has passed the gate.
         case stop([String])
         /// Asks systemd to stop the listed units, and writes the `verdict` for electd.
-        case stopForCompanion
+        /// With `sparesPromotion`, it does nothing while a unit with a marker `isStarting`.
+        case stopForCompanion(sparesPromotion: Bool)
         /// Removes the files `ended` and `killable`.
         case retract
     }
@@ -42,6 +43,7 @@ package struct GuardRules {
     private var hasStopped = false
     /// When to ask systemd again for the companion; nil if no verdict can exist.
     private var askAt: Instant? = .zero
+    private var unattendedSince: Instant?
     /// The latest time for the next step.
     package private(set) var deadline = Instant.zero
 
@@ -65,13 +67,17 @@ package struct GuardRules {
                 deadline = min(deadline, now + (hasUnits ? Self.interval : Self.idleInterval))
             }
         }
+        unattendedSince = isUnattended ? unattendedSince ?? now : nil
         let retraction: [Action] = !isUnattended && askAt.take() != nil ? [.retract] : []
         guard hasUnits, lease == nil else {
             (killAt, killAgainAt, hasStopped) = (lease?.killAt, .zero, false)
             guard hasUnits, isUnattended, askAt ?? now <= now, now + Self.busLimit < killAt ?? .zero
             else { return retraction }
             askAt = now + Self.busLimit
-            return [.close, .stopForCompanion]
+            let mayWait = now < (unattendedSince ?? now) + Supervisor.promotionTime
+            return [
+                .close, .stopForCompanion(sparesPromotion: mayWait && now < lease?.stopAt ?? .zero),
+            ]
         }
         guard killAgainAt <= now else { return retraction }
         killAgainAt = now + Supervisor.retryTime

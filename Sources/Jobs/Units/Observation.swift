@@ -47,6 +47,8 @@ package struct UnitState: Equatable {
 
     package var isDown: Bool { active == "inactive" || active == "failed" }
     package var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
+    /// A stop would interrupt its start, and run no stop command.
+    package var isStarting: Bool { active == "activating" && !awaitsRestart }
     /// systemd 257 waits forever in this state if a dependency of the restart has failed.
     var hasLostRestart: Bool { sub == "auto-restart-queued" && job.isEmpty }
     /// Its stop waits until the units that are ordered after it have ended.

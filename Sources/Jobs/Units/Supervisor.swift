@@ -407,7 +407,7 @@ extension Observation {
     fileprivate var mayBePromoting: Bool {
         self.set.leader.units.contains { unit in
             self.set[unit].isPromotion
-                && (!isCurrent || (self[unit].active == "activating" && !self[unit].awaitsRestart))
+                && (!isCurrent || self[unit].isStarting)
         }
     }
 }

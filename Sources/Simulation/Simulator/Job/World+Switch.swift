@@ -187,7 +187,11 @@ extension World {
             guard machine.files.grants[.leader] != nil, jobDice.one(in: 2) else { return }
             for unit in units { request("stop", of: unit, on: host) }
             while !machine.guardRest.isEmpty { perform(machine.guardRest.removeFirst(), on: host) }
-        case .stopForCompanion: stopForCompanion(host)
+        case .stopForCompanion(let sparesPromotion):
+            if sparesPromotion, systemdAnswers(host), machine[JobSetup.promotion].isStarting {
+                return
+            }
+            stopForCompanion(host)
         case .retract: machine.verdicts = []
         }
     }
