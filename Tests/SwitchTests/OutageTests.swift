@@ -148,17 +148,56 @@ struct OutageTests {
         #expect(host.starts(within: 0) == [.start(job)])
     }
 
-    @Test("a unit that stopped with its dependency starts with it, but not one that stopped alone")
-    func dependency() {
-        for left: UInt64 in [15, 20] {
-            var host = Leader { $0[job]?.dependsOn = ["db.service"] }
-            host.end("db.service", at: left)
-            host.end(as: "inactive", result: "success")
+    @Test("a unit that a crash has stopped through BindsTo= returns, even after a slow stop")
+    func bound() {
+        for isCrash in [true, false] {
+            var host = Leader { facts in
+                facts[job]?.dependsOn = ["middle.service"]
+                facts["middle.service"] = UnitFacts(dependsOn: ["db.service"])
+                facts["middle.service"]?.boundTo = ["db.service"]
+            }
+            host.end("db.service", at: 15)
+            host.seen.units["db.service"]?.wasStopped = !isCrash
+            host.seen.units[job]?.job = "stop"
             #expect(host.starts() == [])
-            #expect(host.detail == (left == 20 ? "inactive dependency" : "inactive stopped"))
+            host.end(as: "inactive", result: "success")
+            #expect(host.detail == (isCrash ? "inactive dependency" : "inactive stopped"))
             host.seen.units["db.service"] = UnitState(active: "active", job: "")
-            #expect(host.starts(within: 0) == (left == 20 ? [.start(job)] : []))
+            #expect(host.starts(within: 0) == (isCrash ? [.start(job)] : []))
         }
+    }
+
+    @Test("reset-failed does not turn a crash into a stop")
+    func reset() {
+        var host = Leader()
+        host.end()
+        #expect(host.starts(within: 0) == [])
+        host.end(as: "inactive", result: "success")
+        #expect(host.starts(within: 0) == [.start(job)])
+    }
+
+    @Test("a failed assertion is a failure, and so is a condition that skips a restart")
+    func refused() {
+        for (refusal, hasRun, detail) in [
+            (UnitState.Refusal.assertion, false, "assertion"), (.condition, true, "condition"),
+            (.condition, false, "stopped"),
+        ] {
+            var host = Leader()
+            if hasRun { _ = host.starts() }
+            host.end(as: "inactive", result: "success")
+            host.seen.units[job]?.refusal = refusal
+            #expect(host.detail == "inactive \(detail)")
+        }
+    }
+
+    @Test("with Restart=no, the processes of a script may end")
+    func scriptWithoutRestart() {
+        var host = Leader {
+            $0[job]?.isForking = true; $0[job]?.restart = "no"
+        }
+        host.seen.units[job]?.sub = "exited"
+        host.seen.units[job]?.hadProcesses = true
+        #expect(host.seen.failure == nil)
     }
 
     @Test("with BindsTo= in the target all starts again after a crash, but not after a stop")
@@ -175,7 +214,7 @@ struct OutageTests {
             for unit in [job, Leader.target] { host.seen.units[unit]?.wasStopped = true }
             #expect(host.starts() == (isCrash ? [.start(job)] : []))
             host.seen.units[job] = UnitState(active: "active", job: "")
-            #expect(host.starts(within: 0) == [.start(Leader.target)])
+            #expect(host.starts(within: 0) == (isCrash ? [.start(Leader.target)] : []))
         }
     }
 }

@@ -55,6 +55,9 @@ import Testing
         for time in 1...2 { #expect(failures.step(seen, at: .zero + .seconds(time)) == nil) }
         let moves = moveAfter == 0 ? "0" : "4000000000"
         #expect(failures.lines == [.init(.failing, "job.service", "1000000000 \(moves)")])
+        seen.units["job.service"]?.wasStopped = true
+        _ = failures.step(seen, at: .zero + .seconds(3))
+        #expect(failures.lines == [])
     }
 
     @Test("restarts count even if the unit is always seen running, unless they are rare")

@@ -109,23 +109,36 @@ def scripts_restart():
 
 
 def bound_units_return():
-    """after a crash, the units start again that BindsTo= has stopped, also if the target has that line"""
+    """the units that BindsTo= has stopped return after a crash, also if the target has that line, but not after a stop"""
     files = {
-        "base.service": ticks.unit("base", WANTED),
-        "bound.service": ticks.unit("bound", WANTED, more="BindsTo=base.service\nAfter=base.service"),
+        **instances(base=""),
+        "middle.service": ticks.unit("middle", WANTED, more="BindsTo=db@base.service\nAfter=db@base.service"),
+        "top.service": ticks.unit("top", WANTED, more="Requires=middle.service\nAfter=middle.service", stop=3),
     }
-    target = {"electd-leader.target.d/bound.conf": "[Unit]\nBindsTo=base.service\n"}
+    target = {"electd-leader.target.d/bound.conf": "[Unit]\nBindsTo=db@base.service\n"}
     for more in ({}, target):
         with installed(files | more) as leader:
-            is_ticking(leader, "base", "bound")
-            crash(leader, "base")
-            time.sleep(0.5)
-            is_ticking(leader, "base", "bound")
-            leader.run("systemctl", "stop", "base", check=True)
-            is_silent(leader, "base", "bound")
-            leader.run("systemctl", "start", "base", check=True)
-            is_ticking(leader, "base", "bound")
-    leader.run("systemctl", "start", "electd-leader.target", check=True)
+            is_ticking(leader, "base", "middle", "top")
+            crash(leader, "db@base")
+            time.sleep(4)
+            is_ticking(leader, "base", "middle", "top")
+            leader.run("sh", "-ec", "systemctl stop top db@base; sleep 1; systemctl start db@base", check=True)
+            is_silent(leader, "middle", "top")
+        leader.run("systemctl", "start", "electd-leader.target", check=True)
+
+
+def refused_starts_fail():
+    """a start that an assertion refuses is a failure, and so is a restart that a condition skips"""
+    files = instances(asserted="[Unit]\nAssertPathExists=/absent", skipped="[Unit]\nConditionPathExists=!/run/broken")
+    with installed(files) as leader:
+        is_ticking(leader, "skipped")
+        prints(leader, REPORT, "running db@skipped.service")
+        prints(leader, REPORT, "missing db@asserted.service inactive assertion")
+        leader.run("touch", "/run/broken", check=True)
+        crash(leader, "db@skipped")
+        prints(leader, REPORT, "missing db@skipped.service failed condition")
+        leader.run("rm", "/run/broken", check=True)
+        is_ticking(leader, "skipped")
 
 
 def failing_everywhere():
@@ -204,6 +217,7 @@ CASES = [
     stop_stays,
     scripts_restart,
     bound_units_return,
+    refused_starts_fail,
     failing_everywhere,
     failed_stop_is_repeated,
     default_limits,

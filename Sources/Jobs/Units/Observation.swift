@@ -5,6 +5,8 @@ package import ElectTypes
 /// The state of a unit: what systemd says, and what the kernel says.
 @dynamicMemberLookup
 package struct UnitState: Equatable {
+    package enum Refusal: String { case condition, assertion }
+
     package struct Details: Equatable {
         /// When systemd last tried to start it, and when it last ceased to be active. Both are on
         /// the clock of `Grant.since`.
@@ -14,6 +16,8 @@ package struct UnitState: Equatable {
         package var restarts: UInt64 = 0
         /// Whether only its stop command has failed, as after `pg_ctl stop`: nothing was left to stop.
         package var hasExitedCleanly = false
+        /// What has prevented its last start.
+        package var refusal: Refusal?
         /// Whether `RestartPreventExitStatus=` names its last exit.
         package var isRestartPrevented = false
         /// Whether a service in the state `exited` was `running` before.

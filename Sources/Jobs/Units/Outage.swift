@@ -6,22 +6,20 @@
 //      a failure                             its Restart=, or the companion  yes
 //      a forking service lost its processes  the companion                   yes
 //      a clean exit                          its Restart=                    if it is restarted
-//      a stop job, with a dependency         the companion, after that unit  if that unit fails
+//      BindsTo= on a unit that ended itself  the companion, after that unit  if that unit fails
 //      any other stop job                    an administrator                no
 
 import ElectTypes
 
 /// What systemd does not remember about a unit. It is in a file, so that it outlasts the companion.
 package struct UnitNote: Equatable {
-    package struct Stop: Equatable {
-        /// The start that it has ended, as `UnitState.triedAt`.
+    package struct End: Equatable {
+        /// The start that has ended, as `UnitState.triedAt`.
         package var start: UInt64
-        /// The unit that has taken this one down.
-        package var dependency: String?
+        /// False for a failure, which `systemctl reset-failed` would hide.
+        package var isStop: Bool
 
-        package init(start: UInt64, dependency: String?) {
-            (self.start, self.dependency) = (start, dependency)
-        }
+        package init(start: UInt64, isStop: Bool) { (self.start, self.isStop) = (start, isStop) }
     }
 
     /// `Grant.since`. A note counts only until the gate closes.
@@ -30,7 +28,9 @@ package struct UnitNote: Equatable {
     package var hasRun = false
     /// Whether this forking service was seen with processes. Some scripts never leave one.
     package var isDaemon = false
-    package var stop: Stop?
+    package var end: End?
+    /// The unit whose own end has stopped this one.
+    package var cause: String?
 
     package init(grant: UInt64) { self.grant = grant }
 }
@@ -38,14 +38,14 @@ package struct UnitNote: Equatable {
 enum Outage: Equatable {
     /// It was enabled later, was skipped before the gate opened, or waits for a failed unit.
     case notStarted
-    case stopped(dependency: String?)
+    case stopped(cause: String?)
     case failed
     /// systemd calls it active, because it has `RemainAfterExit=yes`, as SysV scripts do.
     case noProcess
 }
 
 extension Observation {
-    /// How much earlier than a unit its dependency may have ended, in microseconds.
+    /// How much earlier than a unit the cause of its stop may have ended, in microseconds.
     private static let propagation: UInt64 = 1_000_000
 
     /// The notes that fit the present states.
@@ -68,11 +68,13 @@ extension Observation {
         else { return nil }
         let note = note(on: unit, side, grant)
         if set[unit].isForking, state.sub == "exited", !state.hasProcesses {
+            // `Restart=no` is the only way to say that its processes are meant to end.
+            if set[unit].restart == "no" { return nil }
             return note.isDaemon || state.hadProcesses ? .noProcess : nil
         }
         guard state.isDown else { return nil }
         if state.triedAt < grant.since, !note.hasRun { return .notStarted }
-        return note.stop.map { .stopped(dependency: $0.dependency) } ?? .failed
+        return note.end?.isStop == true ? .stopped(cause: note.cause) : .failed
     }
 
     /// How long the companion waits before it starts the unit; nil if it does not.
@@ -83,14 +85,17 @@ extension Observation {
         let pause = max(facts.restartPause, Supervisor.retryTime)
         switch outage {
         case .notStarted: return .zero
-        case .stopped(let dependency):
-            let isBack = dependency.map { self[$0].active == "active" && self[$0].job.isEmpty }
+        case .stopped(let cause):
+            let isBack = cause.map { self[$0].active == "active" && self[$0].job.isEmpty }
             return isBack == true ? .zero : nil
-        case .noProcess: return facts.restart == "no" ? nil : pause
+        case .noProcess: return pause
         case .failed:
-            // Inactive means that systemd began a restart, and gave it up for a dependency.
             let isOurs = facts.restart == nil && !state.isRestartPrevented
-            return isOurs || state.active == "inactive" ? pause : nil
+            // systemd gives up a restart if a dependency fails, or if a stop job replaces it.
+            let isGivenUp =
+                state.active == "inactive"
+                && (state.result != "success" || facts.restart == "always")
+            return isOurs || isGivenUp || state.refusal != nil ? pause : nil
         }
     }
 
@@ -98,39 +103,60 @@ extension Observation {
         let state = self[unit]
         var note = UnitNote(grant: grant.since)
         if let old = files.notes[unit], old.grant == grant.since { note = old }
+        // The stop may wait for other units until its cause runs again.
+        if state.job == "stop" { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
         guard state.job.isEmpty else { return note }
         if state.active == "active" { note.hasRun = true }
         if state.sub == "running", set[unit].isForking { note.isDaemon = true }
-        if !state.isDown || note.stop?.start != state.triedAt { note.stop = nil }
-        if state.isDown, note.stop == nil, isStopped(unit, set[side].target) {
-            note.stop = .init(start: state.triedAt, dependency: dependency(thatEnded: unit))
+        if !state.isDown || note.end?.start ?? state.triedAt != state.triedAt {
+            (note.end, note.cause) = (nil, nil)
+        }
+        guard state.isDown, note.end?.isStop != true else { return note }
+        note.end = .init(start: state.triedAt, isStop: isStopped(unit, side, note))
+        if note.end?.isStop == true, state.triedAt < state.leftAt {
+            note.cause = note.cause ?? cause(ofStopOf: unit, side)
         }
         return note
     }
 
     /// Whether the unit, which is down, has ended on purpose.
-    private func isStopped(_ unit: String, _ target: String) -> Bool {
+    private func isStopped(_ unit: String, _ side: Side, _ note: UnitNote) -> Bool {
         let state = self[unit]
-        let isClean =
-            state.hasExitedCleanly
-            || (state.active == "inactive" && (state.result == "success" || !unit.isService))
-        let isTargetStopped = self[target].job == "stop" || self[target].wasStopped
-        // With BindsTo= in the target, a unit that ends by itself stops the target, and that stop
-        // cancels its restart. An administrator's stop of the unit ends the target first.
-        let isFirst = self[target].job == "stop" || state.leftAt < self[target].leftAt
-        if set[target].boundTo.contains(unit), isTargetStopped, isFirst {
-            return isClean && set[unit].restart != "always"
-        }
-        return isClean || state.wasStopped || isTargetStopped
+        let hasSucceeded =
+            state.active == "inactive" && (state.result == "success" || !unit.isService)
+        let isClean = note.end == nil && (hasSucceeded || state.hasExitedCleanly)
+        if hasStoppedTarget(unit, side) { return isClean && set[unit].restart != "always" }
+        if isTargetStopped(side) { return true }
+        // A condition may be meant to skip the unit on this host.
+        if state.refusal == .assertion || (state.refusal != nil && note.hasRun) { return false }
+        return isClean || state.wasStopped
     }
 
-    private func dependency(thatEnded unit: String) -> String? {
+    private func isTargetStopped(_ side: Side) -> Bool {
+        self[set[side].target].job == "stop" || self[set[side].target].wasStopped
+    }
+
+    /// With `BindsTo=` in the target, a unit that ends by itself stops the target, and that stop
+    /// cancels its restart. An administrator's stop of the unit ends the target first.
+    private func hasStoppedTarget(_ unit: String, _ side: Side) -> Bool {
+        let target = set[side].target
+        return set[target].boundTo.contains(unit) && isTargetStopped(side)
+            && self[unit].active != "active"
+            && (self[target].job == "stop" || self[unit].leftAt < self[target].leftAt)
+    }
+
+    /// Only `BindsTo=` passes on an end that no stop job has caused. All dependencies pass it further.
+    private func cause(ofStopOf unit: String, _ side: Side) -> String? {
         let state = self[unit]
-        guard state.triedAt < state.leftAt else { return nil }
-        return set.dependencies(of: unit).first { other in
-            let left = self[other].leftAt
-            return self[other].job == "stop"
-                || (state.triedAt < left && state.leftAt < left + Self.propagation)
+        let chain = [unit] + search(from: [unit]) { set[$0].dependsOn }.units
+        return chain.flatMap { set[$0].boundTo }.first { name in
+            let other = self[name]
+            if hasStoppedTarget(name, side) { return true }
+            guard name != unit, other.job != "stop", !other.wasStopped else { return false }
+            let isJustBack =
+                state.triedAt < min(state.leftAt, other.leftAt)
+                && state.leftAt < other.leftAt + Self.propagation
+            return other.active != "active" || isJustBack
         }
     }
 }

@@ -49,10 +49,12 @@ extension Observation {
         case _ where facts.load != "loaded": reason = facts.load
         case .notStarted: reason = "not-started"
         case .noProcess: reason = "no-process"
+        case .failed where state.refusal != nil: reason = state.refusal?.rawValue ?? ""
         case .failed where !unit.isService: reason = "start-failed"
         case .failed: reason = state.result == "success" ? "exited" : state.result
         case .stopped where facts.isTask: return .init(.idle, unit)
-        case .stopped(let other?) where hasFailed(other, side): reason = "dependency"
+        case .stopped(let cause?) where hasFailed(cause, side): reason = "dependency"
+        case .stopped(let cause?) where !self[cause].hasEnded: return .init(.starting, unit)
         case .stopped: return .init(.missing, unit, Self.stopped)
         }
         return .init(.missing, unit, "\(state.active) \(reason)")
@@ -60,8 +62,9 @@ extension Observation {
 
     /// Whether a dependency has failed that has no line of its own.
     private func hasFailed(_ unit: String, _ side: Side) -> Bool {
-        !set[side].expected.contains(unit)
-            && (self[unit].active == "failed" || self[unit].awaitsRestart)
+        let state = self[unit]
+        let isGone = unit.isService ? state.active == "failed" || state.awaitsRestart : state.isDown
+        return isGone && !set[side].expected.contains(unit)
     }
 
     private func line(ofClosed unit: String, _ side: Side) -> UnitReport.Line {

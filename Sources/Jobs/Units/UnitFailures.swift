@@ -63,6 +63,8 @@ package struct UnitFailures {
             let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"
             let length = lengthOfVerdict(failingSince: since, at: now)
             verdict = (reason, length, now + length)
+        } else if let unit = series?.unit, case .stopped(nil)? = seen.outage(of: unit, .leader) {
+            series = nil
         } else if let until = series?.until, until <= now {
             // A moment without a start proves nothing about the units.
             if now - (series?.since ?? now) >= memory { verdict = nil }

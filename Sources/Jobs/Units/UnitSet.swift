@@ -79,11 +79,6 @@ package struct UnitSet {
         return Set(reached + [VitalUnits.daemon]).filter { facts[$0] == nil }.sorted()
     }
 
-    /// The services and mounts whose end stops this unit.
-    package func dependencies(of unit: String) -> [String] {
-        self[unit].dependsOn.filter { $0.isService || $0.isMount }
-    }
-
     func isVital(_ unit: String) -> Bool { vital.contains(unit, self[unit], isChosen: true) }
 
     /// Whether a unit that has left the leader's group may outlive the leadership. One that was

@@ -52,12 +52,11 @@ struct SwitchDirectory: ~Copyable {
         var notes: [String: UnitNote] = [:]
         for line in read(.notes)?.split(separator: "\n") ?? [] {
             let words = String(line).words
-            guard words.count >= 4, let grant = UInt64(words[1]) else { continue }
+            guard words.count >= 6, let grant = UInt64(words[1]) else { continue }
             var note = UnitNote(grant: grant)
             (note.hasRun, note.isDaemon) = (words[2] == "true", words[3] == "true")
-            note.stop = words.dropFirst(4).first.flatMap { UInt64($0) }.map {
-                .init(start: $0, dependency: words.dropFirst(5).first)
-            }
+            note.end = UInt64(words[4]).map { .init(start: $0, isStop: words[5] == "true") }
+            note.cause = words.dropFirst(6).first
             notes[words[0]] = note
         }
         return notes
@@ -65,8 +64,9 @@ struct SwitchDirectory: ~Copyable {
 
     func write(_ notes: [String: UnitNote]) throws(SystemError) {
         let lines = notes.map { unit, note in
-            let stop = note.stop.map { " \($0.start) \($0.dependency ?? "")" } ?? ""
-            return "\(unit) \(note.grant) \(note.hasRun) \(note.isDaemon)\(stop)"
+            let end = note.end.map { "\($0.start) \($0.isStop)" } ?? "- -"
+            return
+                "\(unit) \(note.grant) \(note.hasRun) \(note.isDaemon) \(end) \(note.cause ?? "")"
         }
         try write(.notes, lines: lines.sorted())
     }

@@ -9,7 +9,7 @@ extension UnitState.Details {
         "ConditionTimestampMonotonic", "InactiveExitTimestampMonotonic",
         "ActiveEnterTimestampMonotonic", "ActiveExitTimestampMonotonic",
         "StateChangeTimestampMonotonic", "Result", "NRestarts", "ExecMainCode", "ExecMainStatus",
-        "RestartPreventExitStatus", "ExecReload",
+        "RestartPreventExitStatus", "ExecReload", "ConditionResult", "AssertResult",
     ]
 
     /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
@@ -22,6 +22,10 @@ extension UnitState.Details {
         // systemd 257 checks no condition at an automatic restart.
         triedAt = max(time("Condition"), time("InactiveExit"))
         leftAt = time("ActiveExit")
+        if time("Condition") > time("InactiveExit") {
+            if value("AssertResult").number == 0 { refusal = .assertion }
+            if value("ConditionResult").number == 0 { refusal = .condition }
+        }
         restarts = value("NRestarts").number
         result = values["Result"]?.text ?? result
         hasExitedCleanly =

@@ -33,7 +33,7 @@ struct UnitWatch: ~Copyable {
     private var watched: Set<String> = []
     /// Units outside the set that got a job. systemd may have loaded them only now.
     private var newcomers: Set<String> = []
-    /// The units whose end stops one that should run. They need not be in the set.
+    /// `BindsTo=` of the units that should run. They need not be in the set.
     private var dependencies: Set<String> = []
     /// The job of each unit that is down, and the units that a job has left down. No property says
     /// whether a failed unit was asked to stop.
@@ -165,12 +165,13 @@ struct UnitWatch: ~Copyable {
 
     /// Returns whether the unit is watched.
     private mutating func noteChange(of unit: String) -> Bool {
-        let isWatched = watched.contains(unit) || watched.contains(unit.template)
-        guard isWatched || dependencies.contains(unit) else { return false }
+        guard
+            watched.contains(unit) || watched.contains(unit.template) || dependencies.contains(unit)
+        else { return false }
         (details[unit], lastStarts[unit], areStatesStale) = (nil, nil, true)
         // The next reload erases the result of a demotion.
         if set[unit].isPromotion { readAt = .zero }
-        return isWatched
+        return true
     }
 
     private mutating func beginTurn() { turnEnd = .now() + Self.turn }
@@ -199,7 +200,7 @@ struct UnitWatch: ~Copyable {
             watched = Set([new.leader, new.follower].flatMap { [$0.target] + $0.units })
             watched.formUnion(listed + [Observation.shutdown])
             let expected = [new.leader, new.follower].flatMap { [$0.target] + $0.expected }
-            dependencies = Set(expected.flatMap(new.dependencies))
+            dependencies = Set(expected.flatMap { new[$0].boundTo })
             return true
         }
     }
