@@ -74,10 +74,9 @@ package struct GuardRules {
             guard hasUnits, isUnattended, askAt ?? now <= now, now + Self.busLimit < killAt ?? .zero
             else { return retraction }
             askAt = now + Self.busLimit
-            let mayWait = now < (unattendedSince ?? now) + Supervisor.promotionTime
-            return [
-                .close, .stopForCompanion(sparesPromotion: mayWait && now < lease?.stopAt ?? .zero),
-            ]
+            let limit = (unattendedSince ?? now) + Supervisor.promotionTime
+            let mayWait = now < min(limit, lease?.stopAt ?? .zero)
+            return [.close, .stopForCompanion(sparesPromotion: mayWait)]
         }
         guard killAgainAt <= now else { return retraction }
         killAgainAt = now + Supervisor.retryTime
