@@ -63,12 +63,14 @@ def history_has_the_reason():
         for machine, old in zip(fleet.machines, before):
             expect(warnings(machine) == old, f"{machine.name} warns: {warnings(machine)[len(old) :]}")
         try:
-            leader.write(DROP_IN, "[Node]\nPriority=99\nAddress=10.88.0.77\n[Ready]\nUnit=absent\nFailures=1\nInterval=200ms\n")
+            ignored = "[Node]\nPriority=99\nAddress=10.88.0.77\n"
+            leader.write(DROP_IN, f"{ignored}[Ready]\nUnit=absent\nFailures=1\nInterval=200ms\n")
             leader.run("systemctl", "reload", "electd", check=True)
             eventually("another leader", lambda: fleet.agreed() is not leader)
             expect(f"set {leader.name} address=10.88.0.77" in warnings(leader), warnings(leader))
             named = [line for line in warnings(leader).splitlines() if "Priority=" in line][-1]
-            expect(named[named.index("if the file") :] in " ".join(leader.run("electctl", "doctor").stdout.split()), named)
+            doctor = " ".join(leader.run("electctl", "doctor").stdout.split())
+            expect(named[named.index("if the file") :] in doctor, doctor)
             electctl(leader, *advice(named))
             expect("Priority=" not in leader.run("electctl", "doctor").stdout, "the advice has no effect")
             for text in (electctl(third, "history"), electctl(third, "status"), third.journal("-u", "electd")):
