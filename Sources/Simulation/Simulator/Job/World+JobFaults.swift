@@ -124,13 +124,16 @@ extension World {
         let trip = Span(nanoseconds: plan.delay.upperBound * 2)
         // The silence is measured on the host's clock, which may gain a tenth.
         let silence = self.silence(roundTrip: trip).nanoseconds * 9 / 10
-        let time = faultDice.pick(silence / 2...silence)
+        let time = faultDice.one(in: 2) ? silence : faultDice.pick(silence / 2...silence)
         switch faultDice.below(6) {
         case 0: cut(hosts.indices.flatMap { [host * 256 + $0, $0 * 256 + host] }, for: time)
         case 1:
             process.isPaused = true
             queue.plan(.wake(host: host, run: process.run), at: now + time)
-            for part in setup.parts where part != .daemon { stall(part, on: host, for: time) }
+            for part in setup.parts where part != .daemon {
+                // The checker must run a command before it has news.
+                stall(part, on: host, for: part == .checker ? time + Self.second / 10 : time)
+            }
         case 2:
             // The next run needs the rest of the silence for its disk and its sessions.
             crash(host, power: false)
