@@ -74,13 +74,3 @@ def never_at_once(machines, since=0):
         if not latest or run.end > latest.end:
             latest = run
     return found
-
-
-def longest_gap(found):
-    """The longest time in seconds without any run, between the first run and the last."""
-    gap, end = 0, None
-    for run in found:
-        if end is not None:
-            gap = max(gap, run.begin - end)
-        end = max(end or 0, run.end)
-    return gap / 1e9
