@@ -93,9 +93,13 @@ test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow 
 	CRASHES=1 Tests/Systemd/run.sh
 	RECIPES=1 Tests/Systemd/run.sh
 
-long-run: build ## random faults on three machines with systemd: the job must never run twice; MINUTES=10 SEED=
+long-run: build ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
 	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
 	Tests/Systemd/long_run.py
+
+pacemaker: deb ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
+	@Packaging/need.sh iproute2 mmdebstrap python3 systemd-container util-linux
+	python3 -B Tests/Systemd/pacemaker.py $(or $(ROUNDS),7)
 
 hung-disk: deb ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
 	@Packaging/need.sh e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
