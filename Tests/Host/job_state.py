@@ -37,7 +37,7 @@ def give_units(host):
 
 def program_is_the_job():
     """every host knows that a program holds the leadership, a script waits for it, and a failover is an outage"""
-    with Cluster(PROGRAMS, election="Lease=2s") as cluster, contextlib.ExitStack() as stack:
+    with Cluster(PROGRAMS, election="Lease=2s\nRestartGrace=60s") as cluster, contextlib.ExitStack() as stack:
         leader = cluster.start()
         follower, third = cluster.others(leader)
         all_say(cluster.hosts, "none")
@@ -55,23 +55,29 @@ def program_is_the_job():
         expect('electd_job_state{state="running"} 1' in does(follower, "metrics"), "no metric")
         eventually("the file", lambda: "\nELECTD_JOB=running\n" in (follower.runtime / "status.env").read_text())
 
-        # A restart of the leader's daemon ends no job.
-        leader.send(signal.SIGUSR1)
-        leader.ended()
-        leader.start()
-        time.sleep(2)
-        all_say(cluster.hosts, "running")
-        expect("last_outage" not in follower.status(), follower.journal)
-
         leader.kill()
         eventually("an outage", lambda: follower.status().get("last_outage", {}).get("of") == "job")
         outage = follower.status()["last_outage"]
         expect(outage["length_ms"] > 1500, outage)
         expect(outage["text"] in follower.journal and outage["text"] in does(follower, "status"), follower.journal)
         expect("there was no leader for " in follower.journal, follower.journal)
-        third.kill()
-        all_say([follower], "unknown")
-        does(follower, "job", status=4)
+
+        # A restart of the leader's daemon ends no job.
+        heir = cluster.agreed([follower, third])
+        [witness] = cluster.others(leader, heir)
+        all_say([witness], "running")
+        before = witness.status()["last_outage"]
+        heir.send(signal.SIGUSR1)
+        heir.ended()
+        heir.start()
+        time.sleep(2)
+        all_say([heir, witness], "running")
+        expect(witness.status()["last_outage"] == before, witness.journal)
+
+        witness.kill()
+        heir.kill()
+        leader.start()
+        eventually("an unknown state", lambda: leader.electctl("job")[0] == 4)
 
 
 def job_among_old_hosts():
