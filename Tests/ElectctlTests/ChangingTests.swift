@@ -66,7 +66,7 @@ struct ChangingTests {
     )
     func verbs(arguments: String, change: Change, sentence: String) throws {
         let (asked, said) = try run(arguments)
-        #expect(asked == ChangeRequest(change, timeoutMilliseconds: 100_000))
+        #expect(asked == ChangeRequest(change, timeoutMilliseconds: 130_000))
         #expect(said == "\(sentence), by decree 422\nexit 0\n")
         #expect(try run("\(arguments) -q").said == "exit 0\n")
         #expect(
@@ -215,7 +215,7 @@ struct ChangingTests {
     @Test("--force needs --yes, or a \"yes\" on the terminal")
     func force() throws {
         let change = Change.removeMember(name: "db3")
-        let forced = ChangeRequest(change, force: true, timeoutMilliseconds: 100_000)
+        let forced = ChangeRequest(change, force: true, timeoutMilliseconds: 130_000)
         #expect(try run("remove db3 --force --yes </dev/null").asked == forced)
         // script(1) gives a terminal to what it runs.
         func typed(_ answer: String) throws -> (asked: ChangeRequest?, said: String) {

@@ -109,7 +109,7 @@ def scripts_restart():
 
 
 def bound_units_return():
-    """the units that BindsTo= has stopped return after a crash, also if the target has that line, but not after a stop"""
+    """units that BindsTo= has stopped return after a crash, also if the target has that line, but not after a stop"""
     files = {
         **instances(base=""),
         "middle.service": ticks.unit("middle", WANTED, more="BindsTo=db@base.service\nAfter=db@base.service"),
