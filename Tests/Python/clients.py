@@ -73,6 +73,26 @@ class Settings:
 
 
 @dataclasses.dataclass
+class Job:
+    state: str
+    since_boottime_ns: int
+    text: str
+    host: str | None = None
+    unit: str | None = None
+    reason: str | None = None
+    next: str | None = None
+
+
+@dataclasses.dataclass
+class Outage:
+    of: str
+    length_ms: int
+    ended: str
+    ended_boottime_ns: int
+    text: str
+
+
+@dataclasses.dataclass
 class Status:
     schema: int
     version: str
@@ -97,6 +117,8 @@ class Status:
     leader_address: str | None = None
     members_until_boottime_ns: int | None = None
     settings: Settings | None = None
+    job: Job | None = None
+    last_outage: Outage | None = None
 
 
 class Answer(typing.TypedDict):
