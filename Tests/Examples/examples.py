@@ -141,9 +141,14 @@ def begins_a_job():
 
 def readme_asks_electd():
     """the status, the socket, the file, the shell and the Python of README.md show the leader"""
-    for step in re.split(r"(?m)^\$ ", text("README.md", "$ "))[1:]:
-        command, shown = step.split("\n", 1)
-        eventually(f"'{command}' of README.md", lambda: pages.fits(shown, hosts[0].run(command)[1]))
+    job = world.begin(hosts[0].words("electctl", "run", "--", "sleep", "60"))
+    try:
+        for step in re.split(r"(?m)^\$ ", text("README.md", "$ "))[1:]:
+            command, shown = step.split("\n", 1)
+            eventually(f"'{command}' of README.md", lambda: pages.fits(shown, hosts[0].run(command)[1]))
+    finally:
+        job.terminate()
+        job.wait()
     questions = text("README.md", "electctl leader ").split("electctl run")[0]
     expect([host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong")
     script = text("README.md", "import electd")
@@ -345,7 +350,7 @@ def members_and_status():
     eventually("db3 is up", lambda: "down" not in db1.run("electctl members")[1])
     db3.stop()
     eventually("db3 is down", lambda: "down" in db1.run("electctl members")[1])
-    expect_fit(text("electctl.1", "Cluster "), db1.does("electctl status"))
+    expect_fit(text("electctl.1", "there is no job "), db1.does("electctl status"))
     clock = pathlib.Path("/sys/devices/system/clocksource/clocksource0/current_clocksource").read_text()
     example = text("electctl.1", "ways ").replace("tsc", clock.strip())
     expect_fit(example, db1.run("electctl doctor")[1])
