@@ -252,6 +252,8 @@ def interrupted(host, line, token=""):
 
 def create_is_killed_at_every_step():
     """a repeated create ends with the same configuration, and with a leader that has the key of the token"""
+    # The rest of a token changes when the cluster gets its id.
+    key = slice(len("electd_token1_") + 4, len("electd_token1_") + 70)
     with new_hosts() as (first, _, _):
         run(first, "create prod")
         whole = files(first)
@@ -259,7 +261,7 @@ def create_is_killed_at_every_step():
             token = run(first, "create prod").stdout
             assert files(first).keys() == whole.keys() and files(first)["electd.conf"][:2] == whole["electd.conf"][:2]
             start(first)
-            assert run(first, "create prod").stdout == token and first.status()["role"] == "leader"
+            assert run(first, "create prod").stdout[key] == token[key] and first.status()["role"] == "leader"
 
 
 def join_is_killed_at_every_step():
