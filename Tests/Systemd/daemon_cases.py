@@ -396,8 +396,8 @@ def findings(machine, expected):
 def doctor():
     """`electctl doctor` finds nothing on a healthy host, and names a host that does not answer"""
     leader = fleet.ready()
-    # These findings depend on the load of the test machine.
-    noise = {"slow-disk", "late-loop", "way-long"}
+    # These findings depend on the load and the limits of the test machine.
+    noise = {"slow-disk", "late-loop", "way-long", "memory-not-locked"}
     for machine in fleet.machines:
         done = machine.run("electctl", "doctor")
         expect("6 ways measured" in done.stdout, f"{machine.name}: {done.stdout}")
