@@ -12,7 +12,7 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
     /// The unit that is the cause of this state.
     public var unit: String?
     public var reason: String?
-    /// What happens next, or what to do.
+    /// The next event, or advice for the operator.
     public var next: String?
     /// When this state began, on `CLOCK_BOOTTIME` in nanoseconds. It is negative if that was before
     /// the boot of this host.

@@ -18,10 +18,10 @@ struct JobReporter {
     fileprivate var holders: [UInt64] = []
     fileprivate var reportText = ""
     fileprivate var readAt = Instant.zero
-    /// What the replica knows.
+    /// As the replica knows it.
     fileprivate var state: JobState?
     fileprivate var hasUnits: Bool?
-    /// What was published.
+    /// As it was published.
     fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
         nil, nil, []
     )

@@ -13,7 +13,7 @@ struct ReportedReadiness: Equatable {
     var unready: [NodeID] = []
 }
 
-/// What the files of the companion said, and when. Programs may call the daemon far more often than
+/// The last reading of the companion's files. Programs may call the daemon far more often than
 /// those files should be read.
 struct SwitchFacts {
     var mayRun = false

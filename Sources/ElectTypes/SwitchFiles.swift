@@ -6,7 +6,7 @@ package enum SwitchFile: String, Sendable {
     case permitted, following
     /// The next `permitted`, while the companion checks the lease once more.
     case opening
-    /// What the companion has seen of each unit since the gate opened.
+    /// The companion's notes on each unit since the gate opened.
     case notes
     case leaderEnvironment = "leader.env"
     case followerEnvironment = "follower.env"

@@ -189,7 +189,7 @@ extension Record {
             """
     }
 
-    /// What R25 (recovery) cannot prevent.
+    /// The cases that R25 (recovery) cannot prevent.
     fileprivate var limitsOfRecovery: String {
         let twice = "there are two clusters, and the job runs twice"
         guard decided?.state.voters.contains(node) ?? false else {

@@ -2,7 +2,7 @@
 
 public import Paxos
 
-// What the hosts tell each other about the job. Like readiness, it is a hint, and in no decree.
+// The hosts tell each other about the job. Like readiness, that is a hint, and in no decree.
 //
 //     member ── ack: has units ──▶ leader ── heartbeat: these have units; the state ──▶ all members
 //
@@ -10,7 +10,7 @@ public import Paxos
 // choice. A leader that was elected without the job hands over once. A difference that arises during
 // its epoch moves nothing, so an operator can install or remove a job host by host.
 
-/// What the daemon has told the replica. A replica that was told nothing sends nothing, like one of
+/// The daemon's facts about the job. A replica that was told nothing sends nothing, like one of
 /// an older release.
 struct OwnJob: Hashable, Sendable {
     var hasUnits: Bool?

@@ -16,7 +16,7 @@ package struct UnitState: Equatable {
         package var restarts: UInt64 = 0
         /// Whether only its stop command has failed, as after `pg_ctl stop`: nothing was left to stop.
         package var hasExitedCleanly = false
-        /// What has prevented its last start.
+        /// The reason why its last start was refused.
         package var refusal: Refusal?
         /// Whether `RestartPreventExitStatus=` names its last exit.
         package var isRestartPrevented = false

@@ -11,7 +11,7 @@
 
 import ElectTypes
 
-/// What systemd does not remember about a unit. It is in a file, so that it outlasts the companion.
+/// Facts about a unit that systemd forgets. They are in a file, so that they outlast the companion.
 package struct UnitNote: Equatable {
     package struct End: Equatable {
         /// The start that has ended, as `UnitState.triedAt`.

@@ -85,7 +85,7 @@ final class Process {
     var isReady = true
     var jobs = JobControl(holdLimit: .zero)
     var isFollowingJobs = false
-    /// What the replica knows about the job.
+    /// Whether this host has the job, as the replica knows it.
     var hasJob: Bool?
     var jobState: JobState?
     /// Whether it exits as soon as the replica allows it, and leaves its page as it is.

@@ -24,7 +24,7 @@ struct JobSetup {
     static let follower = "follow.service"
     static let check = ReadySettings.Condition(kind: .command, value: "check")
 
-    /// What systemd does when the service has lost its processes.
+    /// The reaction of systemd when the service has lost its processes.
     enum Kind {
         /// `Restart=always`, and the unit's own `Restart=no`.
         case restarting, never

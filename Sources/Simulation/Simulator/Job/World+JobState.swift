@@ -6,7 +6,7 @@ import Election
 import Jobs
 import Paxos
 
-/// Where the job is installed. In a third of the worlds with units, that is not everywhere.
+/// The hosts that have the job. In a third of the worlds with units, some lack it.
 struct Installation {
     let isUneven: Bool
     fileprivate var lacking: Set<Int> = []
