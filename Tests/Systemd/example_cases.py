@@ -79,7 +79,7 @@ def unit_of_the_leader():
     for machine in fleet.machines:
         install(machine, "the-one-job", example("electd-switch.8", "[Service]"))
     shown = leader.run("systemctl", "cat", "the-one-job").stdout
-    for line in example("electd-switch.8", "[Unit]").split():
+    for line in example("electd-switch.8", "[Unit]\nCondition").split():
         expect(line in shown.split(), f"the unit has no {line}: {shown}")
     try:
         active = lambda: [m for m in fleet.machines if m.is_active("the-one-job.service")]

@@ -77,9 +77,12 @@ def failed_start_is_repeated():
 def restart_behind_the_gate():
     """systemd restarts no service behind a closed gate, and the service starts when the gate opens again"""
     unit = ticks.unit("again", WANTED, service="Restart=always\nRestartSec=1ms\n")
-    with installed({"again.service": unit}) as leader:
+    with installed({"again.service": unit}) as leader, contextlib.ExitStack() as stack:
         is_ticking(leader, "again")
         prints(leader, "cat /run/electd-switch/units", "again")
+        # A leader with a closed gate hands over if its companion is away for four seconds.
+        leader.run("electctl", "pause", "--for", "5min", check=True)
+        stack.callback(leader.run, "electctl", "resume")
         with without_companion(leader):
             script = "rm /run/electd-switch/permitted; systemctl kill -s KILL again"
             leader.run("sh", "-ec", script, check=True)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`electctl check`: what it shows, which processes it leaves, and how it follows a reload.
 
-    python3 Tests/Python/checks.py [CASE...]
+    python3 Tests/Python/health_checks.py [CASE...]
 """
 
 import contextlib
