@@ -209,7 +209,10 @@ def stop_without_a_companion():
             # This succeeds only if the demotion has not stopped it.
             was_left = leader.run("systemctl", "stop", "primary").returncode == 0
             expect(not was_left, lambda host=leader: host.journal("-n", "30"))
-            is_ticking(fleet.agreed(fleet.others(leader), above=epoch), "primary")
+            heir = fleet.agreed(fleet.others(leader), above=epoch)
+            is_ticking(heir, "primary")
+        # The clean-up would interrupt the promotion, and leave its primary to the next case.
+        prints(heir, "systemctl show -p ActiveState promote", "=active\n")
 
 
 CASES = [
