@@ -5,12 +5,11 @@ import contextlib
 import pathlib
 import signal
 import subprocess
-import tempfile
 import time
 
 from commands import does, expect, findings
 from hosts import Cluster, eventually
-from releases import PROGRAMS, unpack
+from releases import PROGRAMS, old_cluster
 
 
 @contextlib.contextmanager
@@ -82,38 +81,36 @@ def program_is_the_job():
 
 def job_among_old_hosts():
     """under an old leader the state is unknown; a new leader knows it, and avoids the host that lacks the job"""
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        unpack("176cabd3", pathlib.Path(name))
-        with Cluster(name, election="Lease=2s") as cluster:
-            new, lacking, old = cluster.hosts
-            new.programs = lacking.programs = pathlib.Path(PROGRAMS)
-            cluster.start()
+    with old_cluster("Lease=2s") as cluster:
+        new, lacking, old = cluster.hosts
+        new.programs = lacking.programs = pathlib.Path(PROGRAMS)
+        cluster.start()
 
-            def transfer(host):
-                eventually("the transfer", lambda: lacking.electctl("transfer", "--to", host.name)[0] == 0)
-                eventually(f"{host.name} leads", lambda: cluster.agreed() is host)
+        def transfer(host):
+            eventually("the transfer", lambda: lacking.electctl("transfer", "--to", host.name)[0] == 0)
+            eventually(f"{host.name} leads", lambda: cluster.agreed() is host)
 
-            transfer(old)
-            with running(new, "run", "--", "sleep", "600"):
-                expect("older release" in does(new, "job", status=4), new.status())
-                expect("job-unknown" in findings(new), "the doctor is silent")
-                transfer(new)
-                all_say([new, lacking], "running")
-                expect(does(old, "leader") == new.name, old.status())
-                # Each release reads the status of the other.
-                for reader, host in ((old, new), (new, old)):
-                    command = [reader.programs / "electctl", "status", "--socket", host.socket]
-                    expect("Cluster  test" in subprocess.check_output(command, text=True), reader.name)
+        transfer(old)
+        with running(new, "run", "--", "sleep", "600"):
+            expect("older release" in does(new, "job", status=4), new.status())
+            expect("job-unknown" in findings(new), "the doctor is silent")
+            transfer(new)
+            all_say([new, lacking], "running")
+            expect(does(old, "leader") == new.name, old.status())
+            # Each release reads the status of the other.
+            for reader, host in ((old, new), (new, old)):
+                command = [reader.programs / "electctl", "status", "--socket", host.socket]
+                expect("Cluster  test" in subprocess.check_output(command, text=True), reader.name)
 
-            # The leader becomes unready. The old host may have the job, so it goes before the next one in the list.
-            epoch = new.page().epoch
-            give_units(new)
-            expect(cluster.agreed(above=epoch) is old and old.page().epoch == epoch + 1, new.journal)
-            expect(lacking.status().get("without_job") == [lacking.name], lacking.status())
-            # When the old leader dies, the unready host with the job comes to lead.
-            old.kill()
-            eventually("the host with the job leads", lambda: cluster.agreed([new, lacking], above=epoch + 1) is new)
-            expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
+        # The leader becomes unready. The old host may have the job, so it goes before the next one in the list.
+        epoch = new.page().epoch
+        give_units(new)
+        expect(cluster.agreed(above=epoch) is old and old.page().epoch == epoch + 1, new.journal)
+        expect(lacking.status().get("without_job") == [lacking.name], lacking.status())
+        # When the old leader dies, the unready host with the job comes to lead.
+        old.kill()
+        eventually("the host with the job leads", lambda: cluster.agreed([new, lacking], above=epoch + 1) is new)
+        expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
 
 
 CASES = [program_is_the_job, job_among_old_hosts]

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Hosts of this release and of an earlier one in one cluster."""
 
+import contextlib
 import os
 import pathlib
 import shutil
@@ -131,59 +132,64 @@ def readiness_among_old_hosts():
                 raise Failed("a host cannot read the messages of the other release")
 
 
-def passing_host_among_old_hosts():
-    """hosts of both releases lead in turn while a passing one stops and returns"""
+@contextlib.contextmanager
+def old_cluster(election):
+    """Three hosts of release 0.2.0 that have not been started."""
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
         unpack("176cabd3", pathlib.Path(name))
-        with Cluster(name, election="Lease=2s") as cluster:
-            old, new, passing = cluster.hosts
-            new.programs = passing.programs = pathlib.Path(PROGRAMS)
-            cluster.start()
-            does(new, "set", passing.name, "label=electd.forget-after=1s")
-            for leader in (old, new):
-                eventually("the transfer", lambda: new.electctl("transfer", "--to", leader.name)[0] == 0)
-                epoch = cluster.agreed().page().epoch
-                passing.send(signal.SIGTERM)
-                passing.ended()
-                eventually("it is down", lambda: not old.status()["members"][2]["up"])
-                passing.start()
-                eventually("it is up", lambda: old.status()["members"][2]["up"])
-                expect(cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal)
-            expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
+        with Cluster(name, election=election) as cluster:
+            yield cluster
+
+
+def passing_host_among_old_hosts():
+    """hosts of both releases lead in turn while a passing one stops and returns"""
+    with old_cluster("Lease=2s") as cluster:
+        old, new, passing = cluster.hosts
+        new.programs = passing.programs = pathlib.Path(PROGRAMS)
+        cluster.start()
+        does(new, "set", passing.name, "label=electd.forget-after=1s")
+        for leader in (old, new):
+            eventually("the transfer", lambda: new.electctl("transfer", "--to", leader.name)[0] == 0)
+            epoch = cluster.agreed().page().epoch
+            passing.send(signal.SIGTERM)
+            passing.ended()
+            eventually("it is down", lambda: not old.status()["members"][2]["up"])
+            passing.start()
+            eventually("it is up", lambda: old.status()["members"][2]["up"])
+            expect(cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal)
+        expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
 
 
 def control_among_old_hosts():
     """jobs=off names the host to upgrade, and a pause ends with the vote of an old host"""
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
-        unpack("176cabd3", pathlib.Path(name))
-        with Cluster(name, election="Lease=1s") as cluster:
-            old, first, second = cluster.hosts
-            first.programs = second.programs = pathlib.Path(PROGRAMS)
-            cluster.start()
-            for leader in (old, first):
-                eventually("the transfer", lambda: second.electctl("transfer", "--to", leader.name)[0] == 0)
-                cluster.agreed()
-                code, said = second.electctl("set", "jobs=off")
-                expect(code == 5 and f"upgrade {old.name} first" in said, said)
-            does(second, "drain", old.name)
-            does(second, "set", "jobs=off")
-            does(second, "undrain", old.name)
-            does(second, "pause", "--for", "1d")
-            first.kill()
-            does(second, "resume")
-            expect(cluster.agreed([old, second]) is second, second.journal)
-            for words in (["transfer"], ["drain"]):
-                code, said = second.electctl(*words)
-                expect(code == 5 and f"upgrade {old.name} first" in said, said)
-            # A downgraded host would continue the lease of the page, and start the job.
-            second.send(signal.SIGUSR1)
-            second.ended()
-            expect(not second.page().holds(boottime()), "a restart leaves the lease on the page")
-            second.start()
-            expect(cluster.agreed([old, second]) is second, second.journal)
-            does(second, "set", "jobs=on")
-            eventually("the transfer", lambda: second.electctl("transfer", "--to", old.name)[0] == 0)
-            expect(cluster.agreed([old, second]) is old, old.journal)
+    with old_cluster("Lease=1s") as cluster:
+        old, first, second = cluster.hosts
+        first.programs = second.programs = pathlib.Path(PROGRAMS)
+        cluster.start()
+        for leader in (old, first):
+            eventually("the transfer", lambda: second.electctl("transfer", "--to", leader.name)[0] == 0)
+            cluster.agreed()
+            code, said = second.electctl("set", "jobs=off")
+            expect(code == 5 and f"upgrade {old.name} first" in said, said)
+        does(second, "drain", old.name)
+        does(second, "set", "jobs=off")
+        does(second, "undrain", old.name)
+        does(second, "pause", "--for", "1d")
+        first.kill()
+        does(second, "resume")
+        expect(cluster.agreed([old, second]) is second, second.journal)
+        for words in (["transfer"], ["drain"]):
+            code, said = second.electctl(*words)
+            expect(code == 5 and f"upgrade {old.name} first" in said, said)
+        # A downgraded host would continue the lease of the page, and start the job.
+        second.send(signal.SIGUSR1)
+        second.ended()
+        expect(not second.page().holds(boottime()), "a restart leaves the lease on the page")
+        second.start()
+        expect(cluster.agreed([old, second]) is second, second.journal)
+        does(second, "set", "jobs=on")
+        eventually("the transfer", lambda: second.electctl("transfer", "--to", old.name)[0] == 0)
+        expect(cluster.agreed([old, second]) is old, old.journal)
 
 
 CASES = [
