@@ -15,7 +15,8 @@
 _Static_assert(CLINUX_CWD == AT_FDCWD, "one number for the working directory");
 
 int clinux_open(int directory, const char *path, int flags, uint32_t mode) {
-    int how = O_CLOEXEC | (flags & CLINUX_READ_WRITE ? O_RDWR : O_RDONLY) |
+    // Without O_NONBLOCK, a pipe in place of a file would block forever. Now its first read fails.
+    int how = O_CLOEXEC | O_NONBLOCK | (flags & CLINUX_READ_WRITE ? O_RDWR : O_RDONLY) |
               (flags & CLINUX_CREATE_NEW ? O_CREAT | O_EXCL : 0) |
               (flags & CLINUX_DIRECTORY ? O_DIRECTORY : 0) |
               (flags & CLINUX_NO_FOLLOW ? O_NOFOLLOW : 0);

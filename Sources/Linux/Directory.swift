@@ -77,8 +77,10 @@ public struct Directory: ~Copyable, Sendable {
         return true
     }
 
+    /// In a directory of another user root follows no link, which could lead to any file of root.
     public func open(_ name: String, _ access: File.Access = .read) throws(SystemError) -> File {
-        try File.open(in: owned.number, name, access, path: path(of: name))
+        let extra = newOwner?.user ?? 0 == 0 ? 0 : CLINUX_NO_FOLLOW
+        return try File.open(in: owned.number, name, access, extra, path: path(of: name))
     }
 
     public func contents(_ name: String, limit: Int) throws(SystemError) -> [UInt8] {

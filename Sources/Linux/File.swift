@@ -32,9 +32,10 @@ public struct File: ~Copyable, Sendable {
         in directory: Int32,
         _ name: String,
         _ access: Access,
+        _ extra: Int = 0,
         path: String
     ) throws(SystemError) -> File {
-        let flags = access == .read ? CLINUX_READ_ONLY : CLINUX_READ_WRITE
+        let flags = (access == .read ? CLINUX_READ_ONLY : CLINUX_READ_WRITE) | extra
         let opened = unsafe clinux_open(directory, name, Int32(flags), 0)
         return File(OwnedDescriptor(try checked(opened, "open", path)), path: path)
     }

@@ -21,7 +21,8 @@ package struct ProcessStatus: Equatable, Sendable {
             String(lines.first { $0.hasPrefix("\(key):\t") }?.dropFirst(key.count + 2) ?? "")
         }
         process = Int32(value("Tgid")) ?? thread
-        name = value("Name")
+        // A process chooses its name, and the kernel does not escape a terminal's control codes.
+        name = value("Name").filter { (" "..."~").contains($0) }
         isWaiting = value("State").hasPrefix("D")
         switches = value("voluntary_ctxt_switches")
     }

@@ -13,6 +13,23 @@ struct FileTests {
 
     init() throws { scratch = try Scratch() }
 
+    @Test("a pipe in place of a file is an error, and does not block")
+    func pipe() throws {
+        #expect(unsafe mkfifo(scratch.file("record"), 0o600) == 0)
+        #expect(throws: SystemError.self) { try File.contents(scratch.file("record"), limit: 9) }
+    }
+
+    @Test("root follows no link in the directory of another user", .enabled(if: geteuid() == 0))
+    func link() throws {
+        try Directory.open(scratch.path).replace("secret", with: [1], mode: 0o600, durable: false)
+        #expect(unsafe symlink("secret", scratch.file("record")) == 0)
+        #expect(try Directory.open(scratch.path).contents("record", limit: 9) == [1])
+        #expect(unsafe chown(scratch.path, 65534, 65534) == 0)
+        #expect(throws: SystemError.self) {
+            try Directory.open(scratch.path).contents("record", limit: 9)
+        }
+    }
+
     @Test("reads return what was written, and end with the file")
     func roundTrip() throws {
         let directory = try Directory.open(scratch.path)
