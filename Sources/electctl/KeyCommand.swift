@@ -128,7 +128,14 @@ extension KeyCommand {
             if setup == nil, configuration?.isForeign(socket: socket.path) == true {
                 throw Failure(.usage, "electd does not say which key file it uses: name the file")
             }
-            return KeyFile(setup, configuration)
+            let named = KeyFile(setup, configuration)
+            let isRoots =
+                isControlledByRoot(setup?.configuration ?? Configuration.defaultPath)
+                && (named.copy != nil || named.path == configuration?.clusterKeyPath)
+                && isControlledByRoot(FilePath(named.path).removingLastComponent().string)
+            // Otherwise the daemon could make root read or replace any file.
+            if setup != nil, !isRoots { try becomeDaemonUser(at: socket.path) }
+            return named
         }
 
         /// Replaces the file by a copy of itself. Only a rename shows whether it is a mount point.

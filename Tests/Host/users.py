@@ -59,6 +59,33 @@ def init_by_root_for_another_user():
         cluster.agreed()
 
 
+def daemon_gets_no_key_of_root():
+    """`key rotate` by root neither reads nor replaces a file of root to which the daemon's user has made a link"""
+    user = someone()
+    with Cluster(PROGRAMS, ["127.0.0.1:17377"]) as cluster:
+        host = cluster.hosts[0]
+        for directory in (cluster.directory, host.directory):
+            os.chown(directory, user.pw_uid, user.pw_gid)
+        cluster.prepare()
+        (host.directory / "journal").touch()
+        host.inside = become(user)
+        host.start()
+        cluster.agreed()
+        key, own, secret = (cluster.directory / name for name in ("cluster.key", "own", "secret"))
+        host.electctl("key", "generate", str(secret), ask=False, inside=())
+        os.chown(secret, 0, 0)
+        before = secret.read_text()
+        key.rename(own)
+        key.symlink_to(secret)
+        code, text = host.electctl("key", "rotate", inside=())
+        if code == 0 or secret.read_text() != before:
+            raise Failed(f"root has used the secret: {text}")
+        own.rename(key)
+        code, text = host.electctl("key", "rotate", inside=())
+        if code != 0:
+            raise Failed(f"root cannot change the daemon's own key: {text}")
+
+
 def strangers_may_not_ask():
     """`electctl` tells a user outside the socket's group which group is needed, and exits with 5 ("refused")"""
     user = someone()
@@ -224,6 +251,7 @@ def socket_that_another_user_left():
 
 CASES = [
     init_by_root_for_another_user,
+    daemon_gets_no_key_of_root,
     strangers_may_not_ask,
     one_user_keeps_out_nobody_else,
     one_user_watches_a_thousand_times,
