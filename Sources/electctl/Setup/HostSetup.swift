@@ -61,8 +61,12 @@ struct HostSetup: ~Copyable {
         // electd locks its state directory itself. So a failed lock is not an error here.
         if FilePath(directory.path) != FilePath(found.stateDirectory) {
             do { try directory.lock() } catch {
-                if case .locked = error {
-                    throw Failure(.refused, "another 'electctl create' or 'join' runs; wait for it")
+                if case .locked(_, let holder) = error {
+                    let process = holder.map { " as process \($0)" } ?? ""
+                    throw Failure(
+                        .refused,
+                        "another 'electctl create' or 'join' runs\(process); wait for it"
+                    )
                 }
             }
         }
