@@ -68,7 +68,10 @@ func printRole(askingAt path: String, quiet: Bool, json: Bool = false) throws(Fa
 private func askForLeader(at path: String) throws(Failure) -> LeaderReply {
     do {
         var electd = try Electd(socket: path)
-        return try electd.leader()
+        do throws(ClientError) { return try electd.leader() } catch .disconnected {
+            // A daemon that restarts closes its connections, and the socket waits for the next one.
+            return try electd.leader()
+        }
     } catch { throw Failure(error) }
 }
 

@@ -9,6 +9,7 @@ import pty
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 
@@ -265,6 +266,22 @@ def two_clusters_on_one_host():
         expect("with --config" in text and str(prod.state) not in text, text)
 
 
+def question_survives_a_restart():
+    """leader asks again if a daemon that restarts closes the connection, and the socket stays open"""
+    with alone() as host, socket.socket(socket.AF_UNIX) as kept:
+        path = str(host.directory / "kept")
+        kept.bind(path)
+        kept.listen()
+        kept.settimeout(PATIENCE)
+        with started(host, "leader", "--socket", path) as asking:
+            kept.accept()[0].close()
+            with kept.accept()[0] as client, socket.socket(socket.AF_UNIX) as daemon:
+                daemon.connect(str(host.socket))
+                daemon.sendall(client.recv(4096))
+                client.sendall(daemon.recv(4096))
+                expect(asking.wait(PATIENCE) == 0, "it fails")
+
+
 def key_behind_a_link():
     """key rotate finds the file of Key=, keeps a link, and refuses a repetition even after a restart"""
     with alone() as host:
@@ -313,6 +330,7 @@ CASES = [
     second_recovery,
     doctor_after_changes,
     two_clusters_on_one_host,
+    question_survives_a_restart,
     key_behind_a_link,
     key_in_a_secret,
 ]
