@@ -106,8 +106,10 @@ public func prepareToFound(
     case .unreadable(let reason): throw .unusable(path: path, reason: reason.description)
     }
     do throws(SystemError) {
-        // A daemon that was started before `init` has left these files.
-        for name in ["record", "identity"] { try directory.removeIfPresent(name) }
+        // A failed join, or a daemon that was started before `init`, has left these files.
+        for name in ["record", "identity", wantedClusterName] {
+            try directory.removeIfPresent(name)
+        }
         try list.write(in: directory)
         let (_, record, _) = try directory.makeIdentity(name: name, origin: .bootstrap(list))
         return .prepared(record.node)

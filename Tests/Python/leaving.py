@@ -76,6 +76,17 @@ def a_failed_join_blocks_nothing():
         assert first.status()["members"][1]["waits_for"] == "witness"
 
 
+def init_after_a_failed_join():
+    """hosts whose joins have failed can found another cluster with init"""
+    with new_hosts() as (lost, *hosts):
+        token = run(lost, "create test").stdout
+        for host in hosts:
+            run(host, "join", token)
+            run(host, "init " + " ".join(f"--member {one.name}={one.endpoint}" for one in hosts))
+            start(host)
+        assert hosts[0].electctl("wait-leader", "--timeout", "10s")[0] == 0
+
+
 def a_member_gets_another_name():
     """leave needs --force for one of three, leaves no dead voter, and refuses without a leader"""
     with new_hosts() as (first, second, third):
@@ -156,6 +167,7 @@ def hosts_return_after_a_recovery():
 CASES = [
     leave_undoes_create,
     a_failed_join_blocks_nothing,
+    init_after_a_failed_join,
     a_member_gets_another_name,
     create_hears_the_old_cluster,
     a_copy_does_not_start,
