@@ -66,11 +66,14 @@ public enum UnitEvent: Equatable, Sendable {
     private static let (service, path) = ("org.freedesktop.systemd1", "/org/freedesktop/systemd1")
     private static let privateSocket = "/run/systemd/private"
 
-    /// - Parameter limit: nil does not wait for the connection. Then use only `ask` and `nextReply`.
-    public init(limit: Span?) throws(BusError) {
+    /// - Parameters:
+    ///   - limit: nil does not wait for the connection. Then use only `ask` and `nextReply`.
+    ///   - needsEvents: whether to fail without the private socket, which alone sends them. It is
+    ///     missing for a moment at each `systemctl daemon-reexec`.
+    public init(limit: Span?, needsEvents: Bool = false) throws(BusError) {
         var opened: OpaquePointer?
         var result: Int32
-        if geteuid() == 0, unsafe access(Self.privateSocket, F_OK) == 0 {
+        if geteuid() == 0, unsafe needsEvents || access(Self.privateSocket, F_OK) == 0 {
             result = unsafe sd_bus_new(&opened)
             if result >= 0 {
                 result = unsafe sd_bus_set_address(opened, "unix:path=\(Self.privateSocket)")

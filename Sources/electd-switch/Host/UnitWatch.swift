@@ -109,7 +109,7 @@ struct UnitWatch: ~Copyable {
 
     private mutating func read(_ files: SwitchState) throws(BusError) -> Bool {
         if bus == nil {
-            bus = try UnitBus(limit: limit)
+            bus = try UnitBus(limit: limit, needsEvents: true)
             forget()
         }
         if !hasWork, !set.leader.units.isEmpty, probeAt <= .now() {
