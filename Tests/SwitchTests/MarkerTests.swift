@@ -36,21 +36,31 @@ struct MarkerTests {
         (.finished("2"), demoted, .undone("2"), nil),
     ]
 
-    @Test("only evidence removes a marker, and only behind a closed gate", arguments: rows)
-    func due(old: Marker?, start: LastStart, open: Marker?, closed: Marker?) {
+    private func observation(_ start: LastStart, sub: String) -> Observation {
         var seen = Observation()
         seen.set = UnitSet([
             Side.leader.target: UnitFacts(needs: [Self.unit]),
             Self.unit: UnitFacts(isOneshot: true, remainsAfterExit: true, hasStopCommand: true),
         ])
-        seen.units[Self.unit] = UnitState(
-            active: start.isOver ? "failed" : "active",
-            lastStart: start
-        )
+        let active = start.isOver ? "failed" : "active"
+        seen.units[Self.unit] = UnitState(active: active, sub: sub, lastStart: start)
+        return seen
+    }
+
+    @Test("only evidence removes a marker, and only behind a closed gate", arguments: rows)
+    func due(old: Marker?, start: LastStart, open: Marker?, closed: Marker?) {
+        var seen = observation(start, sub: start.isComplete ? "exited" : "dead")
         seen.files.markers[Self.unit] = old
         #expect(seen.dueMarkers[Self.unit] == closed)
         seen.files.grants[.leader] = Grant(epoch: 1, since: 1)
         #expect(seen.dueMarkers[Self.unit] == open)
+    }
+
+    @Test("a start that ends between two questions may have left processes")
+    func lateStart() {
+        var seen = observation(Self.promoted, sub: "start")
+        seen.files.markers[Self.unit] = .begun
+        #expect(seen.dueMarkers[Self.unit] == .begun)
     }
 
     @Test("the end of a lease spares only the start that is known to have finished")

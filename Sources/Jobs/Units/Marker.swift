@@ -50,7 +50,10 @@ extension Observation {
             return set[unit].load == "loaded" || old?.isUndone == true ? nil : old
         }
         guard isOpen || old != nil else { return nil }
-        if start.isComplete, !state.hasProcesses { return .finished(start.id) }
+        // The start is read after the state, and only the state `exited` has a count of processes.
+        if start.isComplete, state.sub == "exited", !state.hasProcesses {
+            return .finished(start.id)
+        }
         let mayStart = isOpen || !state.isDown
         if start.isUndone || old == .undone(start.id) || (old == nil && start.isOver) {
             return mayStart ? .undone(start.id) : nil
