@@ -112,6 +112,17 @@ final class GateTests {
         #expect(!texts.values.contains { $0.contains("Exec") })
     }
 
+    @Test(
+        "the drop-ins of a type and of a prefix count as a unit's own",
+        arguments: ["service.d", "my-.service.d"]
+    )
+    func sharedDropIns(directory: String) throws {
+        let texts = try generated([
+            "my-job.service": "ExecStart=a\n\(wanted)", "\(directory)/no.conf": "Restart=no",
+        ])
+        #expect(texts["my-job.service"]?.contains("Restart=") == false)
+    }
+
     @Test("no unit that the host needs, and none on the way to one; a tunnel may be the job itself")
     func vital() throws {
         let texts = try generated([

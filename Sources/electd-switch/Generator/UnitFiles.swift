@@ -65,10 +65,21 @@ struct UnitFiles {
         name.utf8.count < 256 && types.contains(where: name.hasSuffix)
     }
 
-    /// The file of a unit or of its template, then the drop-ins of both in the order of their names.
+    /// The names whose drop-ins apply to a unit, the most specific first; see systemd.unit(5).
+    private func dropInNames(of unit: String) -> [String] {
+        let type = unit.dropFirst(unit.stem.count + 1)
+        let stem = unit.stem.prefix { $0 != "@" }
+        let prefixes = stem.indices.reversed().filter { stem[$0] == "-" }.map {
+            "\(stem[...$0]).\(type)"
+        }
+        let others = aliases.filter { $0.value == unit }.keys.sorted()
+        return [unit, unit.template] + others + prefixes + [String(type)]
+    }
+
+    /// The file of a unit or of its template, then its drop-ins in the order of their names.
     private func files(of unit: String) -> [String] {
         var dropIns: [String: String] = [:]
-        for directory in (paths["\(unit).d"] ?? []) + (paths["\(unit.template).d"] ?? []) {
+        for directory in dropInNames(of: unit).flatMap({ paths["\($0).d"] ?? [] }) {
             for name in entries(of: directory)
             where name.hasSuffix(".conf") && !name.hasPrefix("zz-electd") && dropIns[name] == nil {
                 dropIns[name] = "\(directory)/\(name)"
