@@ -53,6 +53,7 @@ def every_path_answers():
                     same = [json.loads(line).keys() for line in told.splitlines()]
                     seen = [json.loads(line).keys() for line in body.splitlines()]
                     expect(seen == same, f"{path} has {seen}, electctl {same}")
+        expect(site.ask(site.leader, "/primary/")[0] == 200, "a path with a slash at its end")
         expect(site.ask(follower, "/none")[0] == 404, "a path that does not exist")
         expect(site.ask(follower, "/leader", "POST")[0] == 405, "POST")
 

@@ -14,7 +14,8 @@ struct Request {
         self.head = head
         // A proxy may send a whole URL. Without this base, `//replica` would name a host.
         let url = URLComponents(string: head.uri.hasPrefix("/") ? "http://-\(head.uri)" : head.uri)
-        let path = url?.path ?? head.uri
+        var path = url?.path ?? head.uri
+        if path.hasSuffix("/") { path.removeLast() }
         self.path = ["*", ""].contains(path) ? "/" : path
         query = (url?.queryItems ?? []).map { ($0.name, $0.value ?? "") }
     }
