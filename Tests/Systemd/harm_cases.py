@@ -61,6 +61,8 @@ def no_way_to_root():
         users = re.findall(r"AT_EUID: +(\d+)", leader.run("cat", "/run/loaded").stdout)
         everywhere("rm -f /run/loaded")
         expect(users == ["1", "1"], f"programs ran as the users {users}")
+    # A change of the socket's owner would follow a link of the user electd.
+    prints(leader, "stat -c %U:%G:%a /run/electd/electd.sock", "root:electd:660")
 
 
 def failed_start_is_repeated():
@@ -267,6 +269,22 @@ def isolated():
         leader.run("systemctl", "stop", address, check=True)
 
 
+def reboot_without_a_companion():
+    """the guard outlasts the job at a shutdown, and kills it before the next leader starts its own"""
+    files = {
+        "slow.service": ticks.unit("slow", WANTED, stop=15),
+        "/etc/electd/electd.conf.d/short.conf": "[Node]\nHoldLimit=2s\n",
+    }
+    with installed(files) as leader:
+        is_ticking(leader, "slow")
+        script = "systemctl reload electd; systemctl mask --runtime electd-switch; systemctl kill -s KILL electd-switch"
+        leader.run("sh", "-ec", script, check=True)
+        leader.reboot()
+        is_ticking(fleet.agreed(), "slow")
+        everywhere("systemctl kill -s KILL slow || true")
+    everywhere("systemctl reload electd")
+
+
 def interface_in_a_drop_in():
     """an address outside the host's networks moves if a drop-in names its interface"""
     unit = "electd-address@10.98.0.100-24.service"
@@ -339,6 +357,7 @@ CASES = [
     special_instance_is_free,
     data_on_a_mount,
     isolated,
+    reboot_without_a_companion,
     interface_in_a_drop_in,
     guard_of_a_second_cluster,
     upgrade_removes_the_commands,
