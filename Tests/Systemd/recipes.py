@@ -387,4 +387,6 @@ CASES = [
 if __name__ == "__main__":
     fleet.packages = ("haproxy", "keepalived", "redis-server", "curl", "nginx-light")
     with fleet, service_network():
+        # Debian starts it at boot, on the port that HAProxy needs.
+        everywhere("systemctl disable --now nginx")
         sys.exit(cases.run([*CASES, checks_beside_keepalived] if sys.argv[1:] else CASES))

@@ -112,8 +112,10 @@ def survive(units, packages, probes):
             print(f"  {event.__name__.replace('_', ' ')}: longest gap {gap:.1f} s ({name}), limit {limit:.1f} s")
             expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
             expect(gap <= limit, "the gap is too long")
-        # On the leader, the scripts of the packages decide for how long their services are down.
+        # On the leader, the scripts of the packages decide for how long their services are down. A check may fail
+        # meanwhile and move the job.
         install_packages(fleet.agreed())
+        soon("the job runs", lambda: fleet.agreed().run("electctl", "job").returncode == 0, within=60)
         is_on(fleet.agreed(), watch)
         expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
 
@@ -173,7 +175,9 @@ def more_services():
     fleet.ready()
     units = "postfix.service mosquitto.service memcached.service atd.service vsftpd.service"
     add(units)
-    probes = {name: effects.process(name) for name in ("master", "mosquitto", "memcached", "atd", "vsftpd")}
+    probes = {name: effects.process(name) for name in ("mosquitto", "memcached", "atd", "vsftpd")}
+    # Postfix's scripts run `master -t` on every host, so the name of its process shows nothing.
+    probes["port 25"] = effects.listed("net/tcp", ":0019 00000000:0000 0A")
     try:
         survive(units, "postfix mosquitto memcached at vsftpd", probes)
         print(findings(fleet.agreed()), end="")
