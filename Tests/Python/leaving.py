@@ -77,12 +77,16 @@ def a_failed_join_blocks_nothing():
 
 
 def init_after_a_failed_join():
-    """hosts whose joins have failed can found another cluster with init"""
-    with new_hosts() as (lost, *hosts):
-        token = run(lost, "create test").stdout
+    """former members whose joins have failed can found another cluster with init"""
+    with new_hosts() as hosts:
+        token = three(*hosts)
         for host in hosts:
+            host.kill()
+        for host in hosts:
+            run(host, "leave --force --yes")
             run(host, "join", token)
             run(host, "init " + " ".join(f"--member {one.name}={one.endpoint}" for one in hosts))
+        for host in hosts:
             start(host)
         assert hosts[0].electctl("wait-leader", "--timeout", "10s")[0] == 0
 
