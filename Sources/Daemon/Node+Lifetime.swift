@@ -121,6 +121,19 @@ extension Node {
         lifetime.end(with: .removed)
     }
 
+    /// Stores that this cluster has kept a leader beside a survivor (R25, recovery).
+    func storeOutlived() {
+        let survivors = replica.outlived
+        guard survivors != state.outlived,
+            let cluster = reporter.publisher.published.decree?.cluster
+        else { return }
+        state.outlived = survivors
+        let path = state.directory.path
+        writer.doAside { () throws(SystemError) in
+            try OutlivedSurvivors.write(survivors, of: cluster, in: Directory.open(path))
+        }
+    }
+
     /// Renames the files and ends: they are an older image of this host's disk (R23, copies and old
     /// images). The next run gets a new identity.
     func setAsideState() {

@@ -111,6 +111,7 @@ extension Node {
         reportReadiness()
         reportIgnoredLines()
         reportJobState()
+        storeOutlived()
         let now = Instant.now()
         if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }

@@ -25,7 +25,7 @@ final class Node {
     var network: Network
     var writer: RecordWriter
     /// Holds the lock of the state directory.
-    let state: OpenedState
+    var state: OpenedState
     var reporter: Reporter
     var mistakes = SetupMistakes()
     var measurements = PeerMeasurements()
@@ -156,6 +156,8 @@ final class Node {
                         "\(error): cannot store the addresses of names; a restart needs a name server"
                     )
                 }
+            case .lost(let error) where error.subject.contains(OutlivedSurvivors.file):
+                warn("\(error): if all hosts restart together, they give way to the recovered host")
             case .lost(let error):
                 if reporter.history.lose() {
                     warn("\(error): cannot write the history; everything else keeps running")
@@ -376,6 +378,7 @@ struct CachedReplica: ~Copyable {
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
     var jobExists: Bool { replica.jobExists }
+    var outlived: [NodeID] { replica.outlived }
     func jobState(at now: Instant) -> JobState? { replica.jobState(at: now) }
     func view(at now: Instant) -> View { replica.view(at: now) }
     func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }

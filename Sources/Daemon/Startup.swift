@@ -215,6 +215,7 @@ struct Startup {
         )
         var recovered = recovered(record, inherited, run: random.next())
         recovered.wantedCluster = node.state.wantedCluster
+        recovered.outlived = node.state.outlived
         node.begin(recovered)
         return server
     }

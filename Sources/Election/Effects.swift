@@ -37,6 +37,8 @@ public struct Recovered: Sendable {
     public var inherited: Instant?
     /// The only cluster whose decree a host without one takes; nil for any.
     public var wantedCluster: ClusterID?
+    /// `Replica.outlived` of the last run in the cluster of the record.
+    public var outlived: [NodeID] = []
     public var versions = ProtocolVersion.supported
     /// A simulator changes this to run older releases.
     package var clocks = ClockBound.slewed

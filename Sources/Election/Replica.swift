@@ -209,6 +209,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         own = OwnHost(recovered)
         learner = Learner(decided: record.decided)
         founding = Founding(record, Hash.self)
+        recovery = RecoveryWatch(outlived: recovered.outlived)
         voter.start(record, at: now)
         recordState = RecordState(written: record.id.number, decided: record.decided)
         candidate.contactRetry.postpone(until: now + settings.lease)

@@ -3,7 +3,7 @@
 internal import Crypto
 public import Election
 public import Linux
-internal import Paxos
+public import Paxos
 public import Storage
 
 extension File: Disk {}
@@ -101,5 +101,32 @@ public enum WantedCluster {
         let directory = try Directory.open(path)
         guard let cluster else { return try directory.removeIfPresent(wantedClusterName) }
         try directory.replace(wantedClusterName, with: cluster.bytes, mode: 0o600, durable: true)
+    }
+}
+
+/// The voters that were recovered by mistake (R25, recovery). An older release refuses a record
+/// with an unknown field, so they have a file of their own.
+///
+///     cluster id │ public key │ public key │ …
+public enum OutlivedSurvivors {
+    public static let file = "outlived"
+
+    /// A survivor keeps its key, so the file does not count after this host has followed it.
+    public static func read(in directory: borrowing Directory, for decree: Decree?) -> [NodeID] {
+        guard let decree, let bytes = try? directory.contents(file, limit: 1 << 16),
+            bytes.starts(with: decree.cluster.bytes)
+        else { return [] }
+        let keys = stride(from: Election.Digest.length, to: bytes.count, by: PublicKey.length)
+            .map { PublicKey(bytes[$0...].prefix(PublicKey.length)) }
+        return decree.state.voters.filter { keys.contains($0.key) }
+    }
+
+    public static func write(
+        _ survivors: [NodeID],
+        of cluster: ClusterID,
+        in directory: borrowing Directory
+    ) throws(SystemError) {
+        let bytes = cluster.bytes + survivors.flatMap(\.key.bytes)
+        try directory.replace(file, with: bytes, mode: 0o600, durable: true)
     }
 }

@@ -79,12 +79,39 @@ import Testing
         }
     }
 
+    @Test("a majority that has outlived a recovery may restart together", arguments: 1...3)
+    func restartTogether(_ number: Int) throws {
+        stage.run("founded n1 n2 n3 lease=400ms")
+        try recover("n\(number)")
+        let others = (1...3).filter { $0 != number }.map { "n\($0)" }.joined(separator: " ")
+        stage.run("crash \(others)", "advance 60s", "start \(others)", "advance 3s")
+        #expect(leaders.count == 2 && stopped.isEmpty)
+    }
+
+    @Test("a failover that the survivor has missed does not make its recovery a mistake")
+    func missedFailover() throws {
+        stage.run("founded n1 n2 n3 lease=400ms", "crash n1", "advance 2s")
+        #expect(leaders == ["n2"])
+        stage.run("crash n2 n3")
+        try recover("n1")
+        stage.run("start n2 n3", "advance 2s")
+        #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
+    }
+
     @Test("a mistaken recovery of the leader does not stop the election of the next one")
     func duringElection() throws {
         stage.run("founded n1 n2 n3 lease=400ms", "cut n2>n3", "cut n3>n2")
         try recover("n1")
         stage.run("heal", "advance 15s")
         #expect(leaders.count == 2 && stopped.isEmpty)
+    }
+
+    @Test("a host that was down learns from another one that the cluster has outlived a recovery")
+    func passedOn() throws {
+        stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "crash n2")
+        try recover("n3")
+        stage.run("crash n1", "advance 12s", "start n2", "advance 3s")
+        #expect(leaders.count == 2 && stopped == ["n1"])
     }
 
     @Test("a restarted host that hears its leader continues, even if the leader met no survivor")

@@ -168,6 +168,31 @@ def hosts_return_after_a_recovery():
             assert advised(said) == ["leave --force"] and said.endswith("1 of 3 hosts may fail\n"), said
 
 
+def a_majority_outlives_a_mistake():
+    """a majority that has led beside a survivor may restart; after it follows, a recovery counts again"""
+    with new_hosts() as (first, *others):
+        three(first, *others)
+        first.kill()
+        run(first, "recover --keep n1,n2,n3 --yes")
+        start(first)
+        eventually("both remember it", lambda: all((host.state / "outlived").exists() for host in others))
+        for host in others:
+            host.kill()
+        for host in others:
+            start(host)
+        eventually("the majority has a leader", lambda: any(host.status()["role"] == "leader" for host in others))
+        token = run(first, "token").stdout
+        for host in others:
+            host.kill()
+            set_up(host, "join --yes", token)
+        for host in (first, *others):
+            host.kill()
+        run(first, "recover --keep n1,n2,n3 --yes")
+        for host in (first, *others):
+            start(host)
+        assert [host.ended() for host in others] == [77, 77]
+
+
 CASES = [
     leave_undoes_create,
     a_failed_join_blocks_nothing,
@@ -176,6 +201,7 @@ CASES = [
     create_hears_the_old_cluster,
     a_copy_does_not_start,
     hosts_return_after_a_recovery,
+    a_majority_outlives_a_mistake,
 ]
 
 if __name__ == "__main__":

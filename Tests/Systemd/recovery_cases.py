@@ -142,7 +142,7 @@ def older_host_survives():
 
 
 def recovery_by_mistake():
-    """the majority keeps its job, also after a reboot; both doctors see the fault, and their advice ends it"""
+    """the majority keeps its job, also after a power cut; both doctors see the fault, and their advice ends it"""
     with cluster(twice=True) as (h1, h2, h3, watch):
         job = job_process(h1)
         recover(h3)
@@ -150,7 +150,11 @@ def recovery_by_mistake():
         for machine in (h1, h3):
             eventually("a fault", lambda m=machine: "in another cluster" in electctl(m, "doctor", code=1))
         expect(job_process(h1) == job, "the job of the majority was interrupted")
-        h2.reboot()
+        eventually("both remember it", lambda: all((m.root / "var/lib/electd/outlived").exists() for m in (h1, h2)))
+        h1.cut()
+        h2.cut()
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda machine: machine.boot(), (h1, h2)))
         eventually("the majority has a leader again", lambda: status(h2).get("leader"), within=30)
         (step,) = advice(electctl(h3, "join", token_of(h1)))[:1]
         electctl(h3, f"{step} --yes")

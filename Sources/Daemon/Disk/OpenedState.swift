@@ -26,6 +26,8 @@ struct OpenedState: ~Copyable {
     let place: RecordFile
     let remarks: [String]
     let wantedCluster: ClusterID?
+    /// As they were last read or written.
+    var outlived: [NodeID]
 
     /// Creates what is missing, and writes the record again.
     ///
@@ -74,6 +76,7 @@ struct OpenedState: ~Copyable {
             throw .refused(error, "the state directory must be writable, and nothing was started")
         }
         wantedCluster = WantedCluster.read(in: directory)
+        outlived = OutlivedSurvivors.read(in: directory, for: record.decided)
         self.directory = directory
         self.record = record
         self.key = key

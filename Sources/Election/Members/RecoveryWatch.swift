@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Paxos
+public import Paxos
 
 /// Decides whether this host gives way to a voter that was recovered without it (R25, recovery).
 ///
@@ -22,7 +22,9 @@ struct RecoveryWatch: Hashable, Sendable {
     /// because an election may be under way.
     private(set) var abstains = false
     /// The survivors beside which this cluster has had a leader.
-    private(set) var outlived: [NodeID] = []
+    private(set) var outlived: [NodeID]
+
+    init(outlived: [NodeID] = []) { self.outlived = outlived }
 
     /// When this host halts.
     var deadline: Instant { survivor == nil ? .never : max(haltsFrom, adriftAt) }
@@ -58,6 +60,10 @@ struct RecoveryWatch: Hashable, Sendable {
 }
 
 extension Replica {
+    /// The survivors beside which this cluster has had a leader. The next run must get them as
+    /// `Recovered.outlived`: hosts that all restart cannot otherwise be told from hosts that return.
+    public var outlived: [NodeID] { recovery.outlived }
+
     mutating func heardOtherCluster(_ body: Message.Body, from node: NodeID, at now: Instant) {
         let isNews = withPeer(node) { $0.namedOtherCluster(at: now) }
         if isNews { tell(.otherCluster(node)) }

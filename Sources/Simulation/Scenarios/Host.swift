@@ -21,6 +21,8 @@ final class Host {
 
     var replica: Replica<StoryDigest>?
     var run: UInt64 = 0
+    /// The file beside the record, and the cluster for which it counts.
+    var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
     var writing: Record?
     var writeDue = Instant.never
     var disk = Disk.good

@@ -99,6 +99,9 @@ final class Stage {
             inherited: inherited
         )
         (recovered.versions, recovered.limits) = (host.versions, limits)
+        if host.outlived.cluster == host.record.cluster {
+            recovered.outlived = host.outlived.survivors
+        }
         host.job = nil
         step(host, .started(recovered))
         if let hasUnits = host.hasUnits { step(host, .asked(.units(hasUnits))) }
@@ -122,6 +125,7 @@ final class Stage {
 
     func step(_ host: Host, _ input: Input) {
         guard let effects = host.replica?.step(input, at: host.clock(now)) else { return }
+        host.outlived = (host.record.cluster, host.replica?.outlived ?? [])
         for effect in effects { carryOut(host, effect) }
         if host.isRestarting, host.replica?.mayRestart(at: host.clock(now)) ?? false {
             note(host, .crashes, "ends for a restart")
