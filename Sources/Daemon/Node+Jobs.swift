@@ -123,7 +123,7 @@ extension Node {
     }
 
     private func passUnreadyReason() {
-        let reason = jobs.readiness.reasons.first
+        let reason = jobs.readiness.cause
         if reason != replica.unreadyReason { step(.asked(.unreadyReason(reason)), at: .now()) }
     }
 

@@ -283,6 +283,7 @@ extension Hello {
         if isStopping { row.put(Tag.stopping, true) }
         row.put(units: [hasUnits])
         for node in outlived { row.put(Tag.outlived, node) }
+        if let resignation { row.put(Tag.resignation, resignation.rawValue) }
         if generation > 0 { row.put(Tag.generation, generation) }
     }
 
@@ -311,6 +312,10 @@ extension Hello {
         hasUnits = try row.units(of: 1).first ?? nil
         outlived = try row.list(Tag.outlived, atMost: ClusterState.memberLimit) {
             field throws(FieldError) in try NodeID(field)
+        }
+        // A later release may know more reasons.
+        resignation = try row.field(ifAny: Tag.resignation)?.reading { field throws(FieldError) in
+            Resignation(rawValue: try field.number())
         }
         generation =
             try row.field(ifAny: Tag.generation)?.reading { field throws(FieldError) in

@@ -108,4 +108,14 @@ import Testing
         host.state("electd:switch", false)
         #expect(host.reasons == ["a b"] && !host.readiness.isBlocked)
     }
+
+    @Test("a hand-over names the check that has failed, even if that has recovered meanwhile")
+    func causeOutlastsRecovery() throws {
+        let host = try Host("Program=app")
+        for isReady in [true, false, true] { host.state("app", isReady) }
+        #expect(host.reasons.first?.contains("just recovered") == true)
+        #expect(host.readiness.cause == "Program=app: a b")
+        host.pass(2000)
+        #expect(host.readiness.cause == nil)
+    }
 }

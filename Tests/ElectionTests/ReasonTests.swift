@@ -20,6 +20,32 @@ import Testing
         #expect(stage.newest?.askedBy == "n1" && stage.newest?.reason == nil)
     }
 
+    @Test("a leader that may not release its voters still tells them why it gives up")
+    func resignations() {
+        func cause(after giveUp: (Stage) -> Void) -> String {
+            let stage = Stage()
+            stage.run("founded n1 n2 n3 lease=400ms", "advance 1s", "held n1")
+            giveUp(stage)
+            stage.run("advance 3s")
+            let change = stage.decrees.values.filter { $0.epoch == 2 }.min { $0.slot < $1.slot }
+            return change.map { "\($0.state.cause)\($0.state.askedBy)" } ?? "no change"
+        }
+        let abdicated = "transfer(abdicated: electd-switch could not end the units)"
+        #expect(cause { $0.step($0["n1"], .asked(.abdicate("why"))) } == abdicated)
+        #expect(cause { $0.run("stop n1") } == "stop")
+        #expect(cause { $0.run("disk n1 failing", "ask n1 set max-voters=5") } == "unhealthy")
+        #expect(cause { $0.run("crash n1") } == "expired")
+    }
+
+    @Test("the reason of a leader that has returned does not explain its later crash")
+    func returned() {
+        stage.run("founded n1 n2 n3 lease=400ms", "advance 1s", "held n1", "stop n1")
+        stage.run("advance 10ms", "letgo n1", "start n1", "advance 2s")
+        #expect(stage.leader == "n1" && stage.newest?.epoch == 1)
+        stage.run("crash n1", "advance 3s")
+        #expect(stage.tells("epoch=2 cause=expired"))
+    }
+
     @Test("any text fits into the field that older releases read")
     func long() throws {
         stage.run("founded n1 n2 n3")

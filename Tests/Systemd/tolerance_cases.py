@@ -76,6 +76,10 @@ def companion_fails_for_good():
                 expect(job_leaves(leader) is third, "a host without a companion leads")
                 expect(leader.show("job", "Result") == {"Result": "success"}, "the job was killed, not stopped")
                 says(leader, MISSING)
+                for machine in fleet.machines:
+                    history = machine.run("electctl", "history", "-n", "3").stdout
+                    for text in (history, machine.journal("-u", "electd")):
+                        expect(f"leader {leader.name} to {third.name} (abdicated: " in text, text)
         all_ready()
         fleet.transfer(leader)
         fleet.job_runs_on(leader)

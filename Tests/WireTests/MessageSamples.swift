@@ -73,6 +73,17 @@ struct MessageSample: CustomTestStringConvertible {
             )
         ),
         MessageSample(
+            "hello-resignation",
+            "db1 abdicates, and lets its lease run out (R18, release).",
+            .hello(
+                {
+                    var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
+                    hello.resignation = .abdication
+                    return hello
+                }()
+            )
+        ),
+        MessageSample(
             "canvass",
             "db1 asks whether the voters would vote for it (R19, canvass).",
             .canvass(Canvass())

@@ -354,7 +354,7 @@ extension Cause {
         case .transfer: "the previous leader was not ready, or had a lower priority"
         case .stop: "electd was stopped on the previous leader"
         case .drain: "a member was drained"
-        case .unhealthy: "the disk of the previous leader failed"
+        case .unhealthy: "the disk of the previous leader failed, or was too slow"
         case .joined: "a host joined"
         case .left: "a host removed itself"
         case .removed: "a host was removed"

@@ -58,7 +58,7 @@ extension Replica {
         guard highest > .zero else { return }
         // Programs that still hold the leadership learn only now that it ends, as after a failed
         // sync. They may use the rest of the lease to end, so the voters are not released from it.
-        if leader.isHeld { return }
+        if leader.isHeld { return resign(isUnfit ? .unfit : isLeaving ? .stop : .abdication) }
         voter.release(highest)
         let release = Release(ballot: highest, successor: successor, isUnfit: isUnfit)
         for node in learner.decided?.quorum.voters ?? [] where node != me {
@@ -67,6 +67,16 @@ extension Replica {
         candidate.resigned(me, until: now + settings.lease)
         leader.beginRelease(until: now + settings.lease)
         if learner.decided?.quorum.isAlone(me) ?? false { endRelease(at: now) }
+    }
+
+    /// Tells the voters once why the lease will run out. If that is lost, the cause is `expired`.
+    private mutating func resign(_ why: Resignation) {
+        guard learner.decided?.leader == me else { return }
+        for node in electorate where node != me {
+            var hello = hello(to: node)
+            hello.resignation = why
+            send(to: node, .hello(hello))
+        }
     }
 
     mutating func endRelease(at now: Instant) {

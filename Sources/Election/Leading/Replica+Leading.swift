@@ -70,7 +70,14 @@ extension Replica {
         }
         var state = nextState(after: decided)
         let isGone = decided.leader == candidate.departedLeader && candidate.successor == nil
-        state.cause = isGone ? candidate.departureCause : .expired
+        switch candidate.resignation {
+        case nil: state.cause = isGone ? candidate.departureCause : .expired
+        case .stop: state.cause = .stop
+        case .unfit: state.cause = .unhealthy
+        case .abdication:
+            (state.cause, state.reason) =
+                (.transfer, "abdicated: electd-switch could not end the units")
+        }
         state.leader = me
         state.epoch += 1
         // If the decree said that the leader is down, no other host could correct that.
@@ -78,7 +85,7 @@ extension Replica {
             state.members[own].isUp = true
         }
         if state.pause != nil, let id = candidate.resumedBy {
-            (state.askedBy, state.lastRequest) = (me.name, id)
+            (state.askedBy, state.lastRequest) = (state.reason == nil ? me.name : state.askedBy, id)
         }
         if pauseEnd(at: now) == nil { state.pause = nil }
         return Decree(ifAny: state, digest: Hash.self)

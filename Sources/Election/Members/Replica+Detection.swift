@@ -28,6 +28,9 @@ extension Replica {
         } else if let older {
             tell(older)
         }
+        if let why = hello.resignation, node == learner.decided?.leader {
+            candidate.leaderResigned(why)
+        }
         if hello.isStopping {
             // A leader whose programs outlast its stop sends no Release, which would end a pause.
             if node == learner.decided?.leader { candidate.endPause() }

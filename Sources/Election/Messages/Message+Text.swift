@@ -11,6 +11,7 @@ extension Message: CustomStringConvertible {
 extension Message.Body: CustomStringConvertible {
     public var description: String {
         switch self {
+        case .hello(let hello) where hello.resignation != nil: "resigns"
         case .hello(let hello): hello.isStopping ? "stopping" : "hello: write=\(hello.writeNumber)"
         case .canvass: "canvass"
         case .canvassReply(let reply): "canvass answered: \(reply.text)"

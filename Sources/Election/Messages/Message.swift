@@ -85,6 +85,8 @@ public struct Hello: Hashable, Sendable {
     public var hasUnits: Bool?
     /// The voters that were recovered while the sender's cluster kept a leader (R25, recovery).
     public var outlived: [NodeID] = []
+    /// Set in one Hello of a leader that gives up, and may not send a Release.
+    public var resignation: Resignation?
     /// `ClusterState.generation` of the sender; 0 from releases before 0.3.0.
     public var generation: UInt32 = 0
 
@@ -101,6 +103,15 @@ public struct Hello: Hashable, Sendable {
         self.versions = versions
         self.writeRun = writeRun
     }
+}
+
+/// Why a leader lets its lease run out (R18, release). It only decides the cause in the next decree.
+public enum Resignation: UInt8, Hashable, Sendable {
+    case stop = 1
+    /// Its disk has failed or is too slow.
+    case unfit = 2
+    /// It must hand over, and its companion cannot end the units.
+    case abdication = 3
 }
 
 public struct HeardNumber: Hashable, Sendable {

@@ -16,6 +16,8 @@ struct Candidate: Hashable, Sendable {
     private(set) var departedLeader: NodeID?
     private(set) var departureCause = Cause.stop
     private(set) var successor: NodeID?
+    /// Why the leader of the newest decree has given up without a Release.
+    var resignation: Resignation?
     var contactRetry = ContactRetry()
     var contest = Contest()
     private var pause = PauseSeen()
@@ -51,7 +53,11 @@ struct Candidate: Hashable, Sendable {
 
     mutating func leaderHeard() {
         (departedLeader, successor, setbacks, contest) = (nil, nil, 0, Contest())
+        resignation = nil
     }
+
+    /// A leader whose disk has failed may stop afterwards, so the first reason counts.
+    mutating func leaderResigned(_ why: Resignation) { resignation = resignation ?? why }
 
     /// The leader has released nothing, so its lease must expire first.
     mutating func leaderCrashed(_ node: NodeID) {

@@ -90,8 +90,9 @@ extension Replica {
         if isForgotten { joining = Joining() }
         noteLease(decree.state.settings, after: before?.settings)
         if let before { leader.joins.note(decree.state, after: before, at: now) }
-        if let old = before?.leader, decree.state.cause == .expired, let at = place(of: old) {
-            peers[at].lostLeadership()
+        if let old = before?.leader, old != decree.leader {
+            let hasRunOut = candidate.resignation.take() != nil || decree.state.cause == .expired
+            if hasRunOut, let at = place(of: old) { peers[at].lostLeadership() }
         }
         voter.open(decree.slot + 1, &recordState)
         recordState.changed(.decided)

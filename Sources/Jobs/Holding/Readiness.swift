@@ -40,6 +40,8 @@ package struct Readiness {
     package private(set) var companion = CompanionWatch()
     /// Why this host is not ready; empty if it is ready.
     package private(set) var reasons: [String] = []
+    /// The first of those reasons. During the wait after a recovery, it is the failure before.
+    package private(set) var cause: String?
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
 
@@ -119,6 +121,7 @@ package struct Readiness {
         if let reason = companion.update(facts, staysLeader: staysLeader, at: now) {
             reasons.append(reason)
         }
+        cause = reasons.first ?? cause
         guard reasons.isEmpty else { return fail(at: now) }
         if phase == .failing { phase = .recovering(until: now + wait) }
         if case .recovering(let until) = phase, now < until, !staysLeader {
@@ -126,7 +129,7 @@ package struct Readiness {
                 "it has just recovered, and must stay well for \(wait.wholeSeconds) s"
             ]
         } else {
-            phase = .ready
+            (phase, cause) = (.ready, nil)
         }
     }
 
