@@ -108,6 +108,7 @@ def the_page_follows_by_itself():
         eventually("the next leader", lambda: one.text("#leader") == f"{site.leader.name} leads")
         expect(one.run("return window.isTheSame"), "the page was loaded again")
         eventually("the change in the history", lambda: f"epoch {epoch + 1}" in one.text("#past"))
+        expect("the lease of the previous leader expired" in one.text("#past .change"), one.text("#past"))
         eventually("the host that is down", lambda: "down" in one.text("#hosts"))
         one.show(390)
         wide = one.run("return document.documentElement.scrollWidth")
@@ -188,6 +189,75 @@ def the_page_shows_readiness():
         eventually("health", lambda: "Healthy" in one.text("#verdict"))
 
 
+def the_page_gives_each_reason():
+    """each change of the leader has its true reason, on the page of the new leader and of a follower"""
+    with Site(election="Lease=2s\n[Ready]\nProgram=app") as site, browser(site) as one:
+        cluster = site.cluster
+
+        def set_ready(host, is_ready=True):
+            electd.set_ready("app", is_ready, reason="cold", duration=600, socket=host.socket)
+
+        def command(host, *words):
+            eventually(words, lambda: host.electctl(*words)[0] == 0)
+
+        def start(host):
+            host.start()
+            eventually("a follower", lambda: host.electctl("status")[0] == 0)
+            set_ready(host)
+
+        def change():
+            """Waits until any host can lead. Returns the leader, its epoch, and a follower."""
+            leader = cluster.agreed()
+            eventually("health", lambda: not (now := leader.status()).get("unready") and all(m["up"] for m in now["members"]))
+            return leader, leader.page().epoch, cluster.others(leader)[0]
+
+        def shows(reason):
+            """Checks the reason of the first change since `change`."""
+            cluster.agreed(cluster.others(old), above=epoch)
+            texts = "return [...document.querySelectorAll('#past .change p')].map(line => line.textContent)"
+            for host in cluster.others(old):
+                one.open(f"http://127.0.0.1:{site.port(host)}/")
+                eventually("the change", lambda: f"epoch {epoch + 1}" in one.text("#past"))
+                seen = [line for line in one.run(texts) if line]
+                (found,) = [why for what, why in zip(seen[::2], seen[1::2]) if what.endswith(f"epoch {epoch + 1}")]
+                expect(found == reason, f"{host.name} says: {found}")
+
+        for host in cluster.hosts:
+            set_ready(host)
+        old, epoch, other = change()
+        set_ready(old, False)
+        shows("the previous leader was not ready: Program=app: cold")
+        set_ready(old)
+
+        old, epoch, other = change()
+        command(other, "transfer")
+        shows(f"an operator changed the leader, on {other.name}")
+
+        old, epoch, other = change()
+        command(other, "drain", old.name)
+        shows(f"the previous leader was drained, on {other.name}")
+        command(other, "undrain", old.name)
+
+        old, epoch, other = change()
+        old.send(signal.SIGTERM)
+        old.ended()
+        shows(f"electd was stopped on the previous leader, on {old.name}")
+        start(old)
+
+        old, epoch, other = change()
+        command(other, "pause", "--for", "1h")
+        old.kill()
+        eventually("no leader", lambda: other.status()["cause"] == "paused")
+        command(other, "resume")
+        shows(f"the lease of the previous leader expired, and an operator on {other.name} ended the pause")
+        start(old)
+
+        old, epoch, other = change()
+        command(other, "set", "preempt-after=500ms")
+        command(other, "set", other.name, "priority=200")
+        shows("it has a higher priority")
+
+
 def the_page_works_behind_nginx():
     """behind nginx with TLS the page gets its events, and connects again after electd-http was away"""
     with Site(election="Lease=3s") as site, browser(site) as one:
@@ -222,5 +292,6 @@ CASES = [
     the_page_shows_names_as_text,
     the_page_shows_each_outage,
     the_page_shows_readiness,
+    the_page_gives_each_reason,
     the_page_works_behind_nginx,
 ]
