@@ -40,8 +40,9 @@ struct Peer: Hashable, Sendable {
     private(set) var isReady = true
     /// From the same sources; nil for a host of an older release.
     private(set) var hasUnits: Bool?
-    /// The last epoch of this host in which it answered without units.
-    private(set) var lackedUnitsIn: UInt64 = 0
+    /// The last epoch of this host in which its units are no reason for a hand-over, as when it has
+    /// answered without any.
+    var passedOverIn: UInt64 = 0
     /// When it was last heard as the leader.
     private(set) var ledAt: Instant?
     /// How often this host made it the leader without a command, since it was last heard as the
@@ -91,7 +92,7 @@ struct Peer: Hashable, Sendable {
         recentTrip.note(now - ack.sentAt, at: now)
         holds(ack.durableSlot, at: now)
         (isReady, hasUnits, stoppedAt) = (ack.isReady, ack.hasUnits, nil)
-        if hasUnits == false { lackedUnitsIn = epoch }
+        if hasUnits == false { passedOverIn = epoch }
     }
 
     mutating func answered(_ beat: UInt64, with ack: Ack, gap: Span, at now: Instant) {

@@ -215,7 +215,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         candidate.contactRetry.postpone(until: now + settings.lease)
         if let end = recovered.inherited, let decided = record.decided, decided.leader == me {
             leader.inherit(until: end, by: decided)
-            job.settledEpoch = decided.epoch
+            job.formerHostsUntil = now + settings.lease
         }
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
         candidate.notePause(record.decided?.state.pause, at: now)

@@ -46,6 +46,13 @@ import Testing
         #expect(stage.tells("epoch=2 cause=expired"))
     }
 
+    @Test("a leader without the job hands over to a host that returns, even after its own restart")
+    func restartedWithoutJob() {
+        stage.run("founded n1 n2 n3:witness", "nounits n1 n3", "crash n2", "units n2", "advance 1s")
+        stage.run("restart n1", "advance 1s", "start n2", "advance 1s")
+        #expect(stage.leader == "n2" && stage.tells("epoch=2 cause=transfer"))
+    }
+
     @Test("any text fits into the field that older releases read")
     func long() throws {
         stage.run("founded n1 n2 n3")

@@ -18,6 +18,9 @@ struct OwnJob: Hashable, Sendable {
     var state: JobState?
     /// In this epoch, this leader stays even if it lacks the job.
     var settledEpoch: UInt64 = 0
+    /// After a restart within the lease, a host that answers until then was there before. The last
+    /// run did not hand over to it, perhaps because it got the job only in this epoch.
+    var formerHostsUntil = Instant.zero
 }
 
 /// The state in the leader's heartbeats.
@@ -108,7 +111,7 @@ extension Replica {
     func successorWithJob(by decided: Decree, at now: Instant) -> NodeID? {
         guard seeksJob else { return nil }
         let able = liveSuccessors(by: decided, at: now).filter { peer in
-            peer.hasUnits == true && peer.lackedUnitsIn != decided.epoch
+            peer.hasUnits == true && peer.passedOverIn != decided.epoch
                 && mayNominate(peer, at: now)
         }
         return (able.first(where: \.isReady) ?? able.first)?.id

@@ -236,6 +236,7 @@ extension Replica {
         if node != me, !(peer(node)?.isLate(ack) ?? false) {
             let epoch = learner.decided?.epoch ?? 0
             withPeer(node) { $0.acknowledged(ack, in: epoch, at: now) }
+            if now < job.formerHostsUntil { withPeer(node) { $0.passedOverIn = epoch } }
             noteWrite(ack.writeNumber, of: node, at: now)
             noteAnswer(ack, of: node, at: now)
         }
