@@ -121,6 +121,18 @@ def create_hears_the_old_cluster():
         run(first, "create prod", listens=True)
 
 
+def leave_with_a_damaged_record():
+    """a host that cannot remove itself names the command that does"""
+    with new_hosts() as (first, second, third):
+        three(first, second, third)
+        third.kill()
+        (third.state / "record").write_bytes(b"damaged")
+        (step,) = advised(run(third, "leave").stderr)
+        eventually("n3 is down", lambda: not first.status()["members"][2]["up"])
+        code, said = first.electctl(*step.split())
+        assert code == 0 and names(first) == ["n1", "n2"], said
+
+
 def a_copy_does_not_start():
     """a state directory of another machine is neither written nor used, and leave does not remove the original"""
     with new_hosts() as (first, second, copy):
@@ -199,6 +211,7 @@ CASES = [
     init_after_a_failed_join,
     a_member_gets_another_name,
     create_hears_the_old_cluster,
+    leave_with_a_damaged_record,
     a_copy_does_not_start,
     hosts_return_after_a_recovery,
     a_majority_outlives_a_mistake,

@@ -33,7 +33,13 @@ struct LeaveCommand: ParsableCommand {
         var isRemoved = state?.isRemoved ?? false
         // The survivor of a recovery may have kept this host.
         var isCounted = files.tombstone?.survivor != nil && files.copyObjection == nil
-        let name = try? files.configuration.hostState(evenIfRemoved: true)?.name
+        // The others still count on an identity that is lost.
+        if !isOut, !isRemoved, state?.member == nil, files.hasLostRecord(beside: state) {
+            isCounted = true
+        }
+        let name =
+            (try? files.configuration.hostState(evenIfRemoved: true))?.name
+            ?? files.configuration.nodeName
         let service = Service(reading: file)
         if let state, state.member != nil, let cluster = state.cluster {
             if cluster.members.count > 1 {
@@ -47,7 +53,7 @@ struct LeaveCommand: ParsableCommand {
             }
         }
         var step = ""
-        if isCounted, let name {
+        if isCounted {
             step = "; if the others still list it, run 'electctl remove \(name)' on a member"
         }
         if isRemoved { try waitForExit(files) }

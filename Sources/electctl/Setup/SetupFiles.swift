@@ -63,6 +63,11 @@ struct SetupFiles {
         return HomeMachine.objection(to: directory)
     }
 
+    /// Whether the record is damaged, or electd has set one aside and begun `state` instead.
+    func hasLostRecord(beside state: HostState?) -> Bool {
+        (try? FileIdentity("\(statePath)/\(state == nil ? "record" : "record.lost.1")")) != nil
+    }
+
     /// Whether an electd has locked the state directory.
     var isInUse: Bool {
         guard let directory = try? Directory.open(statePath) else { return false }
