@@ -112,7 +112,11 @@ public enum UnitEvent: Equatable, Sendable {
     public var descriptor: Int32 { unsafe sd_bus_get_fd(bus) }
 
     /// Cancels a job that stops the unit.
-    public func start(_ unit: String) throws(BusError) { try send("StartUnit", [unit, "replace"]) }
+    ///
+    /// - Parameter alone: whether to start it without the units that it wants or requires.
+    public func start(_ unit: String, alone: Bool = false) throws(BusError) {
+        try send("StartUnit", [unit, alone ? "ignore-requirements" : "replace"])
+    }
 
     /// Does nothing unless the unit is active.
     public func restart(_ unit: String) throws(BusError) {

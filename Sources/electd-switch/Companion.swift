@@ -154,6 +154,7 @@ struct Companion: ~Copyable {
         case .close(let side): try files.close(side)
         case .note(let notes): try files.write(notes)
         case .start(let unit): units.start(unit)
+        case .startAlone(let unit): units.start(unit, alone: true)
         case .restart(let unit): units.restart(unit)
         case .stop(let unit, let alone): units.stop(unit, alone: alone)
         case .terminate(let unit): ControlGroups(of: [unit]).terminate()

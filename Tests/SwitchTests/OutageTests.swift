@@ -47,11 +47,22 @@ private struct Leader {
             return supervisor.step(seen, at: now).filter { action in
                 if case .note(let notes) = action { seen.files.notes = notes }
                 switch action {
-                case .start, .restart: return true
+                case .start, .startAlone, .restart: return true
                 default: return false
                 }
             }
         }
+    }
+
+    /// Begins a hand-over, and calls it off. Returns the starts when the gate opens again.
+    mutating func callOffHandOver(epoch: UInt64 = 7) -> [Supervisor.Action] {
+        seen.hold = .letGo
+        #expect(supervisor.step(seen, at: now).contains(.close(.leader)))
+        let grant = Grant(epoch: epoch, since: 30_000_000)
+        (seen.hold, seen.files.grants, seen.files.opening) = (.held, [:], grant)
+        seen.lease?.epoch = epoch
+        defer { (seen.files.grants[.leader], seen.files.opening) = (grant, nil) }
+        return starts(within: 0)
     }
 
     mutating func restartCompanion() {
@@ -134,6 +145,22 @@ struct OutageTests {
         #expect(host.seen.failure == nil)
         host.end(started: 30, at: 31)
         #expect(host.starts() == [.start(job)])
+    }
+
+    @Test("a stop outlasts a hand-over that is called off, but not its epoch")
+    func calledOff() {
+        for epoch: UInt64 in [7, 9] {
+            var host = Leader { $0["all.service"]?.isPlaceholder = true }
+            host.end(as: "inactive", result: "success")
+            #expect(host.starts() == [])
+            let groups = [Leader.target, "all.service"]
+            let due = groups.map(
+                epoch == 7 ? Supervisor.Action.startAlone : Supervisor.Action.start
+            )
+            #expect(host.callOffHandOver(epoch: epoch) == due)
+            host.restartCompanion()
+            #expect(host.starts(within: 0) == (epoch == 7 ? [] : [.start(job)]))
+        }
     }
 
     @Test("the first stop of a unit that ran before the gate opened counts, until it opens again")

@@ -80,6 +80,27 @@ def stop_stays():
         doctor_says(leader, "db@rough.service")
 
 
+def stop_outlasts_a_call_off():
+    """a hand-over that is called off starts the units that ran, but no member or instance that was stopped"""
+    files = instances(cold="", warm="") | {
+        "slow.service": ticks.unit("slow", WANTED, stop=4),
+        "member.service": ticks.unit("member", WANTED),
+    }
+    with hold_limit("1s"), installed(files) as leader:
+        is_ticking(leader, "cold", "warm", "slow", "member")
+        leader.run("systemctl", "stop", "db@cold", "member", check=True)
+        prints(leader, REPORT, "missing member.service inactive stopped")
+        since = boottime()
+        expect(leader.run("electctl", "transfer").returncode == 5, "the transfer was not called off")
+        prints(leader, REPORT, "running slow.service")
+        is_ticking(leader, "warm", "slow")
+        prints(leader, "echo $(systemctl is-active db electd-leader.target)", "active active")
+        for unit in ("db@cold", "member"):
+            prints(leader, REPORT, f"missing {unit}.service inactive stopped")
+        ticked = {run.name for run in ticks.runs([leader], since)}
+        expect(ticked == {"warm", "slow"}, lambda: f"{ticked} ran: {leader.journal('-n', '40')}")
+
+
 def scripts_restart():
     """a SysV script is restarted when its daemon dies and then moved, but one without a daemon is left alone"""
     scripts = {
@@ -218,6 +239,7 @@ def stop_without_a_companion():
 CASES = [
     instances_restart,
     stop_stays,
+    stop_outlasts_a_call_off,
     scripts_restart,
     bound_units_return,
     refused_starts_fail,

@@ -33,6 +33,13 @@ package struct UnitNote: Equatable {
     package var cause: String?
 
     package init(grant: UInt64) { self.grant = grant }
+
+    /// The same note for a gate that has opened again.
+    func carried(to new: Grant) -> UnitNote {
+        var note = self
+        (note.grant, note.hasRun) = (new.since, true)
+        return note
+    }
 }
 
 enum Outage: Equatable {
@@ -58,6 +65,16 @@ extension Observation {
             }
         }
         return notes
+    }
+
+    /// The notes of the leader's units that only an administrator may start again.
+    var stoppedByHand: [String: UnitNote] {
+        dueNotes.filter { unit, note in
+            // Without `hasRun`, the job may be left from the last closing of the gate.
+            if self[unit].job == "stop" { return note.hasRun && note.cause == nil }
+            return outage(of: unit, .leader) == .stopped(cause: nil) && !set[unit].isTask
+                && self[unit].refusal == nil
+        }
     }
 
     /// Nil if the unit runs, need not run, or is in the hands of systemd.

@@ -31,6 +31,8 @@ package struct Supervisor {
         /// For the leader, removes `opening` first.
         case close(Side)
         case start(String)
+        /// Starts a unit, but not the units that it wants.
+        case startAlone(String)
         /// Stops the unit and starts it again, unless it is down.
         case restart(String)
         case note([String: UnitNote])
@@ -80,6 +82,8 @@ package struct Supervisor {
     private var leadingSince: Instant?
     /// These units start again if the hand-over is called off.
     private var ranBefore: [String] = []
+    /// An administrator had stopped these units, so they do not start if the hand-over is called off.
+    private var stoppedBefore: (epoch: UInt64, notes: [String: UnitNote])?
     private var knownStrays: [String] = []
     private var knownMembers: [Side: Set<String>] = [:]
     /// Whether the last step waits for something that causes no event.
@@ -143,10 +147,20 @@ package struct Supervisor {
     private mutating func finishOpening(_ seen: Observation, _ grant: Grant, at now: Instant) {
         guard seen.reasonToStop(grant, at: now) == nil else { return actions = [.close(.leader)] }
         let target = seen.set.leader.target
-        actions = [.open(.leader)] + ([target] + ranBefore).map { .start($0) }
+        let stopped = stoppedBefore?.epoch == grant.epoch ? stoppedBefore?.notes ?? [:] : [:]
+        let due = ([target] + ranBefore).filter { stopped[$0] == nil }
+        if stopped.isEmpty {
+            actions = [.open(.leader)] + due.map { .start($0) }
+        } else {
+            // A group would start its stopped units too. Its other units are started by name.
+            let groups = due.filter { $0.isTarget || seen.set[$0].isPlaceholder }
+            actions = [.note(stopped.mapValues { $0.carried(to: grant) }), .open(.leader)]
+            actions += due.filter { !groups.contains($0) }.map { .start($0) }
+            actions += groups.map { .startAlone($0) }
+        }
         actions.append(.log("this host leads under epoch \(grant.epoch): starting \(target)"))
         (attempts, deadSince) = ([.start(.leader): now], [:])
-        (stoppingSince, ranBefore) = (nil, [])
+        (stoppingSince, ranBefore, stoppedBefore) = (nil, [], nil)
     }
 
     /// A busy mount of a follower cannot be killed, and must not keep the job from starting.
@@ -157,6 +171,8 @@ package struct Supervisor {
     private mutating func stepWhileUp(_ seen: Observation, _ grant: Grant, at now: Instant) {
         if let reason = seen.reasonToStop(grant, at: now) {
             ranBefore = seen.set.leader.units.filter { !seen[$0].isDown }
+            let isHandOver = seen.hold == .letGo || seen.handsOver
+            stoppedBefore = isHandOver ? (grant.epoch, seen.stoppedByHand) : nil
             actions.append(.close(.leader))
             var closed = seen
             closed.isCurrent = false

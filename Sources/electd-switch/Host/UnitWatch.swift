@@ -67,8 +67,8 @@ struct UnitWatch: ~Copyable {
 
     // The supervisor repeats a request that has no effect, so errors need no handling here.
 
-    mutating func start(_ unit: String) {
-        try? bus?.start(unit)
+    mutating func start(_ unit: String, alone: Bool = false) {
+        try? bus?.start(unit, alone: alone)
         (areStatesStale, readAt) = (true, .now())
     }
 

@@ -140,6 +140,8 @@ final class Machine {
     var isLeftDown = false
     /// Whether an administrator has stopped the service since the gate opened.
     var isStoppedByHand = false
+    /// The same even after the gate has closed: the stop may outlast a hand-over that is called off.
+    var awaitsStartByHand = false
 
     subscript(part: Part) -> Turns {
         get { turns[part.rawValue] }

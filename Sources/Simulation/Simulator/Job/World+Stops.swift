@@ -23,14 +23,16 @@ extension World {
             machine[Side.leader.target].active == "active"
         else { return }
         trace.note(now, host, 50, 0, "an administrator stops the service")
-        machine.isStoppedByHand = true
+        (machine.isStoppedByHand, machine.awaitsStartByHand) = (true, true)
         request("stop", of: JobSetup.service, on: host)
     }
 
     mutating func startByHand(on host: Int) {
         let machine = hosts[host].machine
-        guard machine.isStoppedByHand else { return }
-        machine.isStoppedByHand = false
+        guard machine.awaitsStartByHand, machine.files.grants[.leader] != nil, hasJob(host) else {
+            return
+        }
+        (machine.isStoppedByHand, machine.awaitsStartByHand) = (false, false)
         machine[JobSetup.service].job = "start"
         machine.dueAt[JobSetup.service] = machine.dueAt[JobSetup.service] ?? now
         schedule(.systemd, on: host)

@@ -122,6 +122,10 @@ extension World {
         case .start(let unit):
             stopIsRespected(host, against: unit)
             request("start", of: unit, on: host)
+        case .startAlone(let unit):
+            request("start", of: unit, on: host, alone: true)
+            // The administrator's start had to wait for the gate.
+            if calmSince != nil { startByHand(on: host) }
         case .restart(let unit): request("restart", of: unit, on: host)
         case .stop(let unit, _): request("stop", of: unit, on: host)
         case .terminate(let unit): if jobDice.one(in: 2) { kill([unit], on: host) }

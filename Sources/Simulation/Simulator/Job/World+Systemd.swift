@@ -16,10 +16,10 @@ extension World {
     func systemdAnswers(_ host: Int) -> Bool { hosts[host].machine[.systemd].absentUntil <= now }
 
     /// A silent systemd reads the request later, or loses it with the connection.
-    mutating func request(_ job: String, of unit: String, on host: Int) {
+    mutating func request(_ job: String, of unit: String, on host: Int, alone: Bool = false) {
         guard systemdAnswers(host) || jobDice.one(in: 2) else { return }
         let machine = hosts[host].machine
-        for one in [unit] + setup.set[unit].needs
+        for one in [unit] + (alone ? [] : setup.set[unit].needs)
         where hasJob(host) || !setup.set.leader.units.contains(one) {
             let state = machine[one]
             if state.job.isEmpty,
@@ -120,7 +120,9 @@ extension World {
             machine[unit].lastStart.id = "\(machine.starts)"
             (machine[unit].lastStart.hasBegun, machine[unit].lastStart.isUndone) = (true, false)
         }
-        if unit == JobSetup.service { machine.isLeftDown = false }
+        if unit == JobSetup.service {
+            (machine.isLeftDown, machine.awaitsStartByHand) = (false, false)
+        }
         if side == .leader, runsJob(host) { jobStarts(host) }
     }
 
