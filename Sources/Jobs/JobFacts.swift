@@ -120,6 +120,11 @@ extension JobState {
             self.init(.stopped, unit: masked.unit, reason: masked.detail)
         } else if let line = starting ?? unstarted {
             self.init(.starting, unit: line.unit)
+        } else if let script = report.all(.running).first(where: {
+            $0.detail == Observation.noProcess
+        }) {
+            // A script that only loads rules looks like one whose daemon has failed to start.
+            self.init(.running, reason: "\(script.unit) has left no process")
         } else {
             // Tasks that have finished are not a running job.
             self.init(hasHolder || !report.all(.running).isEmpty ? Kind.running : Kind.none)

@@ -25,6 +25,10 @@ import Testing
     func ranks() {
         let (starts, stopped) = ("starting a", "missing b inactive stopped")
         #expect(state(open("running a", "idle b")) == JobState(.running))
+        #expect(
+            state(open("running a no-process"))
+                == JobState(.running, reason: "a has left no process")
+        )
         #expect(state(open(starts)) == JobState(.starting, unit: "a"))
         #expect(state(open(starts, stopped)) == JobState(.stopped, unit: "b"))
         #expect(

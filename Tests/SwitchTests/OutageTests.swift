@@ -120,7 +120,7 @@ struct OutageTests {
         var host = Leader { $0[job]?.isForking = true }
         host.seen.units[job]?.sub = "exited"
         #expect(host.starts() == [])
-        #expect(host.seen.failure == nil)
+        #expect(host.seen.failure == nil && host.detail == "no-process")
         host.seen.units[job]?.hadProcesses = true
         #expect(host.starts() == [.restart(job)])
 

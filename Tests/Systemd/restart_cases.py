@@ -129,6 +129,29 @@ def scripts_restart():
     afresh()
 
 
+def script_without_its_daemon():
+    """status names a script that has never left a process, and the lines of the manual make that a failure"""
+    files = {
+        "electd-leader.target.d/scripts.conf": "[Unit]\nWants=daemon.service\n",
+        "daemon.service.d/own.conf": "",
+        "other.service": ticks.unit("other", WANTED),
+    }
+    leader = fleet.ready()
+    for machine in fleet.machines:
+        start = ":" if machine is leader else f"{TICKS} daemon &"
+        machine.write("/etc/init.d/daemon", script(start, "pkill -f '[t]icks daemon'; :"), mode=0o755)
+    with installed(files, switch="MoveAfter=2s") as leader:
+        prints(fleet.others(leader)[0], "electctl status", "(daemon.service has left no process)")
+        epoch = page(leader).epoch
+        lines = "[Service]\nRemainAfterExit=no\nRestart=always\n"
+        for machine in fleet.machines:
+            machine.write("/etc/systemd/system/daemon.service.d/own.conf", lines)
+        everywhere("systemctl daemon-reload; systemctl try-restart daemon")
+        is_ticking(fleet.agreed(above=epoch), "daemon")
+        everywhere("systemctl stop daemon; rm /etc/init.d/daemon")
+    afresh()
+
+
 def bound_units_return():
     """units that BindsTo= has stopped return after a crash, also if the target has that line, but not after a stop"""
     files = {
@@ -241,6 +264,7 @@ CASES = [
     stop_stays,
     stop_outlasts_a_call_off,
     scripts_restart,
+    script_without_its_daemon,
     bound_units_return,
     refused_starts_fail,
     failing_everywhere,

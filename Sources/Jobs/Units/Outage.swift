@@ -84,14 +84,18 @@ extension Observation {
             unit == set[side].target || set[side].expected.contains(unit)
         else { return nil }
         let note = note(on: unit, side, grant)
-        if set[unit].isForking, state.sub == "exited", !state.hasProcesses {
-            // `Restart=no` is the only way to say that its processes are meant to end.
-            if set[unit].restart == "no" { return nil }
+        if isScriptWithoutProcess(unit) {
             return note.isDaemon || state.hadProcesses ? .noProcess : nil
         }
         guard state.isDown else { return nil }
         if state.triedAt < grant.since, !note.hasRun { return .notStarted }
         return note.end?.isStop == true ? .stopped(cause: note.cause) : .failed
+    }
+
+    /// `Restart=no` is the only way to say that the processes of a forking service are meant to end.
+    func isScriptWithoutProcess(_ unit: String) -> Bool {
+        set[unit].isForking && set[unit].restart != "no" && self[unit].sub == "exited"
+            && !self[unit].hasProcesses
     }
 
     /// How long the companion waits before it starts the unit; nil if it does not.

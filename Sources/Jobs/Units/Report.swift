@@ -6,6 +6,7 @@ package import ElectTypes
 
 extension Observation {
     private static let stopped = "inactive stopped"
+    static let noProcess = "no-process"
     static let waiting = "stops after another unit"
 
     /// One line for the state of each unit.
@@ -42,13 +43,14 @@ extension Observation {
         }
         guard let outage = outage(of: unit, side) else {
             let isAtWork = !state.isDown && (state.active != "activating" || facts.isTask)
+            if isScriptWithoutProcess(unit) { return .init(.running, unit, Self.noProcess) }
             return .init(isAtWork ? .running : .starting, unit)
         }
         let reason: String
         switch outage {
         case _ where facts.load != "loaded": reason = facts.load
         case .notStarted: reason = "not-started"
-        case .noProcess: reason = "no-process"
+        case .noProcess: reason = Self.noProcess
         case .failed where state.refusal != nil: reason = state.refusal?.rawValue ?? ""
         case .failed where !unit.isService: reason = "start-failed"
         case .failed: reason = state.result == "success" ? "exited" : state.result
