@@ -22,12 +22,21 @@ struct CheckCommand: ParsableCommand {
     var once = false
     @OptionGroup var file: ConfigurationOption
 
+    /// A variable that marks the run which `runWithDropIns` has started.
+    private static let mark = "ELECTCTL_IN_SERVICE"
+
     func run() throws {
         guard once else { return try Checker(log: standardError).run(read: file.read) }
         let configuration = try file.read()
         if configuration.ready.checks.isEmpty { return standardError(Checker.nothingToCheck) }
         let ownUser = Look.program("id", "-un")?.split(separator: "\n").first ?? "\(geteuid())"
-        if effectiveUser() == 0, (try? FileIdentity("/run/systemd/system")) != nil {
+        if unsafe getenv(Self.mark) != nil {
+            unsafe unsetenv(Self.mark)
+        } else if effectiveUser() == 0, (try? FileIdentity("/run/systemd/system")) != nil {
+            if let hasPassed = runWithDropIns() {
+                if hasPassed { return }
+                throw Failure(.no)
+            }
             try takeEnvironmentOfServices()
         } else if file.belongsToService {
             throw Failure(.refused, "only root can run the checks as electd-check.service does")
@@ -40,6 +49,44 @@ struct CheckCommand: ParsableCommand {
         if !hasPassed { throw Failure(.no) }
     }
 
+    /// Has systemd run this command in a transient service, with the drop-ins of the checker. Returns
+    /// whether the checks have passed; nil if there are no drop-ins, or they cannot be applied.
+    private func runWithDropIns() -> Bool? {
+        let shown = Look.program("systemctl", "show", "-P", "DropInPaths", "electd-check.service")
+        // The drop-ins of all services apply to a transient one anyway.
+        let paths = (shown ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
+            .filter { $0.contains("/electd-") }
+        if paths.isEmpty { return nil }
+        let settings = paths.flatMap { Self.settings(in: Look.file($0) ?? "") }
+        let path = file.config ?? Configuration.defaultPath
+        let words =
+            ["systemd-run", "--quiet", "--pipe", "--collect", "--same-dir"]
+            + (settings + ["Environment=\(Self.mark)=1"]).map { "--property=\($0)" }
+            + [Look.resolved("/proc/self/exe"), "check", "--once", "--config", path]
+        var status: Int32 = -1
+        if let child = try? Launch(words).start() { _ = unsafe waitpid(child, &status, 0) }
+        if status == 0 || status == Control.ExitCode.no.rawValue << 8 { return status == 0 }
+        standardError("warning: this run lacks the lines of \(paths.joined(separator: ", "))")
+        return nil
+    }
+
+    /// The lines of `[Service]` that shape its processes, and not its life cycle.
+    private static func settings(in dropIn: String) -> [String] {
+        let lifeCycle = [
+            "Exec", "Type", "Notify", "Restart", "Remain", "Watchdog", "Timeout", "Standard",
+        ]
+        var section = ""
+        return dropIn.replacing("\\\n", with: " ").split(separator: "\n").compactMap { line in
+            let line = String(line.drop(while: \.isWhitespace))
+            if line.first == "[" { section = line }
+            guard section.hasPrefix("[Service]"), line.first?.isLetter == true,
+                !lifeCycle.contains(where: line.hasPrefix), let equals = line.firstIndex(of: "=")
+            else { return nil }
+            return line[...equals].filter { !$0.isWhitespace }
+                + line[equals...].dropFirst().drop(while: \.isWhitespace)
+        }
+    }
+
     /// A check often fails only in the service, which lacks the PATH or the proxy of a terminal.
     ///
     /// The environment of the running service must not be copied: a check can name itself as the
@@ -47,10 +94,6 @@ struct CheckCommand: ParsableCommand {
     private func takeEnvironmentOfServices() throws(Failure) {
         guard let variables = Look.program("systemctl", "show-environment")?.split(separator: "\n")
         else { throw Failure(.failure, "cannot ask systemd for the environment of its services") }
-        let dropIns = Look.program("systemctl", "show", "-P", "DropInPaths", "electd-check.service")
-        for path in dropIns?.split(whereSeparator: \.isWhitespace) ?? [] {
-            standardError("warning: \(path) changes electd-check.service, but not this run")
-        }
         clearenv()
         for parts in variables.map({ $0.split(separator: "=", maxSplits: 1) }) where !parts.isEmpty
         {

@@ -72,7 +72,12 @@ struct KeyFile {
     }
 
     /// The path without symbolic links. A new key must replace the target, not the link.
-    var target: String {
+    var target: String { Look.resolved(path) }
+}
+
+extension Look {
+    /// Follows symbolic links.
+    static func resolved(_ path: String) -> String {
         guard let resolved = unsafe realpath(path, nil) else { return path }
         defer { unsafe free(resolved) }
         return unsafe String(cString: resolved)

@@ -106,18 +106,27 @@ def checks_need_no_second_service():
 
 
 def once_runs_as_the_service():
-    """`check --once` has the user and the environment of a service; a reload refuses an unknown user"""
+    """`check --once` has the user, the environment and the drop-ins of the service; a reload refuses an unknown user"""
     fleet.ready()
-    with configured("[Ready]\nCommand=id -un && echo $EXTRA && [ ! -L /proc/self/fd/7 ]\n") as leader:
-        # Neither the terminal nor a process of the service, which a check can replace, may add a variable.
+    with configured("[Ready]\nCommand=id -un && echo $EXTRA $MORE && [ ! -L /proc/self/fd/7 ]\n") as leader:
+
+        def output(file):
+            done = leader.run("sh", "-c", f"cd /etc; EXTRA=terminal electctl check --once --config {file} 7</")
+            expect(done.returncode == 0 and not done.stderr, f"{done}")
+            return done.stdout.split("output")[-1].split()
+
+        for file in ("/etc/electd/electd.conf", "electd/electd.conf"):
+            expect(output(file) == ["electd-check"], "the terminal has added a variable")
         extra = "/etc/systemd/system/electd-check.service.d/extra.conf"
-        leader.write(extra, "[Service]\nEnvironment=EXTRA=service\n")
+        lines = 'Environment = "EXTRA=of the" \\\n  MORE=service\n# Environment=EXTRA=\nWatchdogSec=9\nUMask=0027\n'
+        leader.write(extra, f"[Unit]\nAfter=network.target\n[Service]\n{lines}")
         everywhere("systemctl daemon-reload; systemctl restart electd-check", [leader])
-        for file in ("electd.conf", "./electd.conf"):
-            done = leader.run("sh", "-c", f"EXTRA=terminal electctl check --once --config /etc/electd/{file} 7</")
-            expect(done.returncode == 0 and done.stdout.endswith("output  electd-check\n"), f"{done}")
-            expect(extra in done.stderr, f"the drop-in is not named: {done}")
-        everywhere(f"rm {extra}; systemctl daemon-reload; echo User=nobdy >>{DROP_IN}", [leader])
+        for file in ("/etc/electd/electd.conf", "electd/electd.conf"):
+            expect(output(file) == ["electd-check", "of", "the", "service"], output(file))
+        leader.write("/etc/fails.conf", "[Cluster]\nName=prod\n[Ready]\nCommand=[ $(umask) != 0027 ]\n")
+        done = leader.run("electctl", "check", "--once", "--config", "/etc/fails.conf")
+        expect(done.returncode == 3 and not done.stderr, f"{done}")
+        everywhere(f"rm {extra} /etc/fails.conf; systemctl daemon-reload; echo User=nobdy >>{DROP_IN}", [leader])
         expect(leader.run("systemctl", "reload", "electd").returncode != 0, "the reload succeeds")
         expect("no user 'nobdy'" in leader.journal("-u", "electd", "-n", "10"), "the journal does not name the user")
         expect(leader.is_active("electd-check"), "the old checks have ended")
