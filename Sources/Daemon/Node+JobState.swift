@@ -15,8 +15,7 @@ internal import Paxos
 
 struct JobReporter {
     fileprivate var facts: JobFacts?
-    fileprivate var holders: [UInt64] = []
-    fileprivate var reportText = ""
+    /// When the report in `facts` was read.
     fileprivate var readAt = Instant.zero
     /// As the replica knows it.
     fileprivate var state: JobState?
@@ -28,56 +27,42 @@ struct JobReporter {
     fileprivate var downtime = Downtime()
     fileprivate(set) var lastOutage: Outage?
 
-    /// The report is read in a turn of the loop, but not more often than this.
-    fileprivate static let pause = Span.milliseconds(25)
-
     /// Heartbeats and the companion wake the loop often enough, except for the end of a start or stop.
     var deadline: Instant? {
         guard let facts, facts.hasJob, facts.epoch != nil else { return nil }
-        return state?.kind == .starting || state?.kind == .stopping ? readAt + Self.pause : nil
+        let isChanging = state?.kind == .starting || state?.kind == .stopping
+        return isChanging ? readAt + CompanionFiles.reportPause : nil
     }
 }
 
 extension Node {
     /// The replica must know this before it learns that the host is not ready, and hands over.
     func passUnits() {
-        guard hasLeaderUnits != jobReporter.hasUnits else { return }
-        jobReporter.hasUnits = hasLeaderUnits
-        step(.asked(.units(hasLeaderUnits)), at: .now())
+        guard companion.hasJob != jobReporter.hasUnits else { return }
+        jobReporter.hasUnits = companion.hasJob
+        step(.asked(.units(companion.hasJob)), at: .now())
     }
 
     /// Tells the replica the state of this host's job.
     func followJobState() {
         let now = Instant.now()
-        let (old, isDue) = (jobReporter.facts, now - jobReporter.readAt >= JobReporter.pause)
-        if isDue { jobReporter.readAt = now }
-        let facts = jobFacts(after: old ?? JobFacts(), readsReport: isDue)
-        guard isDue || facts != old else { return }
-        jobReporter.facts = facts
+        var facts = JobFacts()
+        facts.epoch = leads ? reporter.publisher.published.decree?.epoch : nil
+        (facts.hasJob, facts.jobExists) = (companion.hasJob, replica.jobExists)
+        if leads, facts.hasJob { facts.report = companion.report }
+        // The companion holds the leadership even if it has no unit.
+        facts.hasHolder = jobs.holders.contains { $0 != companion.connection }
+        facts.isOff = !replica.runsJobs
+        facts.take(jobs, handsOver: replica.handsOver)
+        // The same report can mean another state later.
+        guard facts != jobReporter.facts || companion.readAt.report != jobReporter.readAt else {
+            return
+        }
+        (jobReporter.facts, jobReporter.readAt) = (facts, companion.readAt.report)
         let state = JobState(facts, at: now)
         guard state != jobReporter.state else { return }
         jobReporter.state = state
         step(.asked(.job(state)), at: .now())
-    }
-
-    private func jobFacts(after old: JobFacts, readsReport: Bool) -> JobFacts {
-        var facts = old
-        facts.epoch = leads ? reporter.publisher.published.decree?.epoch : nil
-        (facts.hasJob, facts.jobExists) = (hasLeaderUnits, replica.jobExists)
-        if readsReport || facts.epoch != old.epoch {
-            let text = leads && facts.hasJob ? text(of: .report) : ""
-            if text != jobReporter.reportText { facts.report = UnitReport(text: text) }
-            jobReporter.reportText = text
-        }
-        if case let holders = jobs.holders, holders != jobReporter.holders {
-            // The companion holds the leadership even if it has no unit.
-            let companion = Int32(text(of: .pid).filter(\.isNumber))
-            facts.hasHolder = holders.contains { control?.process(of: $0) != companion }
-            jobReporter.holders = holders
-        }
-        facts.isOff = !replica.runsJobs
-        facts.take(jobs, handsOver: replica.handsOver)
-        return facts
     }
 
     /// Publishes a change of the state, and logs each outage that has ended.

@@ -2,7 +2,6 @@
 
 internal import Control
 internal import Election
-internal import Glibc
 internal import Jobs
 internal import Linux
 internal import Paxos
@@ -11,16 +10,6 @@ internal import Paxos
 struct ReportedReadiness: Equatable {
     var reasons: [String] = []
     var unready: [NodeID] = []
-}
-
-/// The last reading of the companion's files. Programs may call the daemon far more often than
-/// those files should be read.
-struct SwitchFacts {
-    var mayRun = false
-    var isGateOpen = false
-    var seenAt = Instant.zero
-    var hasJob = false
-    var jobSeenAt = Instant.zero
 }
 
 extension Node {
@@ -40,9 +29,6 @@ extension Node {
         }
     }
 
-    /// Whether the leader's target has units on this host.
-    var hasLeaderUnits: Bool { units.hasJob }
-
     private func jobFacts(at now: Instant) -> JobControl.Facts {
         var facts = JobControl.Facts()
         let answer = replica.answer(at: now)
@@ -61,34 +47,18 @@ extension Node {
                 settings.stopGuard.map { .stopGuard($0) } ?? .standard
             ).silence
         facts.moveAfter = settings.moveAfter
-        // A hand-over needs the present state.
         let isEnding = facts.handsOver || jobs.isStopping
-        if isEnding || now - units.seenAt >= .milliseconds(1) {
-            (units.mayRun, units.seenAt) = (has(.units), now)
-            units.isGateOpen = units.mayRun && has(.permitted)
-        }
-        if now - units.jobSeenAt >= .seconds(1) {
-            (units.hasJob, units.jobSeenAt) = (findJob(), now)
-        }
-        (facts.hasJob, facts.hasUnits) = (units.hasJob, units.mayRun)
-        facts.isGateOpen = units.isGateOpen
+        companion.findCompanion(among: jobs.connections) { control?.process(of: $0) }
+        companion.read(leads: facts.lease != nil, isEnding: isEnding, at: now)
+        (facts.hasJob, facts.hasUnits) = (companion.hasJob, companion.mayRun)
+        facts.isGateOpen = companion.isGateOpen
         if facts.hasUnits, isEnding {
-            (facts.hasFailedDemotion, facts.hasGuardStopped) = (has(.undemoted), has(.ended))
-            facts.canGuardKill = isFresh(.killable)
-            facts.isPaused = isPaused
+            facts.hasFailedDemotion = companion.has(.undemoted)
+            facts.hasGuardStopped = companion.has(.ended)
+            facts.canGuardKill = companion.isFresh(.killable)
+            facts.isPaused = replica.isPaused(at: now)
         }
         return facts
-    }
-
-    /// A connected companion knows best. That of an earlier release names no target and sends no
-    /// reports, so none are expected of it.
-    private func findJob() -> Bool {
-        if !UnitReport(text: text(of: .report)).all(.target).isEmpty { return true }
-        let mark = "/run/systemd/generator/\(SwitchFile.jobMark)"
-        guard settings.switchDirectory == SwitchFile.directory(), unsafe access(mark, F_OK) == 0
-        else { return false }
-        let companion = Int32(text(of: .pid).filter(\.isNumber))
-        return !jobs.connections.contains { control?.process(of: $0) == companion }
     }
 
     private func perform(_ effect: JobControl.Effect) {
@@ -128,8 +98,10 @@ extension Node {
     }
 
     private func callOffHandover() {
-        let undemoted = text(of: .undemoted)
-        let units = (undemoted.isEmpty ? text(of: .units) : undemoted).split(separator: "\n")
+        let undemoted = companion.text(of: .undemoted)
+        let units = (undemoted.isEmpty ? companion.text(of: .units) : undemoted).split(
+            separator: "\n"
+        )
         let first = units.first.map { String($0) } ?? "electd-leader.target"
         let names = units.count > 1 ? "\(first) and \(units.count - 1) more" : first
         var why =
@@ -138,35 +110,16 @@ extension Node {
                 + "run 'systemctl status \(first)' there, or raise HoldLimit="
             : "the stop command of \(names) failed on \(name), so \(name) continues to lead: run "
                 + "'journalctl -u \(first)' there, or set Fence="
-        if let stuck = UnitReport(text: text(of: .report)).all(.stuck).first {
+        if let stuck = UnitReport(text: companion.text(of: .report)).all(.stuck).first {
             why = "\(stuck.unit) cannot end on \(name): \(stuck.detail); \(ProcessStatus.advice)"
         }
-        if jobs.isUnattended, isPaused {
+        if jobs.isUnattended, replica.isPaused(at: .now()) {
             why =
                 "electd-switch cannot end the units on \(name), so the next leader must be elected: "
                 + "run 'electctl resume' first"
         }
         warn(why)
         step(.asked(.callOff(why)), at: .now())
-    }
-
-    private func has(_ file: SwitchFile) -> Bool { unsafe access(path(of: file), F_OK) == 0 }
-
-    /// The guard writes its verdict five times a second. An old one may be from a guard that has died.
-    private func isFresh(_ file: SwitchFile) -> Bool {
-        var status = stat()
-        return unsafe stat(path(of: file), &status) == 0 && time(nil) - status.st_mtim.tv_sec <= 2
-    }
-
-    private var isPaused: Bool { replica.view(at: .now()).pauseLeft != nil }
-
-    private func path(of file: SwitchFile) -> String {
-        "\(settings.switchDirectory)/\(file.rawValue)"
-    }
-
-    /// Empty if the companion has not written the file.
-    func text(of file: SwitchFile) -> String {
-        String(decoding: (try? File.contents(path(of: file), limit: 1 << 20)) ?? [], as: UTF8.self)
     }
 
     /// Reports changes of the readiness of all members.

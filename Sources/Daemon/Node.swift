@@ -38,7 +38,7 @@ final class Node {
     /// Until then, another change of the cluster key needs `--force`.
     var keyIsRecentUntil = Instant.zero
     var jobs: JobControl
-    var units = SwitchFacts()
+    lazy var companion = CompanionFiles(in: settings.switchDirectory)
     var jobReporter = JobReporter()
     private var requestIDs: SplitMix64
 
@@ -379,6 +379,7 @@ struct CachedReplica: ~Copyable {
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
     var jobExists: Bool { replica.jobExists }
     var outlived: [NodeID] { replica.outlived }
+    func isPaused(at now: Instant) -> Bool { replica.isPaused(at: now) }
     func jobState(at now: Instant) -> JobState? { replica.jobState(at: now) }
     func view(at now: Instant) -> View { replica.view(at: now) }
     func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }

@@ -62,6 +62,8 @@ public struct View: Hashable, Sendable {
 }
 
 extension Replica {
+    public func isPaused(at now: Instant) -> Bool { pauseEnd(at: now) != nil }
+
     public func view(at now: Instant) -> View {
         let held = recordState.decided
         let leads = leaseEnd(at: now) != nil

@@ -103,6 +103,18 @@ def companion_never_ran():
     all_ready()
 
 
+def job_and_companion_removed():
+    """the last report of a masked companion does not keep a host unready after its job is removed"""
+    follower = fleet.others(fleet.ready())[0]
+    try:
+        everywhere("systemctl mask --now electd-switch", [follower])
+        says(follower, MISSING)
+        everywhere("systemctl disable job", [follower])
+        all_ready()
+    finally:
+        everywhere("systemctl unmask electd-switch; systemctl enable job; systemctl start electd-switch", [follower])
+
+
 def run_is_full():
     """a new leader with a full /run hands over, and a stop there still lets the job end in order"""
     leader = fleet.ready()
@@ -179,6 +191,7 @@ def stalled_host():
 CASES = [
     companion_fails_for_good,
     companion_never_ran,
+    job_and_companion_removed,
     run_is_full,
     systemd_hangs_on_the_leader,
     short_carrier_loss,
