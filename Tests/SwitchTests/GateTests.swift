@@ -30,6 +30,18 @@ final class GateTests {
         return Generator(root: root).dropIns.mapValues { $0.map(\.text).joined() }
     }
 
+    @Test("a unit is a job only when it is enabled, which a quadlet always is")
+    func enabled() throws {
+        let quadlet = "/etc/containers/systemd/b.container"
+        for (file, text) in [("\(target).wants/a.service", ""), (quadlet, wanted)] {
+            _ = try generated(["a.service": wanted])
+            #expect(!Generator(root: root).hasJob)
+            _ = try generated([file: text])
+            #expect(Generator(root: root).hasJob)
+            try FileManager.default.removeItem(atPath: root + "/etc")
+        }
+    }
+
     @Test("units that stop with a member or are triggered by one, but not those that it only needs")
     func closure() throws {
         let texts = try generated([

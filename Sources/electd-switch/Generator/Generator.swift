@@ -9,12 +9,15 @@ import Linux
 /// files. The companion applies them to what systemd has loaded, and adds the missing gates.
 struct Generator {
     private(set) var dropIns: [String: [DropIn]] = [:]
-    private let hasJob: Bool
+    /// Whether a member of the leader's target is enabled.
+    let hasJob: Bool
 
     init(root: String = "") {
         let files = UnitFiles(root: root)
         let set = UnitSet(files.facts)
-        hasJob = !set.leader.members.isEmpty
+        hasJob = !set.leader.members.isDisjoint(
+            with: files.quadlets.union(set[set.leader.target].needs)
+        )
         // During an upgrade the old companion still runs, and would stop a member that is new to it.
         let oldMembers = contents(of: root + SwitchFile.upgraded.path())?.words
         for side in Side.allCases {

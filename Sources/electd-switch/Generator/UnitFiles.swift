@@ -13,6 +13,8 @@ struct UnitFiles {
 
     private(set) var texts: [String: UnitText] = [:]
     private(set) var facts: [String: UnitFacts] = [:]
+    /// Their `[Install]` counts without `systemctl enable`.
+    private(set) var quadlets: Set<String> = []
     /// The paths of each file or directory name, the one that counts first.
     private var paths: [String: [String]] = [:]
     private var aliases: [String: String] = [:]
@@ -136,6 +138,7 @@ struct UnitFiles {
             let standard = name.hasSuffix(".pod") ? "\(name.stem)-pod" : name.stem
             let unit = "\(UnitText(files: files(of: name))["ServiceName"] ?? standard).service"
             texts[unit] = UnitText(files: files(of: name) + files(of: unit))
+            quadlets.insert(unit)
         }
     }
 
