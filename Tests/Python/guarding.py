@@ -46,7 +46,7 @@ def early_end_wakes_the_guard():
         time.sleep(1)
         expect(gate.exists() and wakeups(guard.pid) - before < 10, wakeups(guard.pid) - before)
         host.send(signal.SIGTERM)
-        eventually("the lease is given up", lambda: not (page := host.page()).holds(page.seen_at))
+        eventually("the lease is given up", lambda: (page := host.page()) and not page.holds(page.seen_at))
         eventually("the gate closes", lambda: not gate.exists(), within=5)
 
 
