@@ -124,17 +124,22 @@ extension KeyCommand {
         private func keyFile(of electd: inout Electd) throws(Failure) -> KeyFile {
             if let file { return KeyFile(file) }
             let setup = try? electd.measure().setup
-            let configuration = try? Configuration(readingFrom: setup?.configuration)
+            // The daemon must not make root read or replace a file of its choice.
+            let daemon = DaemonUser(socket: socket.path)
+            var source = setup?.configuration
+            if let path = source, daemon?.controls(FilePath(path)) == true { source = nil }
+            let configuration = try? Configuration(readingFrom: source)
             if setup == nil, configuration?.isForeign(socket: socket.path) == true {
                 throw Failure(.usage, "electd does not say which key file it uses: name the file")
             }
             let named = KeyFile(setup, configuration)
-            let isRoots =
-                isControlledByRoot(setup?.configuration ?? Configuration.defaultPath)
-                && (named.copy != nil || named.path == configuration?.clusterKeyPath)
-                && isControlledByRoot(FilePath(named.path).removingLastComponent().string)
-            // Otherwise the daemon could make root read or replace any file.
-            if setup != nil, !isRoots { try becomeDaemonUser(at: socket.path) }
+            let isKnown =
+                setup == nil || named.copy != nil
+                || named.path == configuration?.clusterKeyPath ?? KeyFile.defaultPath
+            if let daemon, !isKnown || daemon.controls(FilePath(named.path).removingLastComponent())
+            {
+                try daemon.become()
+            }
             return named
         }
 
