@@ -61,8 +61,9 @@ def no_way_to_root():
         users = re.findall(r"AT_EUID: +(\d+)", leader.run("cat", "/run/loaded").stdout)
         everywhere("rm -f /run/loaded")
         expect(users == ["1", "1"], f"programs ran as the users {users}")
-    # A change of the socket's owner would follow a link of the user electd.
-    prints(leader, "stat -c %U:%G:%a /run/electd/electd.sock", "root:electd:660")
+    # systemd would follow a link of the user electd to set these.
+    expect(not any(leader.show("electd.socket", "SocketUser", "SocketGroup").values()), "systemd sets the owner")
+    prints(leader, "stat -c %U:%G:%a /run/electd/electd.sock", "electd:electd:660")
 
 
 def failed_start_is_repeated():
