@@ -381,7 +381,9 @@ def nginx_upstreams():
 
 CASES = [
     haproxy_on_an_address, probe_of_a_hung_job, route_with_the_address, gateway_behind_a_dead_port,
-    redis_with_promotion, worker_with_a_fence, second_job, nginx_upstreams, autoscaling_group_with_a_hook,
+    worker_with_a_fence, second_job, nginx_upstreams,
+    # These cut the power of a machine, which then lacks its address in the second network.
+    redis_with_promotion, autoscaling_group_with_a_hook,
 ]
 
 if __name__ == "__main__":
