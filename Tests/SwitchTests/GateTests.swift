@@ -118,7 +118,11 @@ final class GateTests {
             "a.service": "ExecStart=a\nExecStop=b\n\(wanted)",
             "b.service":
                 "ExecStart=psql -c \"\\copy t\"\nType=oneshot\nRemainAfterExit=on\nExecStop=b\n\(wanted)",
+            "/etc/init.d/c": "#!/bin/sh",
+            "c.service.d/own.conf": "RemainAfterExit=no",
+            "\(target).wants/c.service": "",
         ])
+        #expect(texts["c.service"]?.contains("Restart=always") == true)
         #expect(texts["a.service"]?.contains("Restart=always") == true)
         #expect(texts["b.service"]?.contains("Restart=on-failure") == true)
         #expect(!texts.values.contains { $0.contains("Exec") })

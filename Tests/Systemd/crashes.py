@@ -14,8 +14,9 @@ from fleet import expect, fleet, page
 from services import add, is_on, write
 from unit_cases import everywhere, soon
 
-PACKAGES = ("postgresql", "nginx-light", "isc-dhcp-server", "exim4-base", "exim4-daemon-light")
-PROBES = {name: effects.process(name) for name in ("nginx", "dhcpd", "exim4")} | {"postgres": effects.postgresql_write}
+PACKAGES = ("postgresql", "nginx-light", "isc-dhcp-server", "exim4-base", "exim4-daemon-light", "slapd")
+PROBES = {name: effects.process(name) for name in ("nginx", "dhcpd", "exim4", "slapd")}
+PROBES["postgres"] = effects.postgresql_write
 
 
 def set_up(move_after):
@@ -26,6 +27,7 @@ def set_up(move_after):
             "/etc/dhcp/dhcpd.conf": "subnet 10.88.0.0 netmask 255.255.255.0 { range 10.88.0.200 10.88.0.210; }\n",
             "/etc/electd/electd.conf.d/move.conf": f"[Switch]\nMoveAfter={move_after}\n",
             "electd-leader.target.d/scripts.conf": example("electd-switch.8", "[Unit]\nWants=isc-dhcp-server"),
+            "electd-leader.target.d/slapd.conf": "[Unit]\nWants=slapd.service\n",
         }
     )
     everywhere("""
@@ -41,7 +43,7 @@ def is_gone(watch, name):
 
 
 def crashed_services_restart():
-    """PostgreSQL, nginx, dhcpd and exim4 return after SIGKILL, and exim4 after an upgrade; a stop by hand lasts"""
+    """PostgreSQL, nginx, dhcpd, exim4 and slapd return after SIGKILL, exim4 after an upgrade; a stop by hand lasts"""
     leader = set_up("0")
     with effects.Effects(fleet.machines, PROBES) as watch:
         is_on(leader, watch)
@@ -54,7 +56,7 @@ def crashed_services_restart():
             print(f"  {name} was away for {watch.gaps[name]:.1f} s")
         leader.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive dpkg -i /root/packages/exim4*", check=True)
         is_on(leader, watch)
-        leader.run("systemctl", "stop", "nginx", "isc-dhcp-server", "exim4", check=True)
+        leader.run("systemctl", "stop", "nginx", "isc-dhcp-server", "exim4", "slapd", check=True)
         leader.run("su", "postgres", "-c", "pg_ctlcluster $(pg_lsclusters -h | cut -d' ' -f1,2) stop", check=True)
         time.sleep(5)
         expect(not any(watch.places.values()), lambda: f"started again: {watch.places}{leader.journal('-n', '30')}")

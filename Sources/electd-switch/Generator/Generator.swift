@@ -32,7 +32,9 @@ struct Generator {
                 if unit.isService, !addresses.isEmpty, !early.contains(unit) {
                     text += "After=\(addresses.joined(separator: " "))\n"
                 }
-                if unit.isService, let own = files.texts[unit] { text += Self.restart(own) }
+                if unit.isService, let own = files.texts[unit] {
+                    text += Self.restart(own, isScript: files.scripts.contains(unit))
+                }
                 dropIns[unit]?.append(DropIn(name: DropIn.memberName(side), text: text))
             }
         }
@@ -62,10 +64,12 @@ struct Generator {
     }
 
     /// A service without `Restart=` runs again a second after it has ended.
-    private static func restart(_ own: UnitText) -> String {
+    private static func restart(_ own: UnitText, isScript: Bool) -> String {
         guard own["Restart"] == nil else { return "" }
         // systemd refuses `always` for a oneshot, which is the default type without ExecStart=.
-        let mode = own["Type"] == "oneshot" || own["ExecStart"] == nil ? "on-failure" : "always"
+        // A script needs it: systemd does not know the main process, and takes a crash for a success.
+        let isOneshot = own["Type"] == "oneshot" || (own["ExecStart"] == nil && !isScript)
+        let mode = isOneshot ? "on-failure" : "always"
         return "[Service]\nRestart=\(mode)\n" + (own["RestartSec"] == nil ? "RestartSec=1s\n" : "")
     }
 

@@ -15,6 +15,8 @@ struct UnitFiles {
     private(set) var facts: [String: UnitFacts] = [:]
     /// Their `[Install]` counts without `systemctl enable`.
     private(set) var quadlets: Set<String> = []
+    /// The services that systemd makes from SysV scripts.
+    private(set) var scripts: Set<String> = []
     /// The paths of each file or directory name, the one that counts first.
     private var paths: [String: [String]] = [:]
     private var aliases: [String: String] = [:]
@@ -31,6 +33,9 @@ struct UnitFiles {
             let real = resolved(paths[0]).fileName
             if real != name, real != name.template, self.paths[real] != nil { aliases[name] = real }
         }
+        scripts = Set(entries(of: "\(root)/etc/init.d").map { "\($0).service" }).subtracting(
+            paths.keys
+        )
         for directory in Self.quadletDirectories {
             find(quadletsIn: "\(root)\(directory)/containers/systemd")
         }
