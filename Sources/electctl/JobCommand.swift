@@ -49,7 +49,8 @@ struct JobCommand: ParsableCommand {
     private func ask(within limit: Span = .seconds(5)) throws(ClientError) -> JobStatus {
         var electd = try Electd(socket: socket.path)
         electd.timeout = Duration(limit)
-        guard let job = try electd.status().job else {
+        guard let job = try acrossRestart({ () throws(ClientError) in try electd.status() }).job
+        else {
             throw .answered(.unsure("this electd is too old to know the job; restart it"))
         }
         return job

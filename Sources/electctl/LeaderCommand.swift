@@ -68,10 +68,7 @@ func printRole(askingAt path: String, quiet: Bool, json: Bool = false) throws(Fa
 private func askForLeader(at path: String) throws(Failure) -> LeaderReply {
     do {
         var electd = try Electd(socket: path)
-        do throws(ClientError) { return try electd.leader() } catch .disconnected {
-            // A daemon that restarts closes its connections, and the socket waits for the next one.
-            return try electd.leader()
-        }
+        return try acrossRestart { () throws(ClientError) in try electd.leader() }
     } catch { throw Failure(error) }
 }
 

@@ -25,6 +25,11 @@ struct SocketOption: ParsableArguments {
     }
 }
 
+/// Repeats a question once. A daemon that restarts closes its connections, but its socket stays open.
+func acrossRestart<Reply>(_ ask: () throws(ClientError) -> Reply) throws(ClientError) -> Reply {
+    do throws(ClientError) { return try ask() } catch .disconnected { return try ask() }
+}
+
 struct ConfigurationOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(
