@@ -79,7 +79,9 @@ class Effects(threading.Thread):
 
     def _has(self, machine, probe):
         try:
-            return probe(f"/proc/{machine.pid()}")
+            directory = f"/proc/{machine.pid()}"
+            # Early in a boot its root is still ours, where the processes of all machines are listed.
+            return not os.path.samefile(f"{directory}/root", "/") and probe(directory)
         except (OSError, AttributeError):  # The machine is off, or is being switched off.
             return False
 
