@@ -116,8 +116,9 @@ extension JobState {
             )
         } else if let stopped {
             self.init(.stopped, unit: stopped.unit)
-        } else if let masked = report.all(.idle).first(where: { $0.detail == "masked" }) {
-            self.init(.stopped, unit: masked.unit, reason: masked.detail)
+        } else if let line = report.all(.idle).first(where: { !$0.detail.isEmpty }) {
+            // It is masked or skipped.
+            self.init(.stopped, unit: line.unit, reason: line.detail)
         } else if let line = starting ?? unstarted {
             self.init(.starting, unit: line.unit)
         } else if let script = report.all(.running).first(where: {

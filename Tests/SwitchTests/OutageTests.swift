@@ -206,14 +206,14 @@ struct OutageTests {
     @Test("a failed assertion is a failure, and so is a condition that skips a restart")
     func refused() {
         for (refusal, hasRun, detail) in [
-            (UnitState.Refusal.assertion, false, "assertion"), (.condition, true, "condition"),
-            (.condition, false, "stopped"),
+            (UnitState.Refusal.assertion, false, "inactive assertion"),
+            (.condition, true, "inactive condition"), (.condition, false, "skipped"),
         ] {
             var host = Leader()
             if hasRun { _ = host.starts() }
             host.end(as: "inactive", result: "success")
             host.seen.units[job]?.refusal = refusal
-            #expect(host.detail == "inactive \(detail)")
+            #expect(host.detail == detail)
         }
     }
 

@@ -55,6 +55,7 @@ extension Observation {
         case .failed where !unit.isService: reason = "start-failed"
         case .failed: reason = state.result == "success" ? "exited" : state.result
         case .stopped where facts.isTask: return .init(.idle, unit)
+        case .stopped where state.refusal == .condition: return .init(.idle, unit, "skipped")
         case .stopped(let cause?) where hasFailed(cause, side): reason = "dependency"
         case .stopped(let cause?) where !self[cause].hasEnded: return .init(.starting, unit)
         case .stopped: return .init(.missing, unit, Self.stopped)
@@ -124,7 +125,8 @@ extension UnitSet {
                     lines.append(.init(.trigger, trigger, "\(unit) \(group.target)"))
                 }
                 if group.members.contains(unit) {
-                    if let other = facts.bootTarget {
+                    // Debian starts no disabled script after an upgrade.
+                    if let other = facts.bootTarget, !facts.isScript {
                         lines.append(.init(.alsoEnabled, unit, "\(other) \(group.target)"))
                     }
                 } else if facts.dropIns.contains(DropIn.memberName(side)), unit == unit.template {

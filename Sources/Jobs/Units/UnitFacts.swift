@@ -39,6 +39,8 @@ package struct UnitFacts: Equatable {
     package var hasFile = true
     package var isOneshot = false
     package var isForking = false
+    /// Whether systemd has made it from a SysV script.
+    package var isScript = false
     package var remainsAfterExit = false
     /// `Restart=`; nil if no file sets it.
     package var restart: String?

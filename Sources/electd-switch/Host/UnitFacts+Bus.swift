@@ -49,10 +49,10 @@ extension UnitFacts {
             load == "loaded" && value("FragmentPath").text != "" && value("Transient").number == 0
         isOneshot = value("Type").text == "oneshot"
         isForking = value("Type").text == "forking"
+        isScript = value("SourcePath").text.contains("/init.d/")
         restart = values["Restart"]?.text
         if restart == "no" {
             // That is also the default, and the generator for SysV scripts writes it.
-            let isScript = value("SourcePath").text.contains("/init.d/")
             let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
             restart = UnitText(files: files)["Restart"]
         }
