@@ -41,7 +41,7 @@ extension Replica {
         if message.slot > learner.slot { pull(from: node, at: now) }
     }
 
-    /// Gets the newest decree to a node whose message shows that it lags. A long one needs time
+    /// Sends the newest decree to a node whose message shows that it lags. A long decree needs time
     /// (hazard 12): more copies would crowd out the heartbeats, and `down` would take another decree.
     private mutating func serve(_ node: NodeID, isBack: Bool, at now: Instant) {
         if let decided = learner.decided, decided.isLong {

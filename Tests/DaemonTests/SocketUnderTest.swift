@@ -58,7 +58,7 @@ final class SocketUnderTest: ControlHost {
 
     /// How many programs did not let go in time.
     private(set) var overdue = 0
-    /// What the replica would be told about holds.
+    /// The values of `.held` that the replica would receive.
     private(set) var heldWords: [Bool] = []
     private(set) var remarks: [String] = []
 

@@ -6,9 +6,9 @@ internal import SystemPackage
 /// The UDP sockets of the daemon: one for each address of `Listen=`, and one beside it for each address
 /// of a member.
 ///
-/// The kernel charges a datagram to its socket until it has left the host. That takes three seconds if
-/// a neighbour is switched off, and longer if an interface stalls. With one send buffer for all, such
-/// addresses would use up the room for heartbeats to the others.
+/// The kernel charges a datagram to its socket until it has left the host. A datagram waits three
+/// seconds if a neighbour is switched off, and longer if an interface stalls. With one send buffer for
+/// all, such addresses would use up the room for heartbeats to the others.
 ///
 ///     10.0.0.1:7377   listener   ◀── all members    ──▶ hosts that are not members
 ///     10.0.0.1:7377   sender                        ──▶ 10.0.0.2
@@ -173,7 +173,7 @@ struct Sockets {
             }
     }
 
-    /// Returns a spare sender or a new one; nil if there can be no more.
+    /// Returns a spare sender or a new one; nil if no further one can be opened.
     private mutating func sender(beside listener: Int, to address: SocketAddress) -> Int? {
         var index = senders.first { ports[$0].peer == nil && ports[$0].listener == listener }
         if index == nil, senders.count < Self.sendersMax,

@@ -30,7 +30,7 @@ public final class Decree: Chained {
 
     var isLong: Bool { bytes.count >= Self.longLength }
 
-    /// The time in which a long one crosses the narrowest link twice (hazard 12).
+    /// The time in which a long decree crosses the narrowest link twice (hazard 12).
     static func transferTime(length: Int) -> Span { .milliseconds(128) * (length / 1000) }
 
     private init(state: ClusterState, bytes: [UInt8], id: DecreeID, isUnderstood: Bool) {

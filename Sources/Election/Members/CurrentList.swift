@@ -4,8 +4,8 @@ import Paxos
 
 /// Until when the list of members on this host's disk is current.
 ///
-/// A heartbeat of a leader with a lease says that its slot is the newest one. That counts for the
-/// rest of the lease, and only once this host has the slot on disk: a follower with a slow disk
+/// A heartbeat of a leader with a lease says that its slot is the newest one. The list is current
+/// for the rest of the lease, but only once this host has the slot on disk: a follower with a slow disk
 /// still knows the leader, but publishes an old list.
 struct CurrentList: Hashable, Sendable {
     private(set) var until = Instant.zero

@@ -100,7 +100,7 @@ struct Claim {
         return order.killsLate ? .lost : .overdue
     }
 
-    /// Returns false if there is no news for KeepHold.
+    /// Returns false if the call of KeepHold must continue to wait.
     private mutating func addTimes(
         to news: inout HoldNews,
         _ lease: JobControl.Lease,

@@ -19,7 +19,7 @@ package struct CompanionWatch {
     private var validUntil: Instant?
     /// When the daemon noticed it, which is later than `validUntil` after a stall of the host.
     private var missingSince: Instant?
-    /// As the last companion has reported it. That may have read a newer file than the daemon.
+    /// From the last report, because the companion may have read a newer file than the daemon.
     private var moveAfter: Span?
     /// Why a companion that still reports cannot work.
     package private(set) var failure: String?

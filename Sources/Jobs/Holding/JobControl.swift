@@ -33,7 +33,7 @@ package struct JobControl {
         }
     }
 
-    /// What the replica and the files of the companion say at the time of a step.
+    /// The state of the replica and of the companion's files at the time of a step.
     package struct Facts {
         /// Nil unless this host leads.
         package var lease: Lease?

@@ -67,7 +67,7 @@ extension Plan {
     }
 }
 
-/// What the leader and its job were before a decree was asked for.
+/// The decree in force and the number of ended jobs, before a new decree was requested.
 struct DecreeTrial {
     let decree: Decree
     let jobsEnded: Int

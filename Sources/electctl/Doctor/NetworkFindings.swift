@@ -308,7 +308,7 @@ struct WayFigures {
         return Examination("ways", saw: Self.summary(ways.map(\.1.roundTrip)), findings)
     }
 
-    /// What does not get through to a member that answers.
+    /// Returns findings about the probes and decrees that do not reach a member that answers.
     private static func reception(of host: MeasuredHost) -> [WayFinding] {
         let findings = (host.addresses ?? []).filter { !$0.answersFullSize }.map { one in
             one.answers
