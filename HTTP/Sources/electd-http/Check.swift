@@ -27,7 +27,7 @@ enum Check {
     }
 
     /// - Parameters:
-    ///   - isBlocked: whether `Strict=yes` forbids the leader's job.
+    ///   - isBlocked: whether `Strict=yes` or `jobs=off` forbids the leader's job.
     ///   - status: the status after the last event, if electd has sent one.
     func succeeds(_ request: Request, role: Role, isBlocked: Bool, status: Status?) -> Bool {
         let member = status?.members.first { $0.name == status?.selfName }
