@@ -55,12 +55,13 @@ private struct Leader {
     }
 
     /// Begins a hand-over, and calls it off. Returns the starts when the gate opens again.
-    mutating func callOffHandOver(epoch: UInt64 = 7) -> [Supervisor.Action] {
-        seen.hold = .letGo
+    mutating func callOffHandOver(epoch: UInt64 = 7, mayRun: Bool = true) -> [Supervisor.Action] {
+        (seen.hold, seen.mayRun) = (.letGo, mayRun)
         #expect(supervisor.step(seen, at: now).contains(.close(.leader)))
         let grant = Grant(epoch: epoch, since: 30_000_000)
         (seen.hold, seen.files.grants, seen.files.opening) = (.held, [:], grant)
         seen.lease?.epoch = epoch
+        seen.mayRun = true
         defer { (seen.files.grants[.leader], seen.files.opening) = (grant, nil) }
         return starts(within: 0)
     }
@@ -161,6 +162,13 @@ struct OutageTests {
             host.restartCompanion()
             #expect(host.starts(within: 0) == (epoch == 7 ? [] : [.start(job)]))
         }
+    }
+
+    @Test("jobs=on starts a unit that was stopped before jobs=off")
+    func switchedOn() {
+        var host = Leader()
+        host.end(as: "inactive", result: "success")
+        #expect(host.callOffHandOver(mayRun: false).first == .start(Leader.target))
     }
 
     @Test("the first stop of a unit that ran before the gate opened counts, until it opens again")

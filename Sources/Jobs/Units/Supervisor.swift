@@ -98,6 +98,8 @@ package struct Supervisor {
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
         endingSince = seen.isEnding ? endingSince ?? now : nil
         leadingSince = seen.lease == nil ? nil : leadingSince ?? now
+        // `jobs=on` starts all units, so it ends a repair.
+        if !seen.mayRun { stoppedBefore = nil }
         if let grant = seen.files.opening {
             finishOpening(seen, grant, at: now)
             return actions
@@ -171,7 +173,7 @@ package struct Supervisor {
     private mutating func stepWhileUp(_ seen: Observation, _ grant: Grant, at now: Instant) {
         if let reason = seen.reasonToStop(grant, at: now) {
             ranBefore = seen.set.leader.units.filter { !seen[$0].isDown }
-            let isHandOver = seen.hold == .letGo || seen.handsOver
+            let isHandOver = seen.mayRun && (seen.hold == .letGo || seen.handsOver)
             stoppedBefore = isHandOver ? (grant.epoch, seen.stoppedByHand) : nil
             actions.append(.close(.leader))
             var closed = seen
