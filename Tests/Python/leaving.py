@@ -122,15 +122,20 @@ def create_hears_the_old_cluster():
 
 
 def leave_with_a_damaged_record():
-    """a host that cannot remove itself names the command that does"""
+    """a host that cannot remove itself names the command that does, but never that for a namesake"""
     with new_hosts() as (first, second, third):
-        three(first, second, third)
+        token = three(first, second, third)
         third.kill()
         (third.state / "record").write_bytes(b"damaged")
         (step,) = advised(run(third, "leave").stderr)
         eventually("n3 is down", lambda: not first.status()["members"][2]["up"])
         code, said = first.electctl(*step.split())
         assert code == 0 and names(first) == ["n1", "n2"], said
+        (third.state / "record.lost.1").touch()
+        run(third, "join --name n1", token)
+        start(third)
+        third.kill()
+        assert not advised(run(third, "leave").stderr)
 
 
 def a_copy_does_not_start():

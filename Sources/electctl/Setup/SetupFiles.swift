@@ -65,7 +65,9 @@ struct SetupFiles {
 
     /// Whether the record is damaged, or electd has set one aside and begun `state` instead.
     func hasLostRecord(beside state: HostState?) -> Bool {
-        (try? FileIdentity("\(statePath)/\(state == nil ? "record" : "record.lost.1")")) != nil
+        func has(_ name: String) -> Bool { (try? FileIdentity("\(statePath)/\(name)")) != nil }
+        // After a `leave`, the name of this host may be that of another member.
+        return state == nil ? has("record") : has("record.lost.1") && !has("identity.left.1")
     }
 
     /// Whether an electd has locked the state directory.
