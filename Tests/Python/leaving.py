@@ -195,6 +195,8 @@ def a_majority_outlives_a_mistake():
         eventually("both remember it", lambda: all((host.state / "outlived").exists() for host in others))
         for host in others:
             host.kill()
+        # A leader that continues its lease would need no file.
+        eventually("the lease is over", lambda: not any((page := h.page()).holds(page.seen_at) for h in others))
         for host in others:
             start(host)
         eventually("the majority has a leader", lambda: any(host.status()["role"] == "leader" for host in others))
