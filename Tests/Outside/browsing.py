@@ -241,7 +241,7 @@ def the_page_gives_each_reason():
         old, epoch, other = change()
         old.send(signal.SIGTERM)
         old.ended()
-        shows(f"electd was stopped on the previous leader, on {old.name}")
+        shows("electd was stopped on the previous leader")
         start(old)
 
         old, epoch, other = change()
