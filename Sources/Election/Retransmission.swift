@@ -19,6 +19,11 @@ struct Retransmission: Hashable, Sendable {
         roundTrip.sample(now - canvass.since)
     }
 
+    /// The node has restarted, so it has not received the earlier copies.
+    mutating func restartMeasuring(at now: Instant) {
+        for at in wanted.indices { wanted[at].since = now }
+    }
+
     mutating func ask(
         _ kind: Wanted.Kind,
         _ envelope: Envelope,
@@ -104,7 +109,7 @@ struct Wanted: Hashable, Sendable {
     }
 
     let kind: Kind
-    let since: Instant
+    var since: Instant
     var envelope: Envelope
     /// The write that must be on disk before it is sent; nil once it was sent.
     var after: RecordID?

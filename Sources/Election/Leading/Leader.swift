@@ -208,6 +208,10 @@ struct Leader: Hashable, Sendable {
         if let at = ballots.indices.last { ballots[at].deadline = end }
     }
 
+    mutating func limitTime(to end: Instant) {
+        if let at = ballots.indices.last { ballots[at].deadline = min(ballots[at].deadline, end) }
+    }
+
     /// Returns whether this is the first request for grants under the newest ballot.
     mutating func noteAsked() -> Bool {
         guard let at = ballots.indices.last, !ballots[at].hasAsked else { return false }

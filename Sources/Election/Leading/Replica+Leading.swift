@@ -259,6 +259,10 @@ extension Replica {
         guard leader.ballots.last?.ballot == ballot, learner.decided?.leader == me else { return }
         leader.renewal.granted(by: node, sentAt: sentAt, of: renewingVoters)
         candidate.succeeded()
+        // The ballot may have got minutes, because an outage has looked like a round trip (R17).
+        if node != me, leaseEnd(at: now) != nil, storeDue == .never {
+            leader.limitTime(to: now + max(settings.lease, now - sentAt) * 4)
+        }
         // The grant has ended when it arrives: the lease is too short for the network.
         if end <= now, leaseEnd(at: now) == nil { failedToHold(at: now) }
     }

@@ -23,10 +23,10 @@ extension Replica {
     ///
     /// The voters become free up to a heartbeat apart. A host that was named as the leader does not
     /// wait, because the others wait for it.
-    func waitForReadyHosts(by decided: Decree) -> Span {
+    func waitForReadyHosts(by decided: Decree, step: Span) -> Span {
         let choice = HostHealth.choice(isReady: isReady, lacksJob: yieldsToJob)
         if choice == 0 || decided.leader == me || candidate.successor == me { return .zero }
-        return (successionStep * decided.quorum.voters.count + settings.heartbeat) * choice
+        return (step * decided.quorum.voters.count + settings.heartbeat) * choice
     }
 
     /// The service of an unready leader is down, so its hand-over does not wait for a heartbeat.

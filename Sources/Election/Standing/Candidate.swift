@@ -18,6 +18,8 @@ struct Candidate: Hashable, Sendable {
     private(set) var successor: NodeID?
     /// Why the leader of the newest decree has given up without a Release.
     var resignation: Resignation?
+    /// The longest time in which a voter has answered a canvass of this election.
+    private(set) var slowestAnswer = Span.zero
     var contactRetry = ContactRetry()
     var contest = Contest()
     private var pause = PauseSeen()
@@ -30,6 +32,8 @@ struct Candidate: Hashable, Sendable {
         return round < Ballot.heardLimit ? Ballot(round: round, owner: me) : nil
     }
 
+    mutating func answered(after time: Span) { slowestAnswer = max(slowestAnswer, time) }
+
     mutating func wait(until end: Instant) { backoffUntil = max(backoffUntil, end) }
 
     /// Waits a random time after a ballot that failed. The limit of that time doubles with each
@@ -41,6 +45,7 @@ struct Candidate: Hashable, Sendable {
     }
 
     mutating func note(_ decree: Decree) {
+        slowestAnswer = .zero
         if successor == decree.leader || decree.leader != departedLeader { departedLeader = nil }
         if successor != decree.leader { successor = nil }
     }
@@ -52,6 +57,7 @@ struct Candidate: Hashable, Sendable {
     mutating func nominated() { (backoffUntil, contest) = (.zero, Contest()) }
 
     mutating func leaderHeard() {
+        slowestAnswer = .zero
         (departedLeader, successor, setbacks, contest) = (nil, nil, 0, Contest())
         resignation = nil
     }
@@ -119,7 +125,7 @@ struct Candidate: Hashable, Sendable {
 
     mutating func forgetIncidentals(promised: Ballot, at now: Instant) {
         note(promised)
-        (setbacks, contactRetry) = (0, ContactRetry(due: .never))
+        (setbacks, slowestAnswer, contactRetry) = (0, .zero, ContactRetry(due: .never))
         if backoffUntil <= now { backoffUntil = .zero }
         if pause.until <= now { pause.until = .zero }
     }

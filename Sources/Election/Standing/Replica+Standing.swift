@@ -3,14 +3,17 @@
 import Paxos
 
 extension Replica {
-    var successionStep: Span {
-        let longest = trips.compactMap(\.smoothed).max() ?? .zero
-        return Succession.step(
-            roundTrip: longest,
-            sync: recordState.syncTime,
-            lease: settings.lease
-        )
+    var successionStep: Span { stagger(roundTrip: longestTrip) }
+
+    /// The step by which this host waits for its turn. A follower takes no samples, so an outage
+    /// long ago may still look like a round trip. The answers in this election limit it.
+    private var turnStep: Span { stagger(roundTrip: min(longestTrip, candidate.slowestAnswer)) }
+
+    private func stagger(roundTrip: Span) -> Span {
+        Succession.step(roundTrip: roundTrip, sync: recordState.syncTime, lease: settings.lease)
     }
+
+    private var longestTrip: Span { trips.compactMap(\.smoothed).max() ?? .zero }
 
     private var trips: [RoundTrip] { electorate.compactMap { peer($0)?.roundTrip } }
 
@@ -100,6 +103,7 @@ extension Replica {
             return
         }
         if learner.decided == nil { checkFounder(reply.blank, node) }
+        candidate.answered(after: now - canvassing.since)
         canvassing.note(reply, of: node, at: now)
         phase = .canvassing(canvassing)
     }
@@ -123,7 +127,7 @@ extension Replica {
         )
         guard let free else { return nil }
         let rank = candidate.rank(of: me, by: decided, canvassing) + placesLost
-        let wait = successionStep * rank + waitForReadyHosts(by: decided)
+        let wait = turnStep * rank + waitForReadyHosts(by: decided, step: turnStep)
         return max(free + wait, candidate.backoffUntil, silentVotersDue)
     }
 

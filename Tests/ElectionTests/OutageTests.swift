@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import GoldenFile
+import Paxos
+import Testing
+
+@testable import Election
+
+/// A canvass that outlasts an outage is answered very late.
+@Suite struct OutageTests {
+    private let free = CandidateFixture.canvassReply(promised: CandidateFixture.promised)
+    private let outage = Span.milliseconds(30_000)
+
+    @Test("the time in which a voter was down is not a round trip")
+    func restart() {
+        var host = CandidateFixture(.voter).host
+        host.pass(outage)
+        host.hear(.greeting(run: 2), slot: 5, from: CandidateFixture.third, session: host.now)
+        host.hear(free, slot: 5, from: CandidateFixture.third)
+        #expect(host.replica.peer(CandidateFixture.third)?.roundTrip.smoothed == Span.zero)
+    }
+
+    @Test("an old outage does not delay a candidate that must wait for its turn")
+    func turn() {
+        var host = CandidateFixture(.voter).host
+        host.replica.withPeer(CandidateFixture.third) { $0.requests.roundTrip.sample(outage) }
+        host.hear(free, slot: 5, from: CandidateFixture.peer)
+        host.pass(.milliseconds(50))
+        #expect(host.ballots.count == 1)
+    }
+
+    @Test("an old outage does not let a deaf leader bind the voters")
+    func deafLeader() {
+        var isDeaf = false
+        var host = ThreeVoters.candidate { isDeaf ? nil : ThreeVoters.willing($0, $1) }
+        host.replica.withPeer(ThreeVoters.n3) { $0.requests.roundTrip.sample(outage) }
+        host.pass(.milliseconds(1000))
+        #expect(host.events.contains(.leads(epoch: 4)))
+        isDeaf = true
+        host.pass(Settings().lease * 4)
+        #expect(!host.replica.heartbeats)
+    }
+}
