@@ -98,9 +98,9 @@ extension String {
     }
 
     private var instanceRange: Range<Index>? {
-        guard let at = firstIndex(of: "@"), let dot = lastIndex(of: "."), at < dot else {
-            return nil
-        }
-        return index(after: at)..<dot
+        guard let at = utf8.firstIndex(of: UInt8(ascii: "@")),
+            let dot = utf8.lastIndex(of: UInt8(ascii: ".")), at < dot
+        else { return nil }
+        return utf8.index(after: at)..<dot
     }
 }
