@@ -14,6 +14,8 @@ package struct Run: Sendable {
     package let election: Int64?
     package let faults: [InjectedFault]
     package let situations: Set<Situation>
+    /// Why the job was allowed to stay down after the faults.
+    package let excuse: Excuse?
     /// The limit for `election`, in nanoseconds.
     package let bound: Int64
 
@@ -27,6 +29,7 @@ package struct Run: Sendable {
         self.plan = plan
         violation = world.violation
         situations = world.situations
+        excuse = world.jobWatch.progress.excuse
         hash = world.trace.hash
         events = world.events
         steps = world.steps

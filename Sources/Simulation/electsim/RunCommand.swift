@@ -55,11 +55,12 @@ struct RunCommand: ParsableCommand {
         let seconds = Double(clock() - began) / Double(CLOCKS_PER_SEC)
         if situations {
             for (count, situation) in zip(tally.reached, Situation.allCases) {
-                let number = count == 0 ? "NEVER" : "\(count)"
-                let indent = String(repeating: " ", count: max(0, 7 - number.count))
-                say("\(indent)\(number)  \(situation.rawValue)")
+                row(count == 0 ? "NEVER" : "\(count)", situation.rawValue)
                 if count == 0 { tally.failed += 1 }
             }
+        }
+        for (count, excuse) in zip(tally.excused, Excuse.allCases) where count > 0 {
+            row("\(count)", "no job: \(excuse.rawValue)")
         }
         say(tally.text)
         let digits = String(tally.hash, radix: 16)
@@ -67,6 +68,10 @@ struct RunCommand: ParsableCommand {
         say("hash \(digits)\(pace)")
         say(tally.failed == 0 ? "PASSED" : "FAILED \(tally.failed)")
         if tally.failed > 0 { throw ExitCode(1) }
+    }
+
+    private func row(_ number: String, _ text: String) {
+        say(String(repeating: " ", count: max(0, 7 - number.count)) + "\(number)  \(text)")
     }
 
     private func runPart() -> Tally {
@@ -137,7 +142,7 @@ struct WorldOptions: ParsableArguments {
         help: """
             calm: no faults; swarm: a random part of the faults; storm: all of them; session: over \
             real sessions; clones: copied disks must be noticed; slewed: clocks that are slewed; \
-            ready: readiness changes; passing: hosts come and go; far: \
+            ready: readiness changes; passing: hosts come and go; jobs: units and their faults; far: \
             slow disks and far hosts; canary: hosts forget promises, so seeds must fail.
             """
     )
@@ -185,8 +190,9 @@ struct Tally {
     /// The slowest election, in thousandths of its bound.
     var slowest = 0
     var hash: UInt64 = 0
-    /// The number of seeds for each situation.
+    /// The number of seeds for each situation, and for each excuse.
     var reached = Situation.allCases.map { _ in 0 }
+    var excused = Excuse.allCases.map { _ in 0 }
 
     mutating func add(_ run: Run) {
         seeds += 1
@@ -199,6 +205,7 @@ struct Tally {
         reached = zip(reached, Situation.allCases).map {
             $0 + (run.situations.contains($1) ? 1 : 0)
         }
+        excused = zip(excused, Excuse.allCases).map { $0 + (run.excuse == $1 ? 1 : 0) }
         if let election = run.election {
             elections += 1
             slowest = max(slowest, Int(election * 1000 / max(run.bound, 1)))
@@ -216,6 +223,7 @@ struct Tally {
         slowest = max(slowest, other.slowest)
         hash = hash &+ other.hash
         reached = zip(reached, other.reached).map { $0 + $1 }
+        excused = zip(excused, other.excused).map { $0 + $1 }
     }
 
     var text: String {
@@ -227,19 +235,22 @@ struct Tally {
     /// The result for the parent process.
     var line: String {
         "TALLY \(seeds) \(failed) \(events) \(steps) \(decrees) \(elections) \(slowest) "
-            + "\(jobsEnded) \(hash)" + reached.map { " \($0)" }.joined()
+            + "\(jobsEnded) \(hash)" + (reached + excused).map { " \($0)" }.joined()
     }
 
     init() {}
 
     init?(line: some StringProtocol) {
         let words = line.split(separator: " ")
-        guard words.first == "TALLY", words.count == 10 + reached.count else { return nil }
+        guard words.first == "TALLY", words.count == 10 + reached.count + excused.count else {
+            return nil
+        }
         let numbers = words.dropFirst().compactMap { Int($0) }
         guard let hash = UInt64(words[9]), numbers.count >= 8 else { return nil }
         (seeds, failed, events, steps) = (numbers[0], numbers[1], numbers[2], numbers[3])
         (decrees, elections, slowest, jobsEnded) = (numbers[4], numbers[5], numbers[6], numbers[7])
         self.hash = hash
-        reached = numbers.suffix(reached.count)
+        reached = numbers.dropLast(excused.count).suffix(reached.count)
+        excused = numbers.suffix(excused.count)
     }
 }

@@ -49,8 +49,10 @@ extension World {
     }
 
     private mutating func lookAtControl() {
+        // A command from the time of the faults can wait behind a hand-over.
+        let isBusy = hosts.contains { $0.process?.inspect { $0.hasOpenCommands } == true }
         guard let state = history.newest?.state, isElectable,
-            state.pause != nil || !state.settings.runsJobs
+            isBusy || state.pause != nil || !state.settings.runsJobs
         else {
             calmSince = now
             return expectJob()
@@ -61,6 +63,7 @@ extension World {
                 "the commands of the operator have no effect; " + activities
             )
         }
+        if isBusy { return queue.plan(.control(.look), at: now + plan.lease) }
         if state.pause != nil { return resume(after: state) }
         // A part of a host may still be away, and a unit may hang.
         let time = 20 * Self.second + setup.holdLimit.nanoseconds + Self.unitTimeout * 2

@@ -66,7 +66,10 @@ extension World {
             facts.isOff = !process.runsJobs
             let effects = process.jobs.step(facts, at: local(host))
             if effects.isEmpty, passJobState(host, process) { continue }
-            if effects.isEmpty { return rest(.daemon, on: host, until: process.jobs.deadline) }
+            if effects.isEmpty {
+                if !process.jobs.isHeld { handOverWaitsForJob(host) }
+                return rest(.daemon, on: host, until: process.jobs.deadline)
+            }
             for effect in effects where hosts[host].process === process {
                 if isInterrupted(.halfStep, .daemon, on: host) { return fall(host, power: false) }
                 perform(effect, on: host)

@@ -12,8 +12,9 @@ struct Installation {
     fileprivate var lacking: Set<Int> = []
     fileprivate var changedAt: [Int: Moment] = [:]
     fileprivate var epoch: (number: UInt64, since: Moment) = (0, 0)
-    /// Whether an operator has named the leader of that epoch, or it has continued an earlier lease.
-    fileprivate var isSettled = false
+    /// Whether an operator has named the leader of that epoch, and whether it has restarted since.
+    fileprivate var isNamed = false
+    fileprivate var hasRestarted = false
 
     init(_ plan: Plan) {
         var dice = Dice(seed: plan.seed, 21)
@@ -35,14 +36,18 @@ extension World {
         wakeParts(of: host)
     }
 
-    mutating func writeUnitReport(_ host: Int) {
+    /// Returns false if the report has changed, and /run is full.
+    mutating func writeUnitReport(_ host: Int) -> Bool {
         let machine = hosts[host].machine
-        guard machine.seen.isCurrent, machine.fullUntil <= now else { return }
+        guard machine.seen.isCurrent else { return true }
         let report = UnitReport(
             machine.seen.targetLine + machine.seen.states + machine.failures.lines
         )
-        if report != machine.unitReport { schedule(.daemon, on: host) }
+        guard report != machine.unitReport else { return true }
+        guard machine.fullUntil <= now else { return false }
         machine.unitReport = report
+        schedule(.daemon, on: host)
+        return true
     }
 
     /// The shell of `JobState`. Returns whether the replica has taken a step.
@@ -73,41 +78,71 @@ extension World {
     private mutating func noteEpoch(_ host: Int, _ process: Process) {
         guard let state = history.newest?.state else { return }
         if state.epoch != installation.epoch.number {
-            installation.epoch = (state.epoch, now)
-            installation.isSettled =
+            (installation.epoch, installation.hasRestarted) = ((state.epoch, now), false)
+            installation.isNamed =
                 state.cause == .transfer && !state.askedBy.isEmpty && state.reason == nil
         }
         if state.leader == hosts[host].node, local(host) < process.inherited ?? .zero {
-            installation.isSettled = true
+            installation.hasRestarted = true
         }
     }
 
-    /// The exception to "at least once": the job was installed on the other hosts, or removed from
-    /// the leader, during its epoch. It must be reported instead.
-    func mayLeadWithoutJob(_ leader: Int, among able: [Host]) -> Bool {
+    /// An operator may name a leader without the job, remove the job from the leader, or install it
+    /// on the other hosts. A leader that has restarted cannot know whether that has happened.
+    func excuse(ofLeaderWithoutJob leader: Int) -> Excuse? {
         func hasChanged(_ host: Int) -> Bool {
             installation.changedAt[host] ?? -1 >= installation.epoch.since
         }
-        let isExcused =
-            installation.isSettled || hasChanged(leader)
-            || able.allSatisfy { hasChanged($0.index) }
-        return isExcused && publishedJob(on: leader) == .absent
+        if installation.isNamed || hasChanged(leader) { return .notInstalled }
+        if ableHosts.allSatisfy({ hasChanged($0.index) }) { return .notInstalled }
+        return installation.hasRestarted ? .restartedWithoutJob : nil
     }
 
-    private func publishedJob(on host: Int) -> JobState.Kind? {
+    private func publishedJob(on host: Int) -> JobState? {
         let clock = local(host)
-        return hosts[host].process?.inspect { $0.jobState(at: clock)?.kind }
+        return hosts[host].process?.inspect { $0.jobState(at: clock) }
     }
 
-    /// Called when the job has been up, or down, for long.
-    mutating func jobStateIsTrue(isUp: Bool) {
+    private mutating func violateJobState(of host: Int, although fact: String) {
+        let said = publishedJob(on: host).map { "\($0.kind) \($0.unit)" } ?? "nothing"
+        violate("jobStateIsTrue", "\(fact), and \(hosts[host].node) says \(said)")
+    }
+
+    /// Called when the job has been up for long. A broken leader may not know that.
+    mutating func allHostsSayThatJobRuns() {
         for host in hosts.indices {
-            guard let kind = publishedJob(on: host), (kind == .running) != isUp else { continue }
+            guard let kind = publishedJob(on: host)?.kind, kind != .running else { continue }
             if kind == .unknown, let leader, hosts[leader].machine.defect != nil { continue }
-            violate(
-                "jobStateIsTrue",
-                "the job is \(isUp ? "up" : "down"), and \(hosts[host].node) says \(kind)"
-            )
+            violateJobState(of: host, although: "the job runs")
         }
+    }
+
+    /// Called at each look after the faults. A follower believes a dead leader until its lease ends.
+    mutating func noHostClaimsDeadJob() {
+        guard let leader, hosts[leader].process?.isStarted == true,
+            setup.hasUnits ? !isJobUp(leader) : !runsJob(leader)
+        else { return jobWatch.progress.wrongSince = [:] }
+        let notice: Span =
+            switch hosts[leader].machine.defect {
+            case .silentSystemd: SystemdWatch.patience
+            case .noCompanion, .fullRun: CompanionWatch.validity
+            default: .zero
+            }
+        let limit = (notice + plan.settings.heartbeat).nanoseconds * 11 / 10 + Self.second
+        for host in hosts.indices {
+            let since = jobWatch.progress.wrongSince[host] ?? now
+            let isWrong = publishedJob(on: host)?.kind == .running
+            jobWatch.progress.wrongSince[host] = isWrong ? since : nil
+            if isWrong, now - since > limit { violateJobState(of: host, although: "no job runs") }
+        }
+    }
+
+    /// Ends the world when all hosts report why the job is down.
+    mutating func awaitReports(of excuse: Excuse, isLate: Bool) {
+        let silent = hosts.indices.first {
+            hosts[$0].process != nil && !isReported(excuse, by: publishedJob(on: $0))
+        }
+        guard let silent else { return isOver = true }
+        if isLate { violateJobState(of: silent, although: excuse.rawValue) }
     }
 }

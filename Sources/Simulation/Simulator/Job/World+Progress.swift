@@ -23,6 +23,10 @@ struct JobProgress {
     /// The defect of this world, and whether a service has stayed down by its own `Restart=no`.
     var defect: Machine.Defect?
     var wasLeftDown = false
+    /// Why the outage may be longer than its bound.
+    var excuse: Excuse?
+    /// For each host that says that the job runs although it does not, since when.
+    var wrongSince: [Int: Moment] = [:]
 }
 
 extension World {
@@ -70,7 +74,7 @@ extension World {
         trace.note(now, host, 49, 0, "THE LAST FAULT")
         jobWatch.progress.isLastFaultDue = false
         (jobWatch.progress.outage, jobWatch.progress.lastFaultAt) = (0, now)
-        jobWatch.progress.up = nil
+        (jobWatch.progress.up, jobWatch.progress.excuse) = (nil, nil)
         switch faultDice.below(4) {
         case 0 where setup.hasUnits: kill([JobSetup.service], on: host)
         case 1: stop(host)
@@ -101,17 +105,20 @@ extension World {
         queue.plan(.watchJob, at: now + Self.look)
         let host = hosts.indices.first { leads($0) && isJobUp($0) }
         if host != jobWatch.progress.up?.host { jobWatch.progress.up = host.map { ($0, now) } }
+        noHostClaimsDeadJob()
         if let (host, since) = jobWatch.progress.up {
             if jobWatch.progress.isLastFaultDue, faultDice.one(in: 30) { return strikeLast(host) }
             isOver = now - since > Self.settleTime && !jobWatch.progress.isLastFaultDue
-            if isOver { jobStateIsTrue(isUp: true) }
+            if isOver { allHostsSayThatJobRuns() }
             return
         }
         if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
         if !mayWait { jobWatch.progress.outage += Self.look }
         guard jobWatch.progress.outage > jobBound else { return }
-        isOver = true
-        guard isJobPossible else { return jobStateIsTrue(isUp: false) }
+        if let excuse = jobWatch.progress.excuse ?? presentExcuse {
+            jobWatch.progress.excuse = excuse
+            return awaitReports(of: excuse, isLate: jobWatch.progress.outage > jobBound * 2)
+        }
         let bound = Span(nanoseconds: jobBound)
         violate("jobRunsAgain", "the job has run nowhere for \(bound); " + activities)
     }
@@ -143,14 +150,6 @@ extension World {
         return notice + plan.settings.lease * 2
     }
 
-    /// The hosts that can run the job.
-    private var ableHosts: [Host] {
-        hosts.filter { host in
-            !host.staysDown && host.machine.defect == nil && (hasJob(host.index) || !setup.hasUnits)
-                && history.newest?.state.member(host.node)?.mayLead == true
-        }
-    }
-
     /// An unready leader may wait for a host that has failed before, and after a hand-over that was
     /// called off.
     private var mayWait: Bool {
@@ -164,32 +163,5 @@ extension World {
         let longestUnready = max(Readiness.waits.upperBound.nanoseconds, verdict)
         return now - lastFaultAt < longestUnready * 11 / 10
             && !ableHosts.contains { $0.process?.jobs.readiness.reasons.isEmpty == true }
-    }
-
-    /// Whether the conditions of the promise hold.
-    private var isJobPossible: Bool {
-        guard isElectable, !ableHosts.isEmpty else { return false }
-        guard let leader, setup.hasUnits else { return true }
-        guard hasJob(leader) else { return !mayLeadWithoutJob(leader, among: ableHosts) }
-        let machine = hosts[leader].machine
-        // A unit that cannot be ended is reported instead.
-        let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
-        let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
-        if machine.defect == .busyMount, !machine[JobSetup.mount].isDown { return false }
-        if machine.defect == .silentSystemd, hasMount || isPromoted { return false }
-        let lacksCompanion = machine.defect != nil && machine[.companion].isDead
-        if lacksCompanion, isPromoted, machine[JobSetup.promotion].active == "failed" {
-            return false
-        }
-        // The settings keep a dead job here: a clean exit with `Restart=no`, or nowhere to move.
-        if machine.isLeftDown, machine[JobSetup.service].result == "success",
-            machine.files.grants[.leader] != nil, machine.defect != .silentSystemd
-        {
-            return false
-        }
-        guard machine.files.grants[.leader] != nil else { return true }
-        let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
-        return canMove
-            || !(machine.isLeftDown || machine.defect == .failingService || lacksCompanion)
     }
 }

@@ -49,7 +49,7 @@ extension World {
         }
     }
 
-    /// Called when the replica learns that it may release the voters.
+    /// Called while the replica may release the voters.
     mutating func handOverWaitsForJob(_ host: Int) {
         // A program that is killed by `HoldLimit=0` needs a moment.
         guard leads(host), runsJob(host), setup.hasUnits || setup.holdLimit > .zero else { return }

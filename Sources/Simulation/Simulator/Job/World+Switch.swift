@@ -84,9 +84,9 @@ extension World {
     }
 
     private mutating func pauseCompanion(_ host: Int) {
-        writeUnitReport(host)
         let (machine, clock) = (hosts[host].machine, local(host))
         report(machine.failures.step(machine.seen, at: clock), on: host)
+        guard writeUnitReport(host) else { return end(.companion, on: host, for: Self.second / 5) }
         var next = clock + .milliseconds(machine.supervisor?.isPolling == true ? 10 : 250)
         if let lease = machine.seen.lease {
             next = min(next, clock < lease.stopAt ? lease.stopAt : lease.killAt)

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Jobs
+import Paxos
+
+/// A reason of electd(7) for which the job may stay down. Every host must then say why it is down.
+package enum Excuse: String, CaseIterable, Sendable {
+    case noLeader = "the hosts that are left can elect no leader"
+    case noAbleHost = "each host that may lead is broken, or lacks the job"
+    case notInstalled = "the leader lacks the job, and an operator has caused that"
+    case restartedWithoutJob = "the leader lacks the job, and has restarted"
+    case busyMount = "a mount cannot be ended"
+    case noDemotion = "a mount or a promotion cannot be ended without systemd or the companion"
+    case cleanExit = "the service has exited cleanly, and no Restart= covers that"
+    case noMove = "the job fails, and MoveAfter= is off or no other host can run it"
+}
+
+extension World {
+    /// The hosts that can run the job.
+    var ableHosts: [Host] {
+        hosts.filter { host in
+            !host.staysDown && host.machine.defect == nil && (hasJob(host.index) || !setup.hasUnits)
+                && history.newest?.state.member(host.node)?.mayLead == true
+        }
+    }
+
+    /// Nil if the job must run.
+    var presentExcuse: Excuse? {
+        guard isElectable else { return .noLeader }
+        guard !ableHosts.isEmpty else { return .noAbleHost }
+        guard let leader, setup.hasUnits else { return nil }
+        guard hasJob(leader) else { return excuse(ofLeaderWithoutJob: leader) }
+        let machine = hosts[leader].machine
+        // Only an unready leader tries again after a hand-over that was called off.
+        let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
+        if machine.defect == .busyMount, !machine[JobSetup.mount].isDown, isUnready {
+            return .busyMount
+        }
+        let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
+        let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
+        if machine.defect == .silentSystemd { return hasMount || isPromoted ? .noDemotion : nil }
+        let lacksCompanion = machine.defect != nil && machine[.companion].isDead
+        if lacksCompanion, isPromoted, machine[JobSetup.promotion].active == "failed" {
+            return .noDemotion
+        }
+        guard machine.files.grants[.leader] != nil else { return nil }
+        if machine.isLeftDown, machine[JobSetup.service].result == "success", !lacksCompanion {
+            return .cleanExit
+        }
+        let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
+        let fails = machine.isLeftDown || machine.defect == .failingService || lacksCompanion
+        return fails && !canMove ? .noMove : nil
+    }
+
+    /// Whether a host that publishes this state reports the reason.
+    func isReported(_ excuse: Excuse, by state: JobState?) -> Bool {
+        guard let state else { return excuse == .noLeader }
+        let isUnknown = state.kind == .unknown && state.unit == JobState.companion
+        switch excuse {
+        case .noLeader: return false
+        case .noAbleHost where state.kind == .none:
+            return setup.hasUnits && !hosts.contains { !$0.staysDown && hasJob($0.index) }
+        case .noAbleHost: return state.kind != .running && state.kind != .starting
+        case .notInstalled, .restartedWithoutJob: return state.kind == .absent
+        case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount
+        case .noDemotion: return isUnknown
+        case .cleanExit: return state.kind == .stopped && state.unit == JobSetup.service
+        case .noMove: return isUnknown || (state.kind == .failed && state.unit == JobSetup.service)
+        }
+    }
+}
