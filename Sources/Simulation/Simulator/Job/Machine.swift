@@ -136,6 +136,8 @@ final class Machine {
     var starts = 0
     /// Whether the service of the promotion accepts writes.
     var isPrimary = false
+    /// Whether the only process of the service is its stop command, because it was killed before.
+    var runsOnlyStop = false
     /// Whether the service has ended by itself or was killed, and its rules keep it down.
     var isLeftDown = false
     /// Whether an administrator has stopped the service since the gate opened.

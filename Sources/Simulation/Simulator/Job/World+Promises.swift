@@ -22,7 +22,8 @@ extension World {
     func runsJob(_ host: Int) -> Bool {
         let machine = hosts[host].machine
         guard setup.hasUnits else { return machine.isCommandRunning }
-        return machine[JobSetup.service].hasProcesses || machine[JobSetup.timed].hasProcesses
+        return (machine[JobSetup.service].hasProcesses && !machine.runsOnlyStop)
+            || machine[JobSetup.timed].hasProcesses
             || (machine.isPrimary && !setup.set.fence.isEmpty)
     }
 

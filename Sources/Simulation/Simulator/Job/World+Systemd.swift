@@ -82,6 +82,7 @@ extension World {
             finishStop(of: unit, on: host)
         } else if state.job == "stop" || state.job == "restart", state.active == "active" {
             (machine[unit].active, machine[unit].sub) = ("deactivating", "stop")
+            if unit == JobSetup.service { machine.runsOnlyStop = !state.hasProcesses }
             machine[unit].hasProcesses = unit.isService
             machine.dueAt[unit] = now + duration(on: host)
         } else if state.job == "stop" {
@@ -122,6 +123,7 @@ extension World {
         }
         if unit == JobSetup.service {
             (machine.isLeftDown, machine.awaitsStartByHand) = (false, false)
+            machine.runsOnlyStop = false
         }
         if side == .leader, runsJob(host) { jobStarts(host) }
     }
