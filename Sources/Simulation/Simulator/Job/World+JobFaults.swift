@@ -115,6 +115,9 @@ extension World {
         }
     }
 
+    /// The shortest time between two ripples, so that they do not add up.
+    var ripplePause: Moment { min(plan.lease * 6, plan.lease + 5 * Self.second) }
+
     /// One disturbance that must end no job.
     mutating func ripple() {
         guard let host = leader, isJobUp(host), let process = hosts[host].process,

@@ -75,13 +75,17 @@ extension World {
         jobWatch.progress.isLastFaultDue = false
         (jobWatch.progress.outage, jobWatch.progress.lastFaultAt) = (0, now)
         (jobWatch.progress.up, jobWatch.progress.excuse) = (nil, nil)
-        switch faultDice.below(4) {
+        switch faultDice.below(5) {
         case 0 where setup.hasUnits: kill([JobSetup.service], on: host)
         case 1: stop(host)
         case 2:
             // The lease runs out, and the broken host may be the next leader.
             crash(host, power: false)
             queue.plan(.boot(host: host), at: now + plan.lease)
+        case 3 where history.newest?.quorum.isAlone(hosts[host].node) == false:
+            // A leader that hears nothing must not keep the voters bound (R17).
+            for other in hosts.indices where other != host { cuts[other][host] = 1 }
+            hosts[host].staysDown = true
         default: order(.transfer(to: nil), on: host)
         }
     }
