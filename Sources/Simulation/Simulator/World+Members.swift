@@ -100,7 +100,8 @@ extension World {
         guard until != process.membersUntil else { return }
         process.membersUntil = until
         guard histories.count == 1, plan.links.isEmpty, until > local(host),
-            ![Fault.delay, .overtake, .pause, .halfPause, .replay].contains(where: plan.has)
+            ![Fault.delay, .overtake, .pause, .halfPause, .halfAction, .replay]
+                .contains(where: plan.has)
         else { return }
         let outdatedAt = members.publishedAt.dropFirst(Int(decree.slot)).first ?? now
         let age = now - outdatedAt + (until - local(host)).nanoseconds

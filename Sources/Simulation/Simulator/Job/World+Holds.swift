@@ -98,6 +98,7 @@ extension World {
         case .ready(let isReady): step(host, .asked(.ready(isReady)))
         case .callOff:
             handOverReachesUnits(host)
+            busyMountIsNamed(host)
             noteCallOff()
             step(host, .asked(.callOff("units")))
         case .abdicate:

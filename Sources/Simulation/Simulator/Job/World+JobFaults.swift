@@ -77,6 +77,8 @@ extension World {
         guard part != .daemon else { return true }
         if jobDice.one(in: 2) {
             stall(part, on: host, for: jobDice.pickLog(Self.second / 10...Self.watchdog))
+            // The lease may then end before the next action.
+            if jobDice.one(in: 2), hosts[host].process?.isStarted == true { pause(host) }
         } else {
             end(part, on: host, for: Self.second / 5)
         }

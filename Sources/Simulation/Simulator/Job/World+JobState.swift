@@ -137,6 +137,21 @@ extension World {
         }
     }
 
+    /// Called when a hand-over is called off. The hosts must have named a mount that has held it up.
+    mutating func busyMountIsNamed(_ leader: Int) {
+        let machine = hosts[leader].machine
+        guard machine.defect == .busyMount, let calmSince, calmSince < jobWatch.announcedAt,
+            now - jobWatch.announcedAt > Self.second * 3,
+            setup.set.leader.units.filter({ !machine[$0].hasEnded }) == [JobSetup.mount]
+        else { return }
+        for host in hosts.indices {
+            guard let state = publishedJob(on: host), state.reason != JobState.cannotEnd,
+                !isReported(.busyMount, by: state)
+            else { continue }
+            violateJobState(of: host, although: Excuse.busyMount.rawValue)
+        }
+    }
+
     /// Ends the world when all hosts report why the job is down.
     mutating func awaitReports(of excuse: Excuse, isLate: Bool) {
         let silent = hosts.indices.first {
