@@ -101,7 +101,9 @@ extension World {
             let isOver = setup.set.leader.units.allSatisfy { !machine[$0].runs }
             require(isOver, host, "the list goes before its units")
             let isPromoted = machine.files.markers[JobSetup.promotion]?.isFinishedStart == true
-            let isPlanned = machine.seen.hold == .letGo && machine.seen.lease != nil
+            // A failed demotion cannot call off a stop of the companion.
+            let isPlanned =
+                machine.seen.hold == .letGo && machine.seen.lease != nil && !machine.seen.isEnding
             let isSameEpoch =
                 machine.seen.environments[.leader] == machine.files.environments[.leader]
             require(
