@@ -145,7 +145,8 @@ extension World {
     private func timeToLeave(_ defect: Machine.Defect) -> Span {
         let notice: Span =
             switch defect {
-            case .failingCheck: setup.ready.interval
+            // Its command may ignore SIGTERM, as that of the leader before it has done.
+            case .failingCheck: setup.ready.interval + (setup.hasUnits ? .zero : setup.holdLimit)
             case .failingService: setup.moveAfter
             case .busyMount: .zero
             case .noCompanion, .fullRun: CompanionWatch.validity + max(setup.moveAfter, silence())
