@@ -25,6 +25,8 @@ package struct CompanionWatch {
     package private(set) var failure: String?
     /// Whether its connection has ended, and no other companion has reported since.
     private(set) var hasLeft = false
+    /// Whether the last report has expired. Units may still run although the job was removed.
+    private(set) var isSilent = false
     private(set) var deadline = Instant.never
 
     /// Whether this host has units, and the last report has expired.
@@ -44,8 +46,8 @@ package struct CompanionWatch {
     /// Returns why this host is not ready; nil if it is.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) -> String? {
         let end = validUntil ?? now + Self.validity
-        validUntil = end
-        missingSince = facts.hasJob && end <= now ? missingSince ?? now : nil
+        (validUntil, isSilent) = (end, end <= now)
+        missingSince = facts.hasJob && isSilent ? missingSince ?? now : nil
         deadline = facts.hasJob ? missingSince ?? end : .never
         if let missingSince, staysLeader, facts.isGateOpen {
             let moveAfter = moveAfter ?? facts.moveAfter

@@ -251,7 +251,8 @@ package struct JobControl {
     /// Whether no companion will end the units. systemd starts none while electd stops.
     package var isUnattended: Bool {
         let companion = readiness.companion
-        return companion.isMissing || companion.failure != nil || (isStopping && companion.hasLeft)
+        let isAway = companion.hasLeft || companion.isSilent
+        return companion.isMissing || companion.failure != nil || (isStopping && isAway)
     }
 
     /// Whether to kill units that do not stop in time. Otherwise the hand-over is called off.
