@@ -39,36 +39,36 @@ def become(user):
     ]
 
 
-def init_by_root_for_another_user():
-    """files that `electctl init` creates as root belong to the owner of the parent directory"""
-    user = someone()
+@contextlib.contextmanager
+def prepared_for(user):
+    """A cluster of one host in directories of this user, which root has prepared. Yields it and its host."""
     with Cluster(PROGRAMS, ["127.0.0.1:17377"]) as cluster:
         host = cluster.hosts[0]
         for directory in (cluster.directory, host.directory):
             os.chown(directory, user.pw_uid, user.pw_gid)
         cluster.prepare()
+        (host.directory / "journal").touch()
+        host.inside = become(user)
+        yield cluster, host
+
+
+def init_by_root_for_another_user():
+    """files that `electctl init` creates as root belong to the owner of the parent directory"""
+    user = someone()
+    with prepared_for(user) as (cluster, host):
         made = [host.state, *host.state.iterdir(), cluster.directory / "cluster.key"]
         for path in made:
             if path.stat().st_uid != user.pw_uid:
                 raise Failed(f"{path.name} belongs to user {path.stat().st_uid}")
             if path.stat().st_mode & 0o077 and path != host.state:
                 raise Failed(f"{path.name} can be read by others: {path.stat().st_mode:o}")
-        (host.directory / "journal").touch()
-        host.inside = become(user)
         host.start()
         cluster.agreed()
 
 
 def daemon_gets_no_key_of_root():
     """`key rotate` by root neither reads nor replaces a file of root to which the daemon's user has made a link"""
-    user = someone()
-    with Cluster(PROGRAMS, ["127.0.0.1:17377"]) as cluster:
-        host = cluster.hosts[0]
-        for directory in (cluster.directory, host.directory):
-            os.chown(directory, user.pw_uid, user.pw_gid)
-        cluster.prepare()
-        (host.directory / "journal").touch()
-        host.inside = become(user)
+    with prepared_for(someone()) as (cluster, host):
         host.start()
         cluster.agreed()
         key, own, secret = (cluster.directory / name for name in ("cluster.key", "own", "secret"))
