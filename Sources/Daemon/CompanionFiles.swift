@@ -49,9 +49,9 @@ struct CompanionFiles {
         if isJobDue { (hasJob, readAt.job) = (findJob(), now) }
     }
 
-    /// A connected companion knows best. That of an earlier release names no target and sends no
-    /// reports, so none are expected of it. Without a companion the report may be old, so the
-    /// generator decides, if it knows this directory and target.
+    /// A connected companion knows best. An older one names no target and sends no reports, so none
+    /// are expected of it. Without a companion the report may be old, so the generator decides, if
+    /// it knows this directory and target.
     private func findJob() -> Bool {
         let target = report.all(.target).first?.unit
         guard connection == nil, directory == SwitchFile.directory(),
