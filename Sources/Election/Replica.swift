@@ -255,7 +255,9 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         guard !isHalted else { return }
         for envelope in ready.messages { outgoing.deliver(envelope, from: me) }
         let isBallotPending = recordState.after(.promised) != nil
+        let epoch = recordState.decided?.epoch
         recordState.stored(id, at: now)
+        if recordState.decided?.epoch != epoch { limitTime(roundTrip: usualLease, at: now) }
         currentList.stored(recordState.decided)
         // A ballot may be used once it is on disk (R3, ballots), and its time begins then.
         if isBallotPending, recordState.after(.promised) == nil { giveTime(at: now) }

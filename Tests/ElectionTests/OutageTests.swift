@@ -40,4 +40,23 @@ import Testing
         host.pass(Settings().lease * 4)
         #expect(!host.replica.heartbeats)
     }
+
+    @Test("nor a leader that goes deaf before its decree is on disk")
+    func deafAtOnce() {
+        var isDeaf = false
+        var host = ThreeVoters.candidate(disk: .held) { isDeaf ? nil : ThreeVoters.willing($0, $1) }
+        host.replica.withPeer(ThreeVoters.n3) { $0.requests.roundTrip.sample(outage) }
+        var stored = 0
+        for _ in 0..<1000 where !isDeaf {
+            host.pass(.milliseconds(1))
+            isDeaf = host.replica.heartbeats
+            while stored < host.records.count {
+                stored += 1
+                host.store()
+            }
+        }
+        #expect(isDeaf && host.events.contains(.leads(epoch: 4)))
+        host.pass(Settings().lease * 4)
+        #expect(!host.replica.heartbeats)
+    }
 }

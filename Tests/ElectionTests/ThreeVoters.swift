@@ -31,6 +31,7 @@ enum ThreeVoters {
     /// n2, just started with this decree and greeted by both.
     static func candidate(
         _ decided: Decree = decree(),
+        disk: LoneHost.Disk = .quick,
         others: @escaping LoneHost.Others = willing
     ) -> LoneHost {
         let record = Record(
@@ -40,7 +41,7 @@ enum ThreeVoters {
             decided: decided,
             promised: Ballot(round: 5, owner: n1)
         )
-        var host = LoneHost(record, disk: .quick, others: others)
+        var host = LoneHost(record, disk: disk, others: others)
         host.meet([n1, n3], slot: decided.slot)
         return host
     }

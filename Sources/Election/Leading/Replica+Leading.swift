@@ -34,6 +34,13 @@ extension Replica {
     /// Starts the time in which the newest ballot must get a lease (R17).
     mutating func giveTime(at now: Instant) { leader.giveTime(until: now + patience) }
 
+    /// Shortens that time once the lease is held and its decree is on disk. The ballot may have got
+    /// minutes, because an outage has looked like a round trip.
+    mutating func limitTime(roundTrip: Span, at now: Instant) {
+        guard leaseEnd(at: now) != nil, storeDue == .never else { return }
+        leader.limitTime(to: now + max(settings.lease, roundTrip) * 4)
+    }
+
     mutating func useBallot(at now: Instant) {
         if let decided = learner.decided { leader.dropOldBallots(by: decided, at: now) }
         if isStopOverdue(at: now) { return release(to: nil, at: now) }
@@ -259,10 +266,7 @@ extension Replica {
         guard leader.ballots.last?.ballot == ballot, learner.decided?.leader == me else { return }
         leader.renewal.granted(by: node, sentAt: sentAt, of: renewingVoters)
         candidate.succeeded()
-        // The ballot may have got minutes, because an outage has looked like a round trip (R17).
-        if node != me, leaseEnd(at: now) != nil, storeDue == .never {
-            leader.limitTime(to: now + max(settings.lease, now - sentAt) * 4)
-        }
+        if node != me { limitTime(roundTrip: now - sentAt, at: now) }
         // The grant has ended when it arrives: the lease is too short for the network.
         if end <= now, leaseEnd(at: now) == nil { failedToHold(at: now) }
     }
