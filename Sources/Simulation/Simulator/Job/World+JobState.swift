@@ -117,9 +117,10 @@ extension World {
         }
     }
 
-    /// Called at each look after the faults. A follower believes a dead leader until its lease ends.
+    /// Called at each look after the faults. A follower believes a silent leader until its lease ends.
     mutating func noHostClaimsDeadJob() {
         guard let leader, hosts[leader].process?.isStarted == true,
+            hosts[leader].process?.inspect({ $0.proposers.isEmpty }) == false,
             setup.hasUnits ? !isJobUp(leader) : !runsJob(leader)
         else { return jobWatch.progress.wrongSince = [:] }
         let notice: Span =
