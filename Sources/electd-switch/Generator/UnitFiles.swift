@@ -33,7 +33,11 @@ struct UnitFiles {
             let real = resolved(paths[0]).fileName
             if real != name, real != name.template, self.paths[real] != nil { aliases[name] = real }
         }
-        scripts = Set(entries(of: "\(root)/etc/init.d").map { "\($0).service" }).subtracting(
+        scripts = Set(
+            entries(of: "\(root)/etc/init.d").map {
+                "\($0.hasSuffix(".sh") ? $0.stem : $0).service"
+            }
+        ).subtracting(
             paths.keys
         )
         for directory in Self.quadletDirectories {
