@@ -22,9 +22,9 @@ JOB_SEEDS = 2000
 
 
 def bench_of(mutant: Mutant) -> str:
-    """The bench: "seeds" for the rules of the job, "shell" for the daemon and sessions, otherwise "core"."""
+    """The bench: "seeds" for a property of the job, "shell" for other tests outside the core, otherwise "core"."""
     if mutant.rule.startswith("J"):
-        return "seeds"
+        return "shell" if " " in mutant.catcher else "seeds"
     return "shell" if mutant.file.startswith(("Sources/Daemon/", "Sources/Session/")) else "core"
 
 

@@ -21,13 +21,13 @@ from mutant import Mutant
 CORE = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Scenarios", "GoldenFile"]
 SHELL = CORE + [
     "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "State", "Session", "Jobs", "Daemon",
-    "ElectClient", "FakeElectd",
+    "ElectClient", "FakeElectd", "electd-switch",
 ]
 
 # The tests of each bench. The second group takes longer, and runs only if the first one finds nothing.
 TESTS = {
     "core": [["PaxosTests", "ElectionTests"], ["WireTests", "StorageTests"]],
-    "shell": [["DaemonTests"], ["SessionTests"]],
+    "shell": [["DaemonTests", "SwitchTests"], ["SessionTests"]],
     "seeds": [],
 }
 SEEDS = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session", "Jobs", "Simulator", "seeds"]
