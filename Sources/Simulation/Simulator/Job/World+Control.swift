@@ -77,9 +77,13 @@ extension World {
             if isElectable { crash(leader, power: true) } else { hosts[leader].staysDown = false }
         }
         let able = hosts.indices.filter {
-            !hosts[$0].staysDown && state.member(hosts[$0].node)?.mayLead == true
+            hosts[$0].process?.isStarted == true && state.member(hosts[$0].node)?.mayLead == true
         }
+        if able.isEmpty { return queue.plan(.control(.look), at: now + plan.lease) }
         order(.resume, on: faultDice.choose(able))
-        queue.plan(.control(.awaitLeader(until: now + bound)), at: now + plan.lease / 4)
+        // The faults may have made the leader ask for a longer lease.
+        let granted = hosts.compactMap { $0.process?.inspect { $0.longestLease.nanoseconds } }.max()
+        let end = now + bound + max(0, (granted ?? 0) - plan.lease) * 11 / 10
+        queue.plan(.control(.awaitLeader(until: end)), at: now + plan.lease / 4)
     }
 }
