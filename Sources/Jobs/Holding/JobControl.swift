@@ -251,8 +251,10 @@ package struct JobControl {
     /// Whether no companion will end the units. systemd starts none while electd stops.
     package var isUnattended: Bool {
         let companion = readiness.companion
-        let isAway = companion.hasLeft || companion.isSilent
-        return companion.isMissing || companion.failure != nil || (isStopping && isAway)
+        // Without a job no reports are due, but a companion that runs keeps its claim.
+        let isAway = companion.isSilent && (isStopping || claims.isEmpty)
+        return companion.isMissing || companion.failure != nil || isAway
+            || (isStopping && companion.hasLeft)
     }
 
     /// Whether to kill units that do not stop in time. Otherwise the hand-over is called off.
