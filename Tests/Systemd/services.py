@@ -147,8 +147,8 @@ def named_services():
     everywhere(f"systemctl enable --now {own}")
     packaged = "postgresql.service nginx.service cron.service uuidd.socket"
     add(packaged)
-    # PostgreSQL has started without its mount.
-    everywhere(f"systemctl restart {packaged}")
+    # PostgreSQL has started without its mount. On the other hosts the companion is stopping these units.
+    fleet.agreed().run("systemctl", "restart", *packaged.split(), check=True)
     probes = {name: effects.process(name) for name in ("postgres", "nginx", "cron", "cron-job", "timed-job")}
     probes |= {
         "writes to PostgreSQL": effects.postgresql_write,
@@ -164,7 +164,7 @@ def named_services():
         leader = fleet.agreed()
         for machine in fleet.others(leader):
             prints(machine, "redis-cli role", f"slave\n{leader.address}\n6379\nconnected")
-        doctor_says(leader, "unit-mount: srv-data.mount")
+        doctor_says(leader, "unit-mount: if srv-data.mount")
         print(findings(leader), end="")
     finally:
         everywhere(f"rm -r {UNITS}/electd-leader.target.d; systemctl disable --now {packaged} {own}")
