@@ -21,10 +21,8 @@ struct DaemonUser {
 
     /// Whether this user can change the file or directory at this path, or the way to it.
     func controls(_ path: FilePath) -> Bool {
-        guard let resolved = unsafe realpath(path.string, nil) else { return true }
-        defer { unsafe free(resolved) }
         // The directory of a link counts, as does that of its target.
-        return [path, FilePath(unsafe String(cString: resolved))].contains { path in
+        [path, FilePath(Look.resolved(path.string))].contains { path in
             let way = sequence(first: path) {
                 $0.lastComponent == nil ? nil : $0.removingLastComponent()
             }
