@@ -86,6 +86,22 @@ def daemon_gets_no_key_of_root():
             raise Failed(f"root cannot change the daemon's own key: {text}")
 
 
+def daemon_chooses_no_option():
+    """`doctor` by root passes a name from a report that the daemon's user can write as a unit, not as an option"""
+    with prepared_for(someone()) as (cluster, host):
+        host.start()
+        cluster.agreed()
+        switch, mock, calls = (host.directory / name for name in ("run-switch", "systemctl", "calls"))
+        switch.mkdir()
+        (switch / "pid").write_text(f"{host.process.pid}\n")
+        (switch / "report").write_text("running --version\n")
+        mock.write_text(f'#!/bin/sh\necho "$*" >>{calls}\n[ "$4" != electd-switch.service ] || echo active\n')
+        mock.chmod(0o755)
+        host.electctl("doctor", inside=["env", f"PATH={host.directory}:{os.environ['PATH']}"])
+        if " -- --version" not in calls.read_text():
+            raise Failed(f"systemctl was called with: {calls.read_text()}")
+
+
 def strangers_may_not_ask():
     """`electctl` tells a user outside the socket's group which group is needed, and exits with 5 ("refused")"""
     user = someone()
@@ -252,6 +268,7 @@ def socket_that_another_user_left():
 CASES = [
     init_by_root_for_another_user,
     daemon_gets_no_key_of_root,
+    daemon_chooses_no_option,
     strangers_may_not_ask,
     one_user_keeps_out_nobody_else,
     one_user_watches_a_thousand_times,

@@ -238,7 +238,8 @@ struct UnitFigures {
         if companion == "active", !units.isEmpty,
             show("ActiveState", of: "electd-guard.service")?.first != "active"
         {
-            let question = ["systemctl", "show", "-p", "Id", "-p", "TimeoutStopUSec"]
+            // The daemon names the directory of the report, so a name may look like an option.
+            let question = ["systemctl", "show", "-p", "Id", "-p", "TimeoutStopUSec", "--"]
             figures.unguarded = Look.program(question + units) ?? ""
         }
         return figures
