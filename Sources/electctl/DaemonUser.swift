@@ -21,18 +21,24 @@ struct DaemonUser {
 
     /// Whether this user can change the file or directory at this path, or the way to it.
     func controls(_ path: FilePath) -> Bool {
-        // The directory of a link counts, as does that of its target.
-        [path, FilePath(Look.resolved(path.string))].contains { path in
-            let way = sequence(first: path) {
-                $0.lastComponent == nil ? nil : $0.removingLastComponent()
-            }
-            return way.contains { step in
-                var found = stat()
-                guard unsafe stat(step.string, &found) == 0 else { return true }
-                let writable = found.st_gid == group ? S_IWGRP | S_IWOTH : S_IWOTH
-                return found.st_uid == user || found.st_mode & writable != 0
-            }
-        }
+        var found = stat()
+        guard unsafe stat(path.string, &found) == 0 else { return true }
+        let writable = found.st_gid == group ? S_IWGRP | S_IWOTH : S_IWOTH
+        return found.st_uid == user || found.st_mode & writable != 0 || controls(wayTo: path)
+    }
+
+    /// Whether this user can make the path lead to another file. Each link of a chain counts.
+    ///
+    /// - Parameter links: how many more links to follow; see path_resolution(7).
+    func controls(wayTo path: FilePath, links: Int = 40) -> Bool {
+        if path.lastComponent == nil { return path.isEmpty }
+        let directory = path.removingLastComponent()
+        if links < 0 || controls(directory) { return true }
+        var bytes = [UInt8](repeating: 0, count: Int(PATH_MAX))
+        let count = unsafe readlink(path.string, &bytes, Int(PATH_MAX))
+        if count < 0 { return false }
+        let target = FilePath(String(decoding: bytes[..<count], as: UTF8.self))
+        return controls(wayTo: directory.pushing(target), links: links - 1)
     }
 
     /// Acts as this user for the rest of this process.

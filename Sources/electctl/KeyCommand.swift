@@ -136,8 +136,7 @@ extension KeyCommand {
             let isKnown =
                 setup == nil || named.copy != nil
                 || named.path == configuration?.clusterKeyPath ?? KeyFile.defaultPath
-            if let daemon, !isKnown || daemon.controls(FilePath(named.path).removingLastComponent())
-            {
+            if let daemon, !isKnown || daemon.controls(wayTo: FilePath(named.path)) {
                 try daemon.become()
             }
             return named

@@ -4,10 +4,12 @@
 import contextlib
 import json
 import os
+import pathlib
 import pwd
 import re
 import resource
 import socket
+import tempfile
 
 from cases import Skipped
 from hosts import Cluster, Failed, eventually
@@ -76,6 +78,34 @@ def daemon_gets_no_key_of_root():
         os.chown(secret, 0, 0)
         before = secret.read_text()
         key.rename(own)
+        key.symlink_to(secret)
+        code, text = host.electctl("key", "rotate", inside=())
+        if code == 0 or secret.read_text() != before:
+            raise Failed(f"root has used the secret: {text}")
+        own.rename(key)
+        code, text = host.electctl("key", "rotate", inside=())
+        if code != 0:
+            raise Failed(f"root cannot change the daemon's own key: {text}")
+
+
+def link_of_root_leads_to_the_daemon():
+    """`key rotate` by root uses no file of root if root's link to the key leads through the daemon's directory"""
+    # Every user can write to /tmp, so root would distrust that path anyway.
+    with prepared_for(someone()) as (cluster, host), tempfile.TemporaryDirectory(dir="/run") as safe:
+        os.chmod(safe, 0o755)
+        key = cluster.directory / "cluster.key"
+        link, secret, file = (pathlib.Path(safe, name) for name in ("link", "secret", "electd.conf"))
+        link.symlink_to(key)
+        file.write_text(host.configuration.read_text().replace(str(key), str(link)))
+        file.chmod(0o644)
+        user = host.inside
+        host.inside = [*user, "sh", "-c", f'exec "$0" --config {file}']
+        host.start()
+        host.inside = user
+        cluster.agreed()
+        host.electctl("key", "generate", str(secret), ask=False, inside=())
+        before = secret.read_text()
+        own = key.rename(cluster.directory / "own")
         key.symlink_to(secret)
         code, text = host.electctl("key", "rotate", inside=())
         if code == 0 or secret.read_text() != before:
@@ -268,6 +298,7 @@ def socket_that_another_user_left():
 CASES = [
     init_by_root_for_another_user,
     daemon_gets_no_key_of_root,
+    link_of_root_leads_to_the_daemon,
     daemon_chooses_no_option,
     strangers_may_not_ask,
     one_user_keeps_out_nobody_else,
