@@ -113,7 +113,8 @@ def create_hears_the_old_cluster():
         three(first, second, third)
         reinstall(first)
         said = run(first, "create prod", status=5, listens=True).stderr
-        assert advised(said) == ["token", "join"] and "--force" in said and not list(first.directory.iterdir()), said
+        assert advised(said) == ["token", "join"] and "--force" in said, said
+        assert [file.name for file in first.directory.iterdir()] == [".lock"]
         set_up(first, "create prod")
         eventually("the doctor hears the others", lambda: "cluster-other-key" in findings(first))
         for host in (first, second, third):

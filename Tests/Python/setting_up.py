@@ -3,6 +3,7 @@
 """`electctl create`, `join` and `token` without systemd. Tests/Systemd/setup_cases.py has them with it."""
 
 import contextlib
+import fcntl
 import itertools
 import os
 import pty
@@ -138,6 +139,22 @@ def a_passing_observer_comes_and_goes():
         assert "n2 stopped" in first.electctl("history")[1]
         start(second)
         eventually("n2 is back", lambda: [member["up"] for member in first.status()["members"]] == [True, True])
+
+
+def only_another_run_blocks():
+    """create waits for no lock that any user can take, but refuses beside another run"""
+    with new_hosts() as (host, _, _), contextlib.ExitStack() as stack:
+
+        def lock(directory):
+            descriptor = os.open(directory, os.O_RDONLY)
+            stack.callback(os.close, descriptor)
+            fcntl.flock(descriptor, fcntl.LOCK_EX)
+
+        lock(host.directory)
+        run(host, "create prod")
+        assert (host.directory / ".lock").stat().st_mode & 0o077 == 0
+        lock(host.directory / ".lock")
+        refused(host, "create prod", "", "wait for it")
 
 
 def nothing_is_overwritten():
@@ -279,6 +296,7 @@ CASES = [
     three_commands_make_a_cluster,
     new_hosts_move_a_failing_job,
     a_passing_observer_comes_and_goes,
+    only_another_run_blocks,
     nothing_is_overwritten,
     a_floating_address_is_not_the_hosts,
     addresses_are_compared_with_the_host,

@@ -25,7 +25,7 @@ struct HostSetup: ~Copyable {
     /// Whether such a contradiction is noted instead of refused.
     private let mayStartOver: Bool
     /// Locked, so that two runs at once do not write two keys.
-    private let keyDirectory: Directory
+    private let lock: Directory?
 
     /// The configuration before the additions.
     var configuration: Configuration { files.configuration }
@@ -43,34 +43,34 @@ struct HostSetup: ~Copyable {
         let files = try SetupFiles(path: options.file.path(), cluster: cluster, name: options.name)
         if let objection = files.copyObjection { throw Failure(.refused, objection) }
         let found = files.configuration
-        let directory = try Self.lockedKeyDirectory(of: found)
+        let directory = try Self.takeLock(beside: found.clusterKeyPath)
         let (state, keys) = (try found.hostState(), try found.clusterKeys())
         self.options = options
         self.files = files
         self.state = state
         self.keys = keys
         mayStartOver = correcting && (state?.isNewcomer ?? true)
-        keyDirectory = directory
+        lock = directory
     }
 
-    private static func lockedKeyDirectory(of found: Configuration) throws(Failure) -> Directory {
-        let directory: Directory
-        do { directory = try SetupFiles.directory(of: found.clusterKeyPath) } catch {
+    /// Any user could lock the directory of the key, so the lock is a private directory in it.
+    /// Returns nil if that cannot be created, as beside a read-only key.
+    private static func takeLock(beside key: String) throws(Failure) -> Directory? {
+        let path: String
+        do { path = try SetupFiles.directory(of: key).path + "/.lock" } catch {
             throw Failure(error)
         }
-        // electd locks its state directory itself. So a failed lock is not an error here.
-        if FilePath(directory.path) != FilePath(found.stateDirectory) {
-            do { try directory.lock() } catch {
-                if case .locked(_, let holder) = error {
-                    let process = holder.map { " as process \($0)" } ?? ""
-                    throw Failure(
-                        .refused,
-                        "another 'electctl create' or 'join' runs\(process); wait for it"
-                    )
-                }
+        guard let directory = try? Directory.create(path, mode: 0o700) else { return nil }
+        do { try directory.lock() } catch {
+            if case .locked(_, let holder) = error {
+                let process = holder.map { " as process \($0)" } ?? ""
+                throw Failure(
+                    .refused,
+                    "another 'electctl create' or 'join' runs\(process); wait for it"
+                )
             }
         }
-        return directory
+        return consume directory
     }
 
     /// Compares the host with the command, and notes what is missing.
