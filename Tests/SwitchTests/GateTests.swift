@@ -61,6 +61,18 @@ final class GateTests {
         #expect(texts["c.socket"]?.contains("After=") == false)
     }
 
+    @Test("a portable service has its gate before it is enabled, and keeps its own Restart=")
+    func portable() throws {
+        let texts = try generated([
+            "/etc/systemd/system.attached/a.service": "Restart=no\n\(wanted)",
+            "/run/systemd/system.attached/b.service": "PartOf=a.service",
+        ])
+        #expect(
+            texts.filter { $1.contains("Condition") }.keys.sorted() == ["a.service", "b.service"]
+        )
+        #expect(texts["a.service"]?.contains("Restart=") == false)
+    }
+
     @Test("each way in which the target starts a unit makes a member")
     func members() throws {
         let texts = try generated([

@@ -5,7 +5,13 @@ import Jobs
 
 /// The units of a host as far as files show them. The output of other generators is not known yet.
 struct UnitFiles {
-    private static let unitDirectories = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"]
+    /// In the order of systemd.unit(5). `system.control` is left out: it has only resource limits,
+    /// which must not make an instance differ from its template.
+    private static let unitDirectories = [
+        "/etc/systemd/system", "/etc/systemd/system.attached", "/run/systemd/system",
+        "/run/systemd/system.attached", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
+        "/lib/systemd/system",
+    ]
     private static let quadletDirectories = ["/run", "/etc", "/usr/share"]
     private static let types = [
         ".service", ".socket", ".target", ".timer", ".path", ".mount", ".automount", ".swap",
@@ -23,7 +29,7 @@ struct UnitFiles {
 
     init(root: String) {
         var seen: Set<String> = []
-        for directory in Self.unitDirectories.map({ resolved("\(root)\($0)/systemd/system") })
+        for directory in Self.unitDirectories.map({ resolved(root + $0) })
         where seen.insert(directory).inserted {
             for name in entries(of: directory) {
                 paths[name, default: []].append("\(directory)/\(name)")
@@ -62,7 +68,7 @@ struct UnitFiles {
 
     /// Whether an instance has a file or a drop-in of its own, and so may differ from the template.
     static func hasSpecialInstance(of template: String) -> Bool {
-        unitDirectories.map { "\($0)/systemd/system" }.contains { directory in
+        unitDirectories.contains { directory in
             entries(of: directory).contains { name in
                 let unit = name.hasSuffix(".d") ? name.stem : name
                 guard unit != template, unit.template == template else { return false }
