@@ -43,7 +43,7 @@ struct DaemonUser {
 
     /// Acts as this user for the rest of this process.
     func become() throws(Failure) {
-        guard setegid(group) == 0, seteuid(user) == 0 else {
+        guard setgroups(0, nil) == 0, setegid(group) == 0, seteuid(user) == 0 else {
             let error = Errno(rawValue: errno)
             throw Failure("cannot act as the user of electd: \(error); name the key file")
         }

@@ -88,6 +88,20 @@ def daemon_gets_no_key_of_root():
             raise Failed(f"root cannot change the daemon's own key: {text}")
 
 
+def daemon_gets_no_group_of_root():
+    """`key rotate` by root writes to no directory that only one of root's other groups may use"""
+    with prepared_for(someone()) as (cluster, host):
+        host.start()
+        cluster.agreed()
+        key, closed = cluster.directory / "cluster.key", cluster.directory / "closed"
+        closed.mkdir()
+        os.chown(closed, 0, 4242)
+        closed.chmod(0o770)
+        key.symlink_to(key.rename(closed / "key"))
+        if host.electctl("key", "rotate", inside=["setpriv", "--groups=4242", "--"])[0] == 0:
+            raise Failed("root has kept its groups")
+
+
 def link_of_root_leads_to_the_daemon():
     """`key rotate` by root uses no file of root if root's link to the key leads through the daemon's directory"""
     # Every user can write to /tmp, so root would distrust that path anyway.
@@ -298,6 +312,7 @@ def socket_that_another_user_left():
 CASES = [
     init_by_root_for_another_user,
     daemon_gets_no_key_of_root,
+    daemon_gets_no_group_of_root,
     link_of_root_leads_to_the_daemon,
     daemon_chooses_no_option,
     strangers_may_not_ask,
