@@ -104,6 +104,7 @@ extension World {
         case .abdicate:
             handOverReachesUnits(host)
             killsEndTheJob(host)
+            noteAbdication(of: host)
             step(host, .asked(.abdicate("units")))
         case .stop:
             handOverReachesUnits(host)

@@ -20,6 +20,8 @@ struct JobProgress {
     var isLastFaultDue = false
     /// When random faults last had a hand-over called off, and the longest pause after that.
     var callOff: (at: Moment, pause: Moment) = (0, 0)
+    /// For each host that has abdicated, until when it lets the other candidates go first.
+    var yieldsUntil: [Int: Moment] = [:]
     /// The defect of this world, and whether a service has stayed down by its own `Restart=no`.
     var defect: Machine.Defect?
     var wasLeftDown = false
@@ -98,6 +100,22 @@ extension World {
         jobWatch.progress.callOff = (now, min(pause, 60 * Self.second))
     }
 
+    mutating func noteAbdication(of host: Int) {
+        let voters = Int64(history.newest?.quorum.voters.count ?? 0)
+        let wait: Moment = plan.lease * 2 * voters
+        jobWatch.progress.yieldsUntil[host] = now + wait * 11 / 10
+    }
+
+    /// Whether each host that may lead still waits after its abdication.
+    private var allCandidatesYield: Bool {
+        guard leader == nil, let decree = history.newest else { return false }
+        let candidates = hosts.filter {
+            !$0.staysDown && decree.state.member($0.node)?.mayLead == true
+        }
+        let ends = candidates.map { jobWatch.progress.yieldsUntil[$0.index] ?? 0 }
+        return now < ends.min() ?? 0
+    }
+
     func isJobUp(_ host: Int) -> Bool {
         let machine = hosts[host].machine
         guard setup.hasUnits else { return machine.isCommandRunning && machine.exitAt == nil }
@@ -117,7 +135,7 @@ extension World {
             return
         }
         if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
-        if !mayWait { jobWatch.progress.outage += Self.look }
+        if !mayWait, !allCandidatesYield { jobWatch.progress.outage += Self.look }
         guard jobWatch.progress.outage > jobBound else { return }
         if let excuse = jobWatch.progress.excuse ?? presentExcuse {
             jobWatch.progress.excuse = excuse
