@@ -48,11 +48,22 @@ extension World {
         }
     }
 
+    /// A leader may have died with a `resume` that is chosen, but that no host has learned. The
+    /// command has failed then, and the operator repeats it.
+    private var isPaused: Bool {
+        if history.newest?.state.pause != nil { return true }
+        guard leader == nil else { return false }
+        return hosts.indices.contains { host in
+            let clock = local(host)
+            return hosts[host].process?.inspect { $0.isPaused(at: clock) } == true
+        }
+    }
+
     private mutating func lookAtControl() {
         // A command from the time of the faults can wait behind a hand-over.
         let isBusy = hosts.contains { $0.process?.inspect { $0.hasOpenCommands } == true }
         guard let state = history.newest?.state, isElectable,
-            isBusy || state.pause != nil || !state.settings.runsJobs
+            isBusy || isPaused || !state.settings.runsJobs
         else {
             calmSince = now
             return expectJob()
@@ -64,7 +75,7 @@ extension World {
             )
         }
         if isBusy { return queue.plan(.control(.look), at: now + plan.lease) }
-        if state.pause != nil { return resume(after: state) }
+        if isPaused { return resume(after: state) }
         // A part of a host may still be away, and a unit may hang.
         let time = 20 * Self.second + setup.holdLimit.nanoseconds + Self.unitTimeout * 2
         giveBackControl(.awaitEnd(until: now + time))
