@@ -13,9 +13,12 @@ struct Retransmission: Hashable, Sendable {
     mutating func pace(atLeast wait: Span) { shortestTimeout = wait }
 
     /// Heartbeats measure round trips for leaders only, so a host that never led has only this
-    /// measure. It is too long if the first of several copies was lost.
+    /// measure. It is too long if the first of several copies was lost. A handshake must succeed
+    /// within five seconds, so a longer time was an outage.
     mutating func answeredCanvass(at now: Instant) {
-        guard let canvass = wanted.first(where: { $0.kind == .canvass }) else { return }
+        guard let canvass = wanted.first(where: { $0.kind == .canvass }),
+            now - canvass.since <= .milliseconds(5000)
+        else { return }
         roundTrip.sample(now - canvass.since)
     }
 

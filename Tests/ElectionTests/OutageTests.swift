@@ -20,6 +20,16 @@ import Testing
         #expect(host.replica.peer(CandidateFixture.third)?.roundTrip.smoothed == Span.zero)
     }
 
+    @Test("after a long cut, a candidate that goes deaf soon gives up its ballot")
+    func deafCandidate() {
+        var host = CandidateFixture(.voter).host
+        host.pass(outage)
+        host.hear(free, slot: 5, from: CandidateFixture.peer)
+        #expect(host.replica.peer(CandidateFixture.peer)?.roundTrip.smoothed == nil)
+        host.pass(Settings().lease * 6)
+        #expect(host.ballots.count == 1 && host.replica.phase != .holdingBallot)
+    }
+
     @Test("an old outage does not delay a candidate that must wait for its turn")
     func turn() {
         var host = CandidateFixture(.voter).host

@@ -35,7 +35,7 @@ extension Replica {
     mutating func giveTime(at now: Instant) { leader.giveTime(until: now + patience) }
 
     /// Shortens that time once the lease is held and its decree is on disk. The ballot may have got
-    /// minutes, because an outage has looked like a round trip.
+    /// many leases, because an outage has looked like a round trip.
     mutating func limitTime(roundTrip: Span, at now: Instant) {
         guard leaseEnd(at: now) != nil, storeDue == .never else { return }
         leader.limitTime(to: now + max(settings.lease, roundTrip) * 4)
