@@ -16,6 +16,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -93,7 +94,23 @@ static int locks_without_limit(rlim_t limit) {
     return probe != MAP_FAILED && munmap(probe, size) == 0;
 }
 
+// A seccomp filter may kill the caller of mlockall, so a child tries it first. That child leaves no
+// core and sends no SIGCHLD.
+static int survives_locking(void) {
+    if (prctl(PR_GET_SECCOMP) <= 0) return 1;
+    pid_t child = (pid_t)syscall(SYS_clone, 0L, 0L, 0L, 0L, 0L);
+    if (child == 0) {
+        (void)prctl(PR_SET_DUMPABLE, 0L);
+        (void)mlockall(0);
+        _exit(0);
+    }
+    int status = -1;
+    while (child > 0 && waitpid(child, &status, __WALL) < 0 && errno == EINTR) {}
+    return status == 0;
+}
+
 void clinux_lock_memory(void) {
+    if (!survives_locking()) return;
     struct rlimit limit;
     if (getrlimit(RLIMIT_MEMLOCK, &limit) < 0 || mlockall(MCL_CURRENT) < 0) return;
     // Under a limit, locking later mappings could make an allocation fail. They are locked page by

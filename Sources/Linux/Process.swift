@@ -57,7 +57,8 @@ public func allowFiles(_ count: Int) throws(SystemError) {
 }
 
 /// Keeps the code and data of this process in memory, so that it needs no disk to continue. A fork
-/// does not inherit this. Does nothing if `RLIMIT_MEMLOCK` is too low; `electctl doctor` reports that.
+/// does not inherit this. Does nothing if `RLIMIT_MEMLOCK` is too low or a seccomp filter forbids it;
+/// `electctl doctor` reports that.
 public func lockMemory() { clinux_lock_memory() }
 
 /// Only benchmarks need this (sched_setaffinity(2)).

@@ -437,6 +437,13 @@ def reloaded():
     expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
 
 
+def run_under_a_filter():
+    """`electctl run` starts its command in a unit that kills the caller of mlockall"""
+    unit = ["systemd-run", "--quiet", "--pipe", "--collect", "-p", "SystemCallFilter=~@memlock"]
+    done = fleet.ready().run(*unit, "electctl", "run", "--", "echo", "on")
+    expect((done.returncode, done.stdout) == (0, "on\n"), f"{done}")
+
+
 def real_time():
     """with the drop-in for short leases the daemon runs under SCHED_RR with its memory locked"""
     machine = fleet.others(fleet.ready())[0]
@@ -484,5 +491,6 @@ CASES = [
     doctor,
     reloaded,
     catalog_fits_the_journal,
+    run_under_a_filter,
     real_time,
 ]
