@@ -437,6 +437,28 @@ def reloaded():
     expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
 
 
+def reloaded_with_another_file():
+    """a reload succeeds or fails by the configuration and the key that a drop-in names"""
+    machine = fleet.others(fleet.ready())[0]
+    usual, other = "/etc/electd/electd.conf", "/etc/electd/other.conf"
+    drop_in = "/etc/systemd/system/electd.service.d/other.conf"
+    good = (machine.root / usual[1:]).read_text()
+    machine.write(other, good)
+    lines = f"ExecStart=\nExecStart=/usr/sbin/electd --config {other}\nLoadCredential=cluster.key:/root/cluster.key"
+    machine.write(drop_in, f"[Service]\n{lines}\n")
+    restart = "systemctl daemon-reload; systemctl restart electd"
+    try:
+        machine.run("sh", "-ec", f"mv /etc/electd/cluster.key /root; {restart}", check=True)
+        machine.write(usual, "")
+        machine.run("systemctl", "reload", "electd", check=True)
+        machine.write(usual, good)
+        machine.write(other, good + "Leese=1s\n")
+        expect(machine.run("systemctl", "reload", "electd").returncode == 1, "the reload does not fail")
+    finally:
+        machine.write(usual, good)
+        machine.run("sh", "-c", f"rm {drop_in} {other}; mv /root/cluster.key /etc/electd; {restart}", check=True)
+
+
 def run_under_a_filter():
     """`electctl run` starts its command in a unit that kills the caller of mlockall"""
     unit = ["systemd-run", "--quiet", "--pipe", "--collect", "-p", "SystemCallFilter=~@memlock"]
@@ -490,6 +512,7 @@ CASES = [
     removed,
     doctor,
     reloaded,
+    reloaded_with_another_file,
     catalog_fits_the_journal,
     run_under_a_filter,
     real_time,
