@@ -79,8 +79,8 @@ extension JobStatus {
         case .failed: break
         }
         let hasSuccessor = status.members.contains { member in
-            !member.leader && member.role == .voter && member.priority > 0 && !member.drained
-                && member.up && !(status.unready + status.withoutJob).contains(member.name)
+            !member.leader && member.mayLead && member.up
+                && !(status.unready + status.withoutJob).contains(member.name)
         }
         if !hasSuccessor { return "no other host can take over" }
         if status.pausedUntil > 0 { return "the pause keeps it there" }

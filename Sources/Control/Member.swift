@@ -63,6 +63,10 @@ public struct Member: Hashable, Sendable, Decodable {
     }
 }
 
+extension Member {
+    package var mayLead: Bool { role == .voter && priority > 0 && !drained }
+}
+
 extension Member: JSONWritable {
     public func write(to writer: inout JSONWriter) {
         writer.object { writeFields(to: &$0) }

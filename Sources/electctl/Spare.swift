@@ -29,9 +29,7 @@ struct DownVoter: Finding, Equatable {
 extension Status {
     /// How many hosts may fail, whichever they are: a majority and a leader must remain.
     var spare: Int {
-        let leaders = members.count {
-            $0.role == .voter && $0.up && $0.reachable && $0.priority > 0 && !$0.drained
-        }
+        let leaders = members.count { $0.mayLead && $0.up && $0.reachable }
         return max(0, min(quorum.reachable - quorum.needed, leaders - 1))
     }
 

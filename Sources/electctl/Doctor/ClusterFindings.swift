@@ -53,7 +53,7 @@ func examine(clusterOf status: Status, _ setup: Setup?) -> [ClusterFinding] {
     // Without a leader, `LeaderFinding` names the key, and members are not the first concern.
     guard status.answer.role != .unsure else { return findings }
     if let address = setup?.otherKey { findings.append(.otherKey(address: address)) }
-    let leaders = status.members.count { $0.role == .voter && $0.priority > 0 && !$0.drained }
+    let leaders = status.members.count(where: \.mayLead)
     if status.quorum.voters < 3 || leaders < 2 {
         findings.append(.noFailover(voters: status.quorum.voters))
     }
