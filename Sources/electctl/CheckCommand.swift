@@ -32,7 +32,7 @@ struct CheckCommand: ParsableCommand {
         let ownUser = Look.program("id", "-un")?.split(separator: "\n").first ?? "\(geteuid())"
         if unsafe getenv(Self.mark) != nil {
             unsafe unsetenv(Self.mark)
-        } else if effectiveUser() == 0, (try? FileIdentity("/run/systemd/system")) != nil {
+        } else if effectiveUser() == 0, Look.hasSystemd {
             if let hasPassed = runWithDropIns() {
                 if hasPassed { return }
                 throw Failure(.no)

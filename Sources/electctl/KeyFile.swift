@@ -87,8 +87,7 @@ extension Look {
 extension Configuration {
     /// The file with the cluster key. A credential of `electd.service` comes before `Key=`.
     var keySource: String {
-        guard runtimeDirectory == SwitchFile.defaultRuntime,
-            unsafe access("/run/systemd/system", F_OK) == 0,
+        guard runtimeDirectory == SwitchFile.defaultRuntime, Look.hasSystemd,
             let source = KeyFile.credentialSource(of: "electd.service"),
             unsafe access(source, F_OK) == 0
         else { return clusterKeyPath }

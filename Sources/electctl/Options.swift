@@ -48,7 +48,7 @@ struct ConfigurationOption: ParsableArguments {
 
     /// Whether systemd runs here, and the units of electd read this configuration.
     var belongsToService: Bool {
-        (try? FileIdentity("/run/systemd/system")) != nil && Configuration.variables.isEmpty
+        Look.hasSystemd && Configuration.variables.isEmpty
             && [nil, Configuration.defaultPath].contains(config)
     }
 

@@ -171,6 +171,9 @@ extension StateFigures {
 }
 
 enum Look {
+    /// Whether systemd manages this host, as in sd_booted(3).
+    static var hasSystemd: Bool { unsafe access("/run/systemd/system", F_OK) == 0 }
+
     static func file(_ path: String) -> String? {
         guard let bytes = try? File.contents(path, limit: 1 << 16) else { return nil }
         let text = String(decoding: bytes, as: UTF8.self)
