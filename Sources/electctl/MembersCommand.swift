@@ -55,13 +55,7 @@ struct MembersCommand: ParsableCommand {
             if isOld, !json, !reply.members.isEmpty { standardError("electctl: \(Self.oldList)") }
             return
         }
-        guard reply.membersUntil != nil else {
-            throw Failure(
-                .failure,
-                "cannot select members, because electd is older than electctl: run 'systemctl restart "
-                    + "electd'"
-            )
-        }
+        guard reply.membersUntil != nil else { throw Failure.olderDaemon(cannot: "select members") }
         reply.members = reply.members.filter { isWanted($0.member, unready: reply.unready) }
         standardOutput(lines: json ? [reply.line] : reply.members.map { line(of: $0.member) })
         if isOld { throw Failure(.unknown, Self.oldList) }
