@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 /// Writes JSON directly as bytes, without `Codable`: a reply to GetLeader must cost less than the
 /// system calls around it. The order of the fields is fixed.
 public struct JSONWriter {
@@ -175,7 +177,7 @@ public struct JSONWriter {
     }
 }
 
-private func isPlain(_ text: Span<UInt8>) -> Bool {
+private func isPlain(_ text: Swift.Span<UInt8>) -> Bool {
     for index in text.indices {
         let byte = text[index]
         if byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") { return false }
@@ -212,18 +214,8 @@ extension JSONWritable {
 }
 
 extension StringProtocol {
-    /// The text with a space for each control character and line separator. Labels and addresses
-    /// come from other hosts, and control characters could change the reader's terminal.
-    public var printable: String {
-        if utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return String(self) }
-        let scalars = unicodeScalars.map { scalar -> Unicode.Scalar in
-            switch scalar.properties.generalCategory {
-            case .control, .lineSeparator, .paragraphSeparator: " "
-            default: scalar
-            }
-        }
-        return String(String.UnicodeScalarView(scalars))
-    }
+    /// The text with a space for each control character and line separator.
+    public var printable: String { withoutControls }
 }
 
 extension [UInt8] {

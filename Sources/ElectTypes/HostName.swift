@@ -48,6 +48,21 @@ extension String {
     }
 }
 
+extension StringProtocol {
+    /// The text with a space for each control character and line separator. It may come from
+    /// another host, and such characters could change the reader's terminal.
+    public var withoutControls: String {
+        if utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return String(self) }
+        let scalars = unicodeScalars.map { scalar -> Unicode.Scalar in
+            switch scalar.properties.generalCategory {
+            case .control, .lineSeparator, .paragraphSeparator: " "
+            default: scalar
+            }
+        }
+        return String(String.UnicodeScalarView(scalars))
+    }
+}
+
 extension Unicode.Scalar {
     /// Whether the character cannot be seen, or is a space other than U+0020.
     public var isInvisible: Bool {

@@ -238,17 +238,3 @@ extension Field {
         do { return try value(self) } catch { throw .fields(error) }
     }
 }
-
-extension String {
-    /// Control characters and line separators become spaces, because the text is shown in journals
-    /// and terminals.
-    var withoutControls: String {
-        let scalars = unicodeScalars.map { scalar -> Unicode.Scalar in
-            switch scalar.properties.generalCategory {
-            case .control, .lineSeparator, .paragraphSeparator: " "
-            default: scalar
-            }
-        }
-        return String(String.UnicodeScalarView(scalars))
-    }
-}
