@@ -14,9 +14,8 @@ final class Connection {
         case none
         case leader(WaitLeader, until: Instant?)
         case events
-        /// See Holds.swift.
+        /// Claim.swift explains this case and the next.
         case hold
-        /// See KeptHold.swift.
         case holdNews
         case command(PendingCommand)
         /// Waits for the result of a measurement.
