@@ -58,6 +58,7 @@ final class GateTests {
             "a.timer b.service c.socket c@.service data.mount db.service db@.service dump@.service"
         #expect(texts.filter { $1.contains("Condition") }.keys.sorted() == units.words)
         #expect(texts["db@.service"] == DropIn.gate(.leader, of: "db@.service").text)
+        #expect(texts["b.service"]?.contains("Before=shutdown.target") == true)
         #expect(texts["c.socket"]?.contains("After=") == false)
     }
 

@@ -271,19 +271,22 @@ def isolated():
 
 
 def reboot_without_a_companion():
-    """the guard outlasts the job at a shutdown, and kills it before the next leader starts its own"""
-    files = {
-        "slow.service": ticks.unit("slow", WANTED, stop=15),
-        "/etc/electd/electd.conf.d/short.conf": "[Node]\nHoldLimit=2s\n",
-    }
+    """the guard outlasts any job at a shutdown, and kills it before the next leader starts its own"""
+    files = {"slow.service": ticks.unit("slow", WANTED, more="DefaultDependencies=no", stop=15)}
     with installed(files) as leader:
-        is_ticking(leader, "slow")
-        script = "systemctl reload electd; systemctl mask --runtime electd-switch; systemctl kill -s KILL electd-switch"
-        leader.run("sh", "-ec", script, check=True)
-        leader.reboot()
-        is_ticking(fleet.agreed(), "slow")
-        everywhere("systemctl kill -s KILL slow || true")
-    everywhere("systemctl reload electd")
+        # Even a guard that is stopped would wait for the end of a short lease.
+        leader.run("electctl", "set", "lease=6s", check=True)
+        try:
+            is_ticking(leader, "slow")
+            # A shutdown stops each unit that requires a mount.
+            leader.run("systemd-mount", "-t", "tmpfs", "tmpfs", "/var/tmp", check=True)
+            script = "systemctl mask --runtime electd electd-switch; systemctl kill -s KILL electd-switch electd"
+            leader.run("sh", "-c", script)
+            leader.reboot()
+            is_ticking(fleet.agreed(), "slow")
+        finally:
+            everywhere("systemctl kill -s KILL slow || true")
+            fleet.agreed().run("electctl", "set", f"lease={fleet.lease}", check=True)
 
 
 def interface_in_a_drop_in():

@@ -29,7 +29,11 @@ package struct DropIn: Equatable {
         var text = "[Unit]\nConditionPathExists=\(side.gate.path())\nIgnoreOnIsolate=yes\n"
         // An address follows the lease by itself.
         if unit.isService, unit.floatingAddress == nil {
-            if side == .leader { text += "Requires=\(gateTarget)\nAfter=\(gateTarget)\n" }
+            if side == .leader {
+                text += "Requires=\(gateTarget)\nAfter=\(gateTarget)\n"
+                // Even with DefaultDependencies=no, it must end before the last signals end the guard.
+                text += "Conflicts=shutdown.target\nBefore=shutdown.target\n"
+            }
             text += "[Service]\nEnvironmentFile=-\(side.environment.path())\n"
         }
         return DropIn(name: "zz-electd-\(side).conf", text: text)
