@@ -110,7 +110,7 @@ extension Node {
                 + "run 'systemctl status \(first)' there, or raise HoldLimit="
             : "the stop command of \(names) failed on \(name), so \(name) continues to lead: run "
                 + "'journalctl -u \(first)' there, or set Fence="
-        if let stuck = UnitReport(text: companion.text(of: .report)).all(.stuck).first {
+        if let stuck = companion.report.all(.stuck).first {
             why = "\(stuck.unit) cannot end on \(name): \(stuck.detail); \(ProcessStatus.advice)"
         }
         if jobs.isUnattended, replica.isPaused(at: .now()) {
