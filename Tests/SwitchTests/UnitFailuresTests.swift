@@ -60,6 +60,24 @@ import Testing
         #expect(failures.lines == [])
     }
 
+    @Test("after two short runs, a unit counts as missing until a run has lasted ten seconds")
+    func crashLoop() {
+        func missing(crashes: [Int]) -> [Int] {
+            var failures = UnitFailures(moveAfter: .zero)
+            var seen = Observation()
+            seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
+            (seen.isCurrent, seen.files.grants[.leader]) = (true, Grant(epoch: 1, since: 0))
+            return (0..<60).filter { time in
+                let restarts = UInt64(crashes.filter { $0 <= time }.count)
+                seen.units["job.service"] = UnitState(active: "active", restarts: restarts)
+                _ = failures.step(seen, at: .zero + .seconds(time))
+                return failures.lines.contains { $0.kind == .missing }
+            }
+        }
+        #expect(missing(crashes: [3, 6, 9, 12]) == Array(9..<23))
+        #expect(missing(crashes: [3, 6, 20, 23]).isEmpty)
+    }
+
     @Test("restarts count even if the unit is always seen running, unless they are rare")
     func restarts() {
         #expect(unready { UnitState(active: "active", restarts: UInt64($0 / 8)) }.first == 16)

@@ -17,7 +17,13 @@ package struct UnitFailures {
     private var series: (unit: String, since: Instant, until: Instant)?
     /// It stays after its end, so that a relapse is known.
     private var verdict: (reason: String, length: Span, until: Instant)?
+    /// Since when the unit of the series runs again, and how many short runs it has had in a row.
+    private var runs: (since: Instant?, short: Int) = (nil, 0)
+    /// Whether that unit is between two failures of a crash loop.
+    private var isLooping = false
 
+    /// A run that fails within this time is short. After two of them, a run must last this long to count.
+    private static let steadyTime = Span.seconds(10)
     /// The limit of the doubling. A failure that begins later after a verdict is not a relapse.
     private static let longest = Span.seconds(3_600)
 
@@ -26,11 +32,12 @@ package struct UnitFailures {
     /// A service that crashes again and again runs in between.
     private var memory: Span { max(moveAfter, .seconds(60)) }
 
-    /// The line of the report, while failures are counted.
+    /// The lines of the report, while failures are counted.
     package var lines: [UnitReport.Line] {
         guard let (unit, since, _) = series else { return [] }
         let moves = moveAfter > .zero ? since + moveAfter : .zero
-        return [.init(.failing, unit, "\(since.nanoseconds) \(moves.nanoseconds)")]
+        let line = UnitReport.Line(.failing, unit, "\(since.nanoseconds) \(moves.nanoseconds)")
+        return isLooping ? [line, UnitReport.Line(.missing, unit, "active crash-loop")] : [line]
     }
 
     /// Returns why this host is not ready; nil if it is.
@@ -53,6 +60,7 @@ package struct UnitFailures {
             restarts[unit] = seen[unit].restarts
             if seen[unit].active == "activating" { isStarting = true }
         }
+        countRuns(seen, hasFailed: failure != nil, at: now)
         if let failure {
             let since = series?.since ?? now
             // Each unit is in this state for a moment after the gate has opened.
@@ -74,6 +82,17 @@ package struct UnitFailures {
             let until = now + memory
             series?.until = until
         }
+    }
+
+    private mutating func countRuns(_ seen: Observation, hasFailed: Bool, at now: Instant) {
+        if series == nil { runs = (nil, 0) }
+        let isShort = now - (runs.since ?? now) < Self.steadyTime
+        if hasFailed {
+            if runs.since != nil { runs = (nil, isShort ? runs.short + 1 : 0) }
+        } else if let unit = series?.unit, seen[unit].active == "active" {
+            runs.since = runs.since ?? now
+        }
+        isLooping = runs.short >= 2 && isShort && seen.failure == nil
     }
 
     private func lengthOfVerdict(failingSince since: Instant, at now: Instant) -> Span {
