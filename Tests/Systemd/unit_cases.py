@@ -151,6 +151,33 @@ def queued_start():
         doctor_says(heir, "unit-timer-repeats: work.timer has OnActiveSec=")
 
 
+def calendar_timers():
+    """the doctor names a calendar timer of the leader; one that runs on every host repeats no run"""
+    timer = "[Timer]\nOnCalendar=*:*:0/10\nAccuracySec=1ms\n"
+    files = {
+        "member.timer": timer + INSTALL,
+        "member.service": "[Service]\nExecStart=/bin/true\n",
+        "shared.timer": f"{timer}[Install]\nWantedBy=timers.target\n",
+        "shared.service": "[Unit]\nPartOf=electd-leader.target\n[Service]\nType=oneshot\n"
+        "ExecStart=/bin/sh -c 'date +%%s >>/run/shared-runs'\n",
+    }
+
+    def runs(machine):
+        return [int(second) // 10 for second in machine.run("cat", "/run/shared-runs").stdout.split()]
+
+    with installed(files) as leader:
+        soon("the leader does a run", lambda: runs(leader))
+        heir = transferred(leader)
+        soon("the next leader does a run", lambda: runs(heir))
+        fleet.transfer(leader)
+        time.sleep(1)
+        periods = [period for machine in fleet.machines for period in runs(machine)]
+        everywhere("rm -f /run/shared-runs")
+        expect(len(periods) == len(set(periods)), f"a run was repeated: {periods}")
+        doctor_says(leader, "unit-timer-repeats: member.timer has OnCalendar=")
+        expect("shared.timer" not in findings(leader), "the doctor names the timer of every host")
+
+
 def mount_and_socket():
     """a hand-over waits for a busy mount and names it; a reboot ends mounts and sockets, then hands over"""
     files = {
@@ -357,6 +384,7 @@ CASES = [
     pulled_in,
     left_behind,
     queued_start,
+    calendar_timers,
     mount_and_socket,
     gate_in_etc,
     fenced,

@@ -123,7 +123,8 @@ struct ReportedUnit: Finding {
                 + "a service that provides the disk gets Before=\(unit) instead"
         case .outside:
             "if only the leader needs it, run 'systemctl edit electd-leader.target' and add Wants=\(unit) to [Unit]"
-        case .repeats: "make the job safe to repeat, or use OnCalendar= without Persistent="
+        case .repeats:
+            "make the job safe to repeat, or run the timer on every host; see Timers in electd-switch(8)"
         case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
         case .mount: "use storage that shuts the old leader out; see LIMITS in electd-switch(8)"
         case .alsoEnabled, .trigger:

@@ -16,8 +16,9 @@ extension UnitFacts {
         stops + stopsWith + starts + startedBy + [
             "Id", "LoadState", "Triggers", "TriggeredBy", "Accept", "Before", "After",
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
-            "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName", "Persistent",
-            "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart", "RestartUSec",
+            "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName",
+            "TimersCalendar", "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart",
+            "RestartUSec",
         ]
     )
 
@@ -75,6 +76,7 @@ extension UnitFacts {
             "\($0[0].text.dropLast("USec".count))Sec="
         }
         .first { ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0) }
-        if value("Persistent").number == 1 { repetition = "Persistent=" }
+        // Even without Persistent=, a timer that starts again makes up for a run that it has missed.
+        if !value("TimersCalendar").list.isEmpty { repetition = "OnCalendar=" }
     }
 }
