@@ -5,6 +5,7 @@ import Paxos
 import Testing
 
 @testable import Election
+@testable import Scenarios
 
 /// A canvass that outlasts an outage is answered very late.
 @Suite struct OutageTests {
@@ -28,6 +29,24 @@ import Testing
         #expect(host.replica.peer(CandidateFixture.peer)?.roundTrip.smoothed == nil)
         host.pass(Settings().lease * 6)
         #expect(host.ballots.count == 1 && host.replica.phase != .holdingBallot)
+    }
+
+    /// An outage below five seconds still counts as a round trip, and gives a ballot six times that.
+    @Test(
+        "a majority elects a leader, whenever a host goes deaf after an outage",
+        arguments: [(outage: 2, limit: 15), (outage: 20, limit: 4), (outage: 90, limit: 4)]
+    )
+    func deafAfter(outage: Int, limit: Int) {
+        for moment in stride(from: 0, through: 700, by: 50) {
+            let stage = Stage()
+            stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "crash n5", "cut *>*")
+            stage.run("advance \(outage)s", "heal", "advance \(moment)ms", "cut *>n1")
+            let isElected = (0..<limit * 2).contains { _ in
+                stage.run("advance 500ms")
+                return stage.hosts.dropFirst().contains { $0.leads(stage.now) }
+            }
+            #expect(isElected, "deaf after \(moment) ms")
+        }
     }
 
     @Test("an old outage does not delay a candidate that must wait for its turn")
