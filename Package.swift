@@ -110,7 +110,11 @@ let package = Package(
             dependencies: ["CSystemd", "ElectTypes", system],
             swiftSettings: strict
         ),
-        .target(name: "Config", dependencies: ["ElectTypes", system], swiftSettings: strict),
+        .target(
+            name: "Config",
+            dependencies: ["CLinux", "ElectTypes", system],
+            swiftSettings: strict
+        ),
         .target(
             name: "Control",
             dependencies: ["ElectTypes"],

@@ -9,22 +9,55 @@
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
 _Static_assert(CLINUX_CWD == AT_FDCWD, "one number for the working directory");
 
+static int open_at(int directory, const char *path, int how, uint32_t mode) {
+    int fd;
+    do {
+        fd = openat(directory, path, how | O_CLOEXEC, (mode_t)mode);
+    } while (fd < 0 && errno == EINTR);
+    return fd < 0 ? -errno : fd;
+}
+
+// A link to /dev/null masks a unit or a drop-in.
+static int is_harmless(const struct stat *file, int how) {
+    if (S_ISCHR(file->st_mode)) return file->st_rdev == makedev(1, 3);
+    if (S_ISFIFO(file->st_mode)) return !(how & O_NONBLOCK);
+    return S_ISREG(file->st_mode) || S_ISDIR(file->st_mode);
+}
+
+// Root reads paths that the daemon's user chooses, and opening a device can start a watchdog.
+// O_PATH does not call the driver, and /proc leads to the checked file even if the path changes.
+static int open_harmless(int directory, const char *path, int how) {
+    int handle = open_at(directory, path, O_PATH, 0);
+    if (handle < 0) return handle;
+    struct stat file;
+    int fd = -ENOTSUP;
+    if (fstat(handle, &file) < 0) {
+        fd = -errno;
+    } else if (is_harmless(&file, how)) {
+        char same[32];
+        snprintf(same, sizeof same, "/proc/self/fd/%d", handle);
+        fd = open_at(directory, access("/proc/self/fd", F_OK) == 0 ? same : path, how, 0);
+    }
+    clinux_close(handle);
+    return fd;
+}
+
 int clinux_open(int directory, const char *path, int flags, uint32_t mode) {
     // Without O_NONBLOCK, a pipe in place of a file would block forever. Now its first read fails.
-    int how = O_CLOEXEC | O_NONBLOCK | (flags & CLINUX_READ_WRITE ? O_RDWR : O_RDONLY) |
+    int how = (flags & CLINUX_MAY_BE_PIPE ? 0 : O_NONBLOCK) |
+              (flags & CLINUX_READ_WRITE ? O_RDWR : O_RDONLY) |
               (flags & CLINUX_CREATE_NEW ? O_CREAT | O_EXCL : 0) |
               (flags & CLINUX_DIRECTORY ? O_DIRECTORY : 0) |
               (flags & CLINUX_NO_FOLLOW ? O_NOFOLLOW : 0);
-    int fd;
-    do {
-        fd = openat(directory, path, how, (mode_t)mode);
-    } while (fd < 0 && errno == EINTR);
-    return fd < 0 ? -errno : fd;
+    int is_plain_read = (flags & ~CLINUX_MAY_BE_PIPE) == CLINUX_READ_ONLY;
+    if (is_plain_read && geteuid() == 0) return open_harmless(directory, path, how);
+    return open_at(directory, path, how, mode);
 }
 
 // Linux frees the number even if close(2) fails with EINTR, so never close again.

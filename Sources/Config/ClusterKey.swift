@@ -46,11 +46,7 @@ extension ClusterKey {
 
     private static func all(in file: String, isOurs: Bool) throws(KeyFault) -> [ClusterKey] {
         do {
-            let descriptor = try FileDescriptor.open(
-                FilePath(file),
-                .readOnly,
-                options: [.closeOnExec, .nonBlocking]
-            )
+            let descriptor = try openForReading(file, mayBePipe: false)
             return try descriptor.closeAfter {
                 var status = stat()
                 if unsafe fstat(descriptor.rawValue, &status) != 0 {
@@ -103,11 +99,11 @@ private enum KeyFault: Error {
             """
             is not a cluster key, because the file is too long: copy the key file from another host
             """
-        case .system(let error): "cannot read the cluster key: \(error)"
-        case .notAFile:
+        case .notAFile, .system(.notSupported):
             """
             is not a cluster key, because it is not a regular file: write the path of the file in Key=
             """
+        case .system(let error): "cannot read the cluster key: \(error)"
         case .tooOpen(let mode):
             """
             other users can read this cluster key, because its mode is 0\(String(mode, radix: 8)): run 'chmod \

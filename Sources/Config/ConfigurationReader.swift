@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import CLinux
 import ElectTypes
 import Glibc
 import SystemPackage
@@ -295,13 +296,20 @@ extension Configuration {
 /// More than 1 MiB is an error: it must be a device or a log.
 func contents(of path: String, limit: Int = 1 << 20) throws(Errno) -> [UInt8] {
     do {
-        let file = try FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec)
+        let file = try openForReading(path, mayBePipe: true)
         return try file.closeAfter { try readAll(file, limit: limit) }
     } catch let error as Errno {
         throw error
     } catch {
         throw Errno.ioError
     }
+}
+
+func openForReading(_ path: String, mayBePipe: Bool) throws(Errno) -> FileDescriptor {
+    let flags = mayBePipe ? CLINUX_MAY_BE_PIPE : CLINUX_READ_ONLY
+    let opened = unsafe clinux_open(Int32(CLINUX_CWD), path, Int32(flags), 0)
+    if opened < 0 { throw Errno(rawValue: -opened) }
+    return FileDescriptor(rawValue: opened)
 }
 
 func readAll(_ file: FileDescriptor, limit: Int) throws -> [UInt8] {

@@ -19,6 +19,15 @@ struct FileTests {
         #expect(throws: SystemError.self) { try File.contents(scratch.file("record"), limit: 9) }
     }
 
+    @Test("root does not open a special file behind a link", .enabled(if: geteuid() == 0))
+    func special() throws {
+        #expect(unsafe mkfifo(scratch.file("pipe"), 0o600) == 0)
+        #expect(unsafe symlink("pipe", scratch.file("lease")) == 0)
+        let error = #expect(throws: SystemError.self) { _ = try File.open(scratch.file("lease")) }
+        #expect(error?.errno == .notSupported)
+        #expect(try File.contents("/dev/null", limit: 1).isEmpty)
+    }
+
     @Test("root follows no link in the directory of another user", .enabled(if: geteuid() == 0))
     func link() throws {
         try Directory.open(scratch.path).replace("secret", with: [1], mode: 0o600, durable: false)

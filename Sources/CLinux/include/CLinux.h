@@ -139,7 +139,9 @@ enum {
     CLINUX_CREATE_NEW = 2,
     CLINUX_DIRECTORY = 4,
     CLINUX_NO_FOLLOW = 8,
+    CLINUX_MAY_BE_PIPE = 16,
 };
+// If root only reads, a device other than /dev/null is not opened: the result is -ENOTSUP.
 int clinux_open(int directory, const char *path, int flags, uint32_t mode);
 void clinux_close(int fd);
 int64_t clinux_pread(int fd, void *bytes, size_t count, int64_t offset);
