@@ -60,16 +60,23 @@ import Testing
         #expect(failures.lines == [])
     }
 
-    @Test("after two short runs, a unit counts as missing until a run has lasted ten seconds")
-    func crashLoop() {
+    @Test(
+        "after two short runs, a unit counts as missing until a run has lasted ten seconds",
+        arguments: [false, true]
+    )
+    func crashLoop(isTask: Bool) {
+        let active = isTask ? "activating" : "active"
         func missing(crashes: [Int]) -> [Int] {
             var failures = UnitFailures(moveAfter: .zero)
             var seen = Observation()
-            seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
+            seen.set = UnitSet([
+                Side.leader.target: UnitFacts(needs: ["job.service"]),
+                "job.service": UnitFacts(isOneshot: isTask),
+            ])
             (seen.isCurrent, seen.files.grants[.leader]) = (true, Grant(epoch: 1, since: 0))
             return (0..<60).filter { time in
                 let restarts = UInt64(crashes.filter { $0 <= time }.count)
-                seen.units["job.service"] = UnitState(active: "active", restarts: restarts)
+                seen.units["job.service"] = UnitState(active: active, restarts: restarts)
                 _ = failures.step(seen, at: .zero + .seconds(time))
                 return failures.lines.contains { $0.kind == .missing }
             }

@@ -89,7 +89,8 @@ package struct UnitFailures {
         let isShort = now - (runs.since ?? now) < Self.steadyTime
         if hasFailed {
             if runs.since != nil { runs = (nil, isShort ? runs.short + 1 : 0) }
-        } else if let unit = series?.unit, seen[unit].active == "active" {
+        } else if let unit = series?.unit, seen[unit].active == "active" || seen.set[unit].isTask {
+            // A task is `activating` for as long as it runs.
             runs.since = runs.since ?? now
         }
         isLooping = runs.short >= 2 && isShort && seen.failure == nil
