@@ -52,7 +52,8 @@ extension World {
     /// command has failed then, and the operator repeats it.
     private var isPaused: Bool {
         if history.newest?.state.pause != nil { return true }
-        guard leader == nil else { return false }
+        let known = hosts.map { $0.process?.inspect { $0.voterState.newest?.slot } ?? 0 }
+        if known.max() == history.newest?.slot { return false }
         return hosts.indices.contains { host in
             let clock = local(host)
             return hosts[host].process?.inspect { $0.isPaused(at: clock) } == true
