@@ -8,7 +8,7 @@ import Testing
 /// Plays every story in `testdata`: a paragraph, a drawing, then commands and their results.
 ///
 /// `REWRITE=1 swift test --filter StoryTests` writes the present results into the
-/// files. Review the difference.
+/// files. Review the difference. `STORY=failover.txt` plays only that story.
 @Suite struct StoryTests {
     static let folder = URL(filePath: #filePath).deletingLastPathComponent()
         .appending(path: "testdata")
@@ -17,6 +17,8 @@ import Testing
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
         return names.filter { $0.hasSuffix(".txt") }.sorted()
     }()
+
+    static let selected = ProcessInfo.processInfo.environment["STORY"].map { [$0] } ?? stories
 
     @Test("there are stories")
     func present() {
@@ -42,7 +44,7 @@ import Testing
         #expect(Story(played).lacks == "a paragraph")
     }
 
-    @Test("the hosts do what the story says", arguments: stories)
+    @Test("the hosts do what the story says", arguments: selected)
     func plays(name: String) throws {
         let file = Self.folder.appending(path: name)
         let story = Story(try String(contentsOf: file, encoding: .utf8))

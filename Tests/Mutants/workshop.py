@@ -135,29 +135,29 @@ class Workshop:
         With `catcher`, that test runs first, and the others are skipped as soon as it has failed.
         """
         lines = []
+        if catcher and catcher.endswith(".txt"):
+            lines = self._test(bench, ["StoryTests/plays"], STORY=catcher)
         for suites in (self._places(catcher) if catcher else []) + TESTS[bench]:
-            lines += self._test(bench, suites)
             if catcher and any(catcher in line for line in lines):
                 break
+            lines += self._test(bench, suites)
         return lines
 
     def _places(self, catcher: str) -> list[list[str]]:
-        """Where a test with this title, or with a story in this file, is."""
-        if catcher.endswith(".txt"):
-            return [["StoryTests"]]
+        """Where a test with this title is."""
         title = re.compile(re.escape(catcher) + r".*?\bfunc (\w+)", re.S)
         texts = (path.read_text() for path in (self.tree / "Tests").rglob("*Tests.swift"))
         found = [match[1] for text in texts for match in title.finditer(text)]
         return [[f"/{name}\\("] for name in found]
 
-    def _test(self, bench: str, suites: list[str]) -> list[str]:
+    def _test(self, bench: str, suites: list[str], **variables: str) -> list[str]:
         program = self.home / bench / "debug/electdPackageTests.xctest"
         command = [str(program), "--testing-library", "swift-testing"]
         for suite in suites:
             command += ["--filter", suite]
         try:
             ran = subprocess.run(
-                command, cwd=self.tree, env=self._quiet(), timeout=self.limit,
+                command, cwd=self.tree, env=self._quiet() | variables, timeout=self.limit,
                 capture_output=True, text=True, errors="replace",
             )
         except subprocess.TimeoutExpired:
