@@ -13,7 +13,8 @@ for release in d1de0b7 d4ef23d 176cabd3; do
     if ls dist/old/$release/electd_*.deb 2>/dev/null; then continue; fi
     [ -d "$tree" ] || git clone --quiet --no-checkout . "$tree"
     git -C "$tree" checkout --quiet --detach $release
-    for program in electd electctl electd-switch; do
+    # Since 0.2.0 the packages include the simulator.
+    for program in electd electctl electd-switch $(grep -so electsim "$tree/Packaging/debian/rules" | head -1); do
         ELECTD_STATIC=1 "$(Packaging/swift.sh)" build --package-path "$tree" -c release \
             --static-swift-stdlib --product "$program"
     done
