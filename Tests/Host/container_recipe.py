@@ -46,7 +46,7 @@ def make_image(directory):
 def containers_follow_the_manual():
     """three containers with a read-only root, an unknown user and no configuration file elect and fail over"""
     need("ip")
-    command(str(ROOT / "Packaging/need.sh"), "podman", "runc")
+    command(str(ROOT / "Packaging/need.sh"), "podman", "procps", "runc")
     need("podman")
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir="/var/tmp")))
@@ -55,6 +55,9 @@ def containers_follow_the_manual():
         (directory / "containers.conf").write_text(ENGINE)
         engine = ["env", f"CONTAINERS_CONF={directory}/containers.conf", "podman", "--storage-driver=vfs"]
         engine += [f"--root={directory}/storage", f"--runroot={memory}/run", f"--tmpdir={memory}/tmp"]
+        # After each container, another process of Podman still writes to the storage.
+        search = ["pgrep", "--full", f"{directory}/storage"]
+        stack.callback(eventually, "Podman ends", lambda: not subprocess.run(search, capture_output=True).stdout)
         stack.callback(subprocess.run, [*engine, "rm", "--all", "--force", "--time=0"], capture_output=True)
         try:
             command(*engine, "import", make_image(directory), "electd")
