@@ -177,7 +177,8 @@ def dead_address_is_named(setting: Setting) -> None:
         if setting.is_control:
             return same(doctor(leader))
         network.run(0, "ip link set eth1 down")
-        same(doctor(leader), "way-dead-address")
+        # Linux removes the IPv6 addresses of a link that is down.
+        same(doctor(leader), "way-dead-address", *(["address-absent"] if setting.family == 6 else []))
         is_counted = 'electd_packets_unsent_total{cause="no_route"} 0' not in ask(leader, "metrics")
         if not is_counted or f"cannot send to {endpoint(network.second[1])}: " not in leader.journal:
             raise Failed(f"failed sends are not counted and named: {leader.journal[-300:]}")
@@ -363,7 +364,7 @@ def foreign_address(setting: Setting) -> None:
         if not setting.is_control:
             network.run(0, f"tee /proc/sys/net/ipv{setting.family}/ip_nonlocal_bind", given="1")
         cluster.members[0] += "," + endpoint(network.addresses[0][:-1] + "99")
-        same(doctor(cluster.start()))
+        same(doctor(cluster.start()), "address-absent", "cluster-no-failover")
 
 
 TRIALS: list[Callable[[Setting], None]] = [
