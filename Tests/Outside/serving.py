@@ -138,7 +138,8 @@ def survives_its_file_limit():
                 clients.enter_context(socket.create_connection(("127.0.0.1", site.port(site.leader)))).sendall(request)
             for path in ("/leader", "/metrics"):
                 answer = site.ask(site.leader, path)
-                expect(answer and answer[0] == 200, f"{path} beside {request}: {answer}")
+                state = site.servers[site.leader].poll(), (site.leader.directory / "http.log").read_text()
+                expect(answer and answer[0] == 200, f"{path} beside {request}: {answer}; exit status and log: {state}")
 
 
 def odd_requests_are_answered():
