@@ -81,9 +81,9 @@ def survive(units, packages, probes):
     def reboot_of_a_follower(leader):
         fleet.others(leader)[0].reboot()
 
-    def install_packages(machine):
+    def install_packages(machine, check=True):
         files = " ".join(f"/root/packages/{name}_*" for name in packages.split())
-        machine.run("sh", "-c", f"DEBIAN_FRONTEND=noninteractive dpkg -i {files}", check=True)
+        return machine.run("sh", "-c", f"DEBIAN_FRONTEND=noninteractive dpkg -i {files}", check=check)
 
     def reinstall(leader):
         follower = fleet.others(leader)[0]
@@ -113,8 +113,10 @@ def survive(units, packages, probes):
             expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
             expect(gap <= limit, "the gap is too long")
         # On the leader, the scripts of the packages decide for how long their services are down. A check may fail
-        # meanwhile and move the job.
-        install_packages(fleet.agreed())
+        # meanwhile and move the job. A script then fails if it starts its service during the hand-over.
+        leader = fleet.agreed()
+        if install_packages(leader, check=False).returncode != 0:
+            soon("dpkg completes", lambda: leader.run("dpkg", "--configure", "-a").returncode == 0, within=60)
         soon("the job runs", lambda: fleet.agreed().run("electctl", "job").returncode == 0, within=60)
         is_on(fleet.agreed(), watch)
         expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
