@@ -216,6 +216,9 @@ class Machine:
         self._unplug()
         switch = self.lab.switch
         command("ip", "netns", "add", self._scope)
+        # Debian 13 sets this at boot, so that any user may ping. A container cannot.
+        sysctl = ["ip", "netns", "exec", self._scope, "tee", "/proc/sys/net/ipv4/ping_group_range"]
+        command(*sysctl, input="0 2147483647")
         pair = ["type", "veth", "peer", "name", "eth0", "netns", self._scope]
         command("ip", "-n", switch, "link", "add", self.name, *pair)
         command("ip", "-n", switch, "link", "set", self.name, "master", "br0", "up")
