@@ -68,24 +68,28 @@ def init_by_root_for_another_user():
         cluster.agreed()
 
 
+def rotates_only_its_own(host, key, secret):
+    """Root's `key rotate` must fail while the key is a link to a secret of root, and succeed without that link."""
+    host.electctl("key", "generate", str(secret), ask=False, inside=())
+    os.chown(secret, 0, 0)
+    before = secret.read_text()
+    own = key.rename(key.with_name("own"))
+    key.symlink_to(secret)
+    code, text = host.electctl("key", "rotate", inside=())
+    if code == 0 or secret.read_text() != before:
+        raise Failed(f"root has used the secret: {text}")
+    own.rename(key)
+    code, text = host.electctl("key", "rotate", inside=())
+    if code != 0:
+        raise Failed(f"root cannot change the daemon's own key: {text}")
+
+
 def daemon_gets_no_key_of_root():
     """`key rotate` by root neither reads nor replaces a file of root to which the daemon's user has made a link"""
     with prepared_for(someone()) as (cluster, host):
         host.start()
         cluster.agreed()
-        key, own, secret = (cluster.directory / name for name in ("cluster.key", "own", "secret"))
-        host.electctl("key", "generate", str(secret), ask=False, inside=())
-        os.chown(secret, 0, 0)
-        before = secret.read_text()
-        key.rename(own)
-        key.symlink_to(secret)
-        code, text = host.electctl("key", "rotate", inside=())
-        if code == 0 or secret.read_text() != before:
-            raise Failed(f"root has used the secret: {text}")
-        own.rename(key)
-        code, text = host.electctl("key", "rotate", inside=())
-        if code != 0:
-            raise Failed(f"root cannot change the daemon's own key: {text}")
+        rotates_only_its_own(host, cluster.directory / "cluster.key", cluster.directory / "secret")
 
 
 def daemon_gets_no_group_of_root():
@@ -117,17 +121,7 @@ def link_of_root_leads_to_the_daemon():
         host.start()
         host.inside = user
         cluster.agreed()
-        host.electctl("key", "generate", str(secret), ask=False, inside=())
-        before = secret.read_text()
-        own = key.rename(cluster.directory / "own")
-        key.symlink_to(secret)
-        code, text = host.electctl("key", "rotate", inside=())
-        if code == 0 or secret.read_text() != before:
-            raise Failed(f"root has used the secret: {text}")
-        own.rename(key)
-        code, text = host.electctl("key", "rotate", inside=())
-        if code != 0:
-            raise Failed(f"root cannot change the daemon's own key: {text}")
+        rotates_only_its_own(host, key, secret)
 
 
 def daemon_chooses_no_option():
