@@ -26,9 +26,17 @@ def children():
 def main():
     # Orphans become children of this process, not of init.
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (1, 0, 0, 0)))
-    command = subprocess.Popen(sys.argv[1:])
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+    # A signal must wait until it can be passed on. Otherwise it would end this process alone.
+    endings = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
+    signal.pthread_sigmask(signal.SIG_BLOCK, endings)
+
+    def unblock():
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, endings)
+
+    command = subprocess.Popen(sys.argv[1:], preexec_fn=unblock)
+    for number in endings:
         signal.signal(number, lambda *_: command.returncode is None and os.kill(command.pid, signal.SIGTERM))
+    unblock()
     # Orphans are collected at once, because tests wait until their process ids are gone.
     while (ended := os.wait())[0] != command.pid:
         pass
