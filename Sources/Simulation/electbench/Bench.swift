@@ -107,11 +107,11 @@ struct Bench: ~Copyable {
     private mutating func measureIdle(_ cluster: Cluster) throws {
         guard isWanted("idle") else { return }
         let seen = try watchIdle(cluster, seconds: options.idleSeconds)
-        // README.md reports 0.3 %, rounded to one decimal place.
         add("idle leader: processor", .percent, seen.leader, bound: 0.35)
         add("idle follower: processor", .percent, seen.followers, bound: 0.2)
-        add("idle: PSS", .mebibytes, seen.proportionalSetSize, bound: 8)
-        add("idle: RSS", .mebibytes, seen.residentSetSize, bound: 20)
+        // Locked memory includes all pages of the program.
+        add("idle: PSS", .mebibytes, seen.proportionalSetSize, bound: 14)
+        add("idle: RSS", .mebibytes, seen.residentSetSize, bound: 35)
         add("idle: threads", .each, seen.threads, bound: 2)
         add("idle: datagrams of the cluster", .perSecond, seen.packets)
         add("idle: bytes of the cluster", .perSecond, seen.bytes)
