@@ -94,8 +94,8 @@ static int locks_without_limit(rlim_t limit) {
     return probe != MAP_FAILED && munmap(probe, size) == 0;
 }
 
-// A seccomp filter may kill the caller of mlockall, so a child tries it first. That child leaves no
-// core and sends no SIGCHLD.
+// A seccomp filter may kill the caller of mlockall, so a child tries it first. The child leaves no
+// core dump and sends no SIGCHLD.
 static int survives_locking(void) {
     if (prctl(PR_GET_SECCOMP) <= 0) return 1;
     pid_t child = (pid_t)syscall(SYS_clone, 0L, 0L, 0L, 0L, 0L);
