@@ -60,11 +60,11 @@ struct CheckCommand: ParsableCommand {
         let settings = paths.flatMap { Self.settings(in: Look.file($0) ?? "") }
         let path = file.config ?? Configuration.defaultPath
         // The service starts in the root directory. A link must stay, because it names the drop-ins.
-        let absolute = path.hasPrefix("/") ? path : "\(Look.resolved("."))/\(path)"
+        let absolute = path.hasPrefix("/") ? path : "\(SymbolicLink.resolve("."))/\(path)"
         let words =
             ["systemd-run", "--quiet", "--pipe", "--collect"]
             + (settings + ["Environment=\(Self.mark)=1"]).map { "--property=\($0)" }
-            + [Look.resolved("/proc/self/exe"), "check", "--once", "--config", absolute]
+            + [SymbolicLink.resolve("/proc/self/exe"), "check", "--once", "--config", absolute]
         var status: Int32 = -1
         if let child = try? Launch(words).start() { _ = unsafe waitpid(child, &status, 0) }
         if status == 0 || status == Control.ExitCode.no.rawValue << 8 { return status == 0 }

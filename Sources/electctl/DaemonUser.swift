@@ -2,6 +2,7 @@
 
 import Control
 import Glibc
+import Linux
 import SystemPackage
 
 /// The user of a daemon that has fewer rights than this process of root.
@@ -34,11 +35,8 @@ struct DaemonUser {
         if path.lastComponent == nil { return path.isEmpty }
         let directory = path.removingLastComponent()
         if links < 0 || controls(directory) { return true }
-        var bytes = [UInt8](repeating: 0, count: Int(PATH_MAX))
-        let count = unsafe readlink(path.string, &bytes, Int(PATH_MAX))
-        if count < 0 { return false }
-        let target = FilePath(String(decoding: bytes[..<count], as: UTF8.self))
-        return controls(wayTo: directory.pushing(target), links: links - 1)
+        guard let target = SymbolicLink.target(of: path.string) else { return false }
+        return controls(wayTo: directory.pushing(FilePath(target)), links: links - 1)
     }
 
     /// Acts as this user for the rest of this process.

@@ -4,6 +4,7 @@ import Config
 import Control
 import ElectTypes
 import Glibc
+import Linux
 
 /// The file from which electd takes the cluster key at its next start.
 struct KeyFile {
@@ -72,16 +73,7 @@ struct KeyFile {
     }
 
     /// The path without symbolic links. A new key must replace the target, not the link.
-    var target: String { Look.resolved(path) }
-}
-
-extension Look {
-    /// Follows symbolic links.
-    static func resolved(_ path: String) -> String {
-        guard let resolved = unsafe realpath(path, nil) else { return path }
-        defer { unsafe free(resolved) }
-        return unsafe String(cString: resolved)
-    }
+    var target: String { SymbolicLink.resolve(path) }
 }
 
 extension Configuration {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Glibc
 import Jobs
+import Linux
 
 /// The units of a host as far as files show them. The output of other generators is not known yet.
 struct UnitFiles {
@@ -29,14 +29,14 @@ struct UnitFiles {
 
     init(root: String) {
         var seen: Set<String> = []
-        for directory in Self.unitDirectories.map({ resolved(root + $0) })
+        for directory in Self.unitDirectories.map({ SymbolicLink.resolve(root + $0) })
         where seen.insert(directory).inserted {
             for name in entries(of: directory) {
                 paths[name, default: []].append("\(directory)/\(name)")
             }
         }
         for (name, paths) in paths where Self.isUnit(name) {
-            let real = resolved(paths[0]).fileName
+            let real = SymbolicLink.resolve(paths[0]).fileName
             if real != name, real != name.template, self.paths[real] != nil { aliases[name] = real }
         }
         scripts = Set(
@@ -190,11 +190,4 @@ struct UnitFiles {
         }
         return "\(parts.isEmpty ? "-" : parts.joined(separator: "-")).mount"
     }
-}
-
-/// Follows symbolic links.
-private func resolved(_ path: String) -> String {
-    guard let real = unsafe realpath(path, nil) else { return path }
-    defer { unsafe free(real) }
-    return unsafe String(cString: real)
 }

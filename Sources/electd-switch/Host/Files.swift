@@ -25,13 +25,6 @@ func entries(of path: String, onlyDirectories: Bool = false) -> [String] {
     return names
 }
 
-/// Returns nil if the path is not a symbolic link.
-func target(ofLink path: String) -> String? {
-    var bytes = [UInt8](repeating: 0, count: Int(PATH_MAX))
-    let count = unsafe readlink(path, &bytes, bytes.count)
-    return count < 0 ? nil : String(decoding: bytes[..<count], as: UTF8.self)
-}
-
 /// Writes to a file only if it exists.
 @discardableResult
 func overwrite(_ path: String, with text: String) -> Bool {

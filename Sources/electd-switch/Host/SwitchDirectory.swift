@@ -33,7 +33,8 @@ struct SwitchDirectory: ~Copyable {
         state.inherited = read(.inherited)?.words ?? []
         for unit in state.markers.keys {
             // systemd keeps this link for the journal while the unit is active.
-            state.invocations[unit] = target(ofLink: "/run/systemd/units/invocation:\(unit)")
+            let link = "/run/systemd/units/invocation:\(unit)"
+            state.invocations[unit] = SymbolicLink.target(of: link)
         }
         for side in Side.allCases {
             state.environments[side] = read(side.environment)
