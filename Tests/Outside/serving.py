@@ -8,6 +8,7 @@ import os
 import pathlib
 import signal
 import socket
+import struct
 import threading
 import time
 
@@ -138,8 +139,23 @@ def survives_its_file_limit():
                 clients.enter_context(socket.create_connection(("127.0.0.1", site.port(site.leader)))).sendall(request)
             for path in ("/leader", "/metrics"):
                 answer = site.ask(site.leader, path)
-                state = site.servers[site.leader].poll(), (site.leader.directory / "http.log").read_text()
-                expect(answer and answer[0] == 200, f"{path} beside {request}: {answer}; exit status and log: {state}")
+                expect(answer and answer[0] == 200, f"{path} beside {request}: {answer}")
+
+
+def readers_leave_at_any_moment():
+    """10,000 readers leave while their first event is on its way: checks are answered, and their places are free"""
+    with Site() as site:
+        site.serve(site.leader, inside=["prlimit", "--nofile=1024"])
+        for done in range(0, 10_000, 20):
+            with contextlib.ExitStack() as readers:
+                for _ in range(20):
+                    one = readers.enter_context(socket.create_connection(("127.0.0.1", site.port(site.leader)), 10))
+                    # A reset ends the stream at once.
+                    one.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                    one.sendall(b"GET /events HTTP/1.1\r\n\r\n")
+                expect(site.ask(site.leader, "/livez"), f"no answer after {done} readers")
+        with response(site.port(site.leader), "GET /events HTTP/1.1") as (head, _):
+            expect(head.startswith("http/1.1 200"), f"the next reader is refused: {head}")
 
 
 def odd_requests_are_answered():
@@ -233,6 +249,7 @@ CASES = [
     events_begin_with_the_present,
     checks_do_not_wait_for_electd,
     survives_its_file_limit,
+    readers_leave_at_any_moment,
     odd_requests_are_answered,
     endless_requests_delay_no_check,
     ends_as_process_one,

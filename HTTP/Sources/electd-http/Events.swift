@@ -95,8 +95,10 @@ final class Events: Sendable {
             let number = state.next
             state.next += 1
             state.readers[number] = Reader(number: number, chunks: chunks, wantsLease: withLease)
-            chunks.onTermination = { [weak self] _ in
-                self?.state.withLock { _ = $0.readers.removeValue(forKey: number) }
+            // The handler must not wait for `state`. It can run under the lock of a cancelled task,
+            // and `yield` waits for that lock while `send` holds `state`.
+            chunks.onTermination = { _ in
+                Task { self.state.withLock { $0.readers[number] = nil } }
             }
             return stream
         }
@@ -134,17 +136,13 @@ final class Events: Sendable {
     }
 
     private func send(_ chunkFor: (inout Reader) -> ByteBuffer?) {
-        let slow = state.withLock { state in
-            var slow: [Reader] = []
+        state.withLock { state in
             for (number, var reader) in state.readers {
                 guard let chunk = chunkFor(&reader) else { continue }
                 state.readers[number] = reader
-                if case .dropped = reader.chunks.yield(chunk) { slow.append(reader) }
+                if case .dropped = reader.chunks.yield(chunk) { reader.chunks.finish() }
             }
-            return slow
         }
-        // Ending a stream removes its reader, which needs the lock.
-        for reader in slow { reader.chunks.finish() }
     }
 
     private static func chunk(_ notice: Notice) -> ByteBuffer {
