@@ -10,7 +10,7 @@
 set -eu
 
 # These variables find programs, or are options of the tests. All others are removed.
-for name in PATH HOME LD_LIBRARY_PATH SEED REWRITE SERVERS SECONDS_OF_TROUBLE \
+for name in PATH HOME LD_LIBRARY_PATH SEED REWRITE SERVERS SECONDS_OF_TROUBLE ASAN_OPTIONS TSAN_OPTIONS \
     ELECTD_BIN ELECTD_PROGRAMS ELECTD_HTTP ELECTD_PICTURES ELECTD_CLIENT; do
     if value=$(printenv "$name"); then set -- "$name=$value" "$@"; fi
 done

@@ -5,10 +5,12 @@
 # processes mostly wait, so their suites run side by side, each in a process of its own.
 #
 #   BESIDE=N    how many of these suites run at the same time (default: twice the number of processors)
+#   BUILD=DIR   run only the Swift tests, on the debug build in this directory
+#   SKIP=REGEX  leave out the Swift tests with such names
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-tests=".build/debug/electdPackageTests.xctest --testing-library swift-testing"
+tests="${BUILD:-.build}/debug/electdPackageTests.xctest --testing-library swift-testing${SKIP:+ --skip $SKIP}"
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
 
@@ -28,15 +30,19 @@ export logs
 
 side_by_side() { xargs -L 1 -P "$1" bash -c 'suite "$@"' -; }
 
-names=$($tests --list-tests)
-# In one process, a child that a test starts would briefly keep the sockets of all other tests open.
-sed '/^ProcessTests/d; s/\..*//' <<<"$names" | sort -u | sed "s|.*|& $tests --filter ^&[.]|" | side_by_side "$(nproc)"
-{
+python_suites() {
     echo "Examples python3 -B Tests/Examples/examples.py"
     for file in Tests/Python/*.py; do
         if grep -q __main__ "$file"; then echo "${file#Tests/} .venv/bin/python -B $file"; fi
     done
-    sed -n '/^ProcessTests/{s|(.*||; s|/[^/]*$|/|; p}' <<<"$names" | sort -u | sed "s|.*|& $tests --filter ^&|"
+}
+
+names=$($tests --list-tests | grep -Ev "${SKIP:-^$}")
+# In one process, a child that a test starts would briefly keep the sockets of all other tests open.
+sed '/^ProcessTests/d; s/\..*//' <<<"$names" | sort -u | sed "s#.*#& $tests --filter ^&[.]#" | side_by_side "$(nproc)"
+{
+    [ -n "${BUILD:-}" ] || python_suites
+    sed -n '/^ProcessTests/{s|(.*||; s|/[^/]*$|/|; p}' <<<"$names" | sort -u | sed "s#.*#& $tests --filter ^&#"
 } | side_by_side "${BESIDE:-$((2 * $(nproc)))}"
 
 if [ -e "$logs/failed" ]; then

@@ -9,16 +9,20 @@ cd "$(dirname "$0")/../.."
 swift=$(Packaging/swift.sh)
 known=$(mktemp -d)
 trap 'rm -rf "$known"' EXIT
-export SWIFT_BACKTRACE=enable=no
+
+test_with() { # SANITIZER
+    for product in electdPackageTests electd electctl electsim electbench; do
+        "$swift" build --sanitize="$1" --scratch-path ".build-$1" --product "$product"
+    done
+    BUILD=.build-$1 Tests/run.sh
+}
 
 # XCTest does not free its memory. Swift 6.3 reads one byte too many where `#expect` compares an optional number.
 echo 'interceptor_via_fun:*convertToAnyHashable*' >"$known/address"
-ASAN_OPTIONS=detect_leaks=0:suppressions=$known/address \
-    "$swift" test --sanitize=address --scratch-path .build-address
+ASAN_OPTIONS=detect_leaks=0:suppressions=$known/address test_with address
 
 # The sanitizer does not see the lock of a `Mutex`, so it reports the closures that hold one. Their names end like this.
 echo 'race:*YTXEfU_' >"$known/thread"
 # These modules have one thread. `unwritable` limits the size of files, and the sanitizer needs large ones.
 skipped='PaxosTests|ElectionTests|ScenarioTests|SimulatorTests|ExplorerTests|ElectsimTests|unwritable'
-TSAN_OPTIONS=suppressions=$known/thread \
-    "$swift" test --sanitize=thread --scratch-path .build-thread --skip "$skipped"
+SKIP=$skipped TSAN_OPTIONS=suppressions=$known/thread test_with thread
