@@ -21,6 +21,7 @@ final class NodeUnderTest {
     let node: Node
     private let loop: EventLoop
     private let temporary: TemporaryDirectory
+    private let end = Instant.now() + .milliseconds(120_000)
 
     /// - Parameters:
     ///   - name: its name; `db1` founds a cluster by itself, any other host joins one.
@@ -109,6 +110,7 @@ final class NodeUnderTest {
 
     /// Runs one turn of the loop. It waits for input or a timer, but not longer than `limit`.
     func turn(limit: Span = .milliseconds(10_000)) throws {
+        try #require(Instant.now() < end, "what the test waits for does not happen")
         let left = min(limit, max(.zero, node.deadline - .now()))
         let ready = try loop.wait(timeout: left)
         node.withdrawIfOver()
@@ -214,7 +216,8 @@ struct NodeTests {
         let host = try NodeUnderTest()
         while host.node.leader(at: .now()).role != .leader { try host.turn() }
         host.disk.state.withLock { $0.failure = SystemError("sync", "record", .ioError) }
-        // A failed copy counts like a failed record, because the next record would depend on it.
+        // Both copies of the last record may be written already.
+        host.node.ask(Ask(id: RequestID(1), command: .pause(milliseconds: 60_000)))
         while host.node.lifetime.exit == nil { try host.turn() }
         #expect(host.node.lifetime.exit == .failure)
         #expect(host.node.leader(at: .now()).role == .unsure)
