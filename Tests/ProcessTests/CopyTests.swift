@@ -40,6 +40,8 @@ extension ProcessTests {
             let sentence = "two copies of \(original.name) are running"
             #expect(logs.contains { $0.contains(sentence) }, "\(logs)")
             #expect(try leader.leader().epoch == first.epoch)
+            // The other hosts count neither until one has been silent for a second.
+            usleep(1_000_000)
             // The service manager starts the original again. The copy has a new identity by then.
             try original.start()
             #expect(try original.waitForLeader().leader == leader.name)
