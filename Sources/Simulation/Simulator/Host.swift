@@ -52,6 +52,15 @@ struct Host {
     var move = 0
     var staysDown = false
     var isReady = true
+    /// The file `outlived` of the state directory (R25, recovery).
+    private(set) var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
+
+    mutating func endProcess() {
+        if let survivors = process?.inspect({ $0.outlived }), !survivors.isEmpty {
+            outlived = (record?.cluster, survivors)
+        }
+        process = nil
+    }
 }
 
 final class StoredRecord {

@@ -220,6 +220,9 @@ extension World {
             inherited: inherited
         )
         (recovered.versions, recovered.limits) = (hosts[host].versions, plan.limits)
+        if hosts[host].outlived.cluster == record.cluster {
+            recovered.outlived = hosts[host].outlived.survivors
+        }
         if hosts[host].countsByDrift {
             recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }
@@ -240,7 +243,7 @@ extension World {
                 hosts[host].drive.fill(record)
                 remembered(host)
             }
-            hosts[host].process = nil
+            hosts[host].endProcess()
             disconnect(host)
         }
         if power { losePower(host) }
@@ -259,7 +262,7 @@ extension World {
 
     mutating func exit(_ host: Int) {
         trace.note(now, host, 7, 0, "process ends")
-        hosts[host].process = nil
+        hosts[host].endProcess()
         hosts[host].page = Page(boot: hosts[host].boot)
         disconnect(host)
     }
