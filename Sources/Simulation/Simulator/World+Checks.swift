@@ -102,17 +102,18 @@ extension World {
     /// A message leaves only when its content is on disk (R4), and contradicts no earlier promise.
     ///
     /// After a failed sync of the only whole copy, the disk holds nothing. Then the host may still
-    /// reply that a command was not executed, or release its ballots (R18, release): the next
-    /// process is a new node (R2, identity), which cannot use them.
+    /// greet, reply that a command was not executed, or release its ballots (R18, release):
+    /// the next process is a new node (R2, identity), which cannot use them.
     mutating func checkSent(_ host: Int, _ envelope: Envelope) {
         let node = hosts[host].node
         failedHostsVoteNoMore(host, envelope.message)
         toldHostsVoteNoMore(host, envelope.message)
         guard let memory = hosts[host].memory else {
+            if hosts[host].hasFailed, case .hello = envelope.message.body { return }
             if hosts[host].process?.hasHeardOfFailure ?? false, envelope.message.body.givesUp {
                 return
             }
-            return violate("durableThenSent", "\(node) sends a message and has no record on disk")
+            return violate("durableThenSent", "\(node) has no record, and says \(envelope.message)")
         }
         let own = cluster(named: envelope.message.cluster)
         switch envelope.message.body {

@@ -62,8 +62,8 @@ extension World {
         let search: Int64 = plan.has(.move) ? 1_500_000_000 : 0
         // If the other candidates have left for good, an unready one still lets them go first, by up
         // to a lease each, and again after it has repeated its canvass.
-        let yielding =
-            plan.has(.readiness) && plan.has(.turnover) ? lease * Int64(plan.hosts) * 2 : 0
+        let haveLeft = plan.has(.turnover) || hasLostDisks
+        let yielding = plan.has(.readiness) && haveLeft ? lease * Int64(plan.hosts) * 2 : 0
         let once = lease * 4 + yielding + grace + trip * 7 + sync * 8 + stagger
         // Several attempts fail before the leader asks for a longer lease.
         let attempts: Int64 = plan.profile == .far ? 6 : 1
@@ -211,7 +211,9 @@ extension World {
         let isLate = !addressesAreWritten || remainingHost != nil
         // A leader that sometimes loses its lease makes it longer after a while.
         let isAdapting = plan.profile == .far && !agree
-        if isElectable, isLate || isAdapting, now < settledAt + 30_000_000_000 {
+        // Hosts that meet a survivor without a leader give way only after a second (R25).
+        let isGivingWay = histories.count > 1 && !agree && now < settledAt + 1_000_000_000
+        if isElectable, isLate || isAdapting || isGivingWay, now < settledAt + 30_000_000_000 {
             queue.plan(.end, at: now + plan.lease)
             return
         }

@@ -73,19 +73,22 @@ extension World {
     }
 
     private mutating func returningHostsGiveWay(_ trial: ReturnTrial) {
-        let isGone = trial.others.allSatisfy { host in
+        // A host whose record has rotted returns with a new identity, and may join the survivor.
+        let known = trial.others.filter { trial.newest.state.member(hosts[$0].node) != nil }
+        let isGone = known.allSatisfy { host in
             hosts[host].staysDown && hosts[host].record?.decided == trial.newest
         }
         if isGone { return }
         violate("returningHostsGiveWay", "not all have stopped with their records; " + activities)
     }
 
-    /// In every world, a host gives way only to the survivor of a later recovery.
+    /// In every world, a host gives way only to the survivor of a later recovery, or to a host that
+    /// has joined it.
     mutating func checkGivingWay(of host: Int, to survivor: NodeID) {
         let own = cluster(of: host)
-        let isLater = histories.indices.contains {
-            $0 > own && histories[$0].root?.leader == survivor
-        }
+        let isLater =
+            histories.dropFirst(own + 1).contains { $0.root?.leader == survivor }
+            || hosts.contains { $0.node == survivor && cluster(of: $0.index) > own }
         if !isLater { violate("noFalseAlarm", "\(hosts[host].node) gives way to \(survivor)") }
     }
 
