@@ -72,10 +72,8 @@ struct Peer: Hashable, Sendable {
         let before = copies.run
         let isCopy = copies.greeted(hello, session: session, quiet: quiet, at: now)
         // A new run may have lost its last decree (R5).
-        if before != nil, copies.run != before {
-            (shownSlot, stoppedAt) = (0, nil)
-            requests.restartMeasuring(at: now)
-        }
+        if before != nil, copies.run != before { (shownSlot, stoppedAt) = (0, nil) }
+        if copies.run != before { requests.restartMeasuring(at: now) }
         guard copies.run == hello.run else { return isCopy }
         isReady = hello.isReady
         if !hello.isStopping { hasUnits = hello.hasUnits }

@@ -22,7 +22,7 @@ struct Retransmission: Hashable, Sendable {
         roundTrip.sample(now - canvass.since)
     }
 
-    /// The node has restarted, so it has not received the earlier copies.
+    /// The node may have just started, and then it has not received the earlier copies.
     mutating func restartMeasuring(at now: Instant) {
         for at in wanted.indices { wanted[at].since = now }
     }

@@ -62,8 +62,8 @@ extension World {
         let search: Int64 = plan.has(.move) ? 1_500_000_000 : 0
         // If the other candidates have left for good, an unready one still lets them go first, by up
         // to a lease each, and again after it has repeated its canvass.
-        let haveLeft = plan.has(.turnover) || hasLostDisks
-        let yielding = plan.has(.readiness) && haveLeft ? lease * Int64(plan.hosts) * 2 : 0
+        let yielding =
+            plan.has(.readiness) && plan.has(.turnover) ? lease * Int64(plan.hosts) * 2 : 0
         let once = lease * 4 + yielding + grace + trip * 7 + sync * 8 + stagger
         // Several attempts fail before the leader asks for a longer lease.
         let attempts: Int64 = plan.profile == .far ? 6 : 1
