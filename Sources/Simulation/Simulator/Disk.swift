@@ -291,6 +291,7 @@ extension World {
         )
         hosts[host].node = node
         hosts[host].member.id = node
+        hosts[host].outlived = (nil, [])
         let record = Record(node: node, origin: .join)
         hosts[host].drive = Drive(record)
         hosts[host].record = record

@@ -53,7 +53,7 @@ struct Host {
     var staysDown = false
     var isReady = true
     /// The file `outlived` of the state directory (R25, recovery).
-    private(set) var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
+    var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
 
     mutating func endProcess() {
         if let survivors = process?.inspect({ $0.outlived }), !survivors.isEmpty {

@@ -72,10 +72,13 @@ extension World {
         )
     }
 
+    /// A host whose record has rotted returns with a new identity, and may join the survivor.
+    private func mustGiveWay(_ host: Int, in trial: ReturnTrial) -> Bool {
+        trial.others.contains(host) && trial.newest.state.member(hosts[host].node) != nil
+    }
+
     private mutating func returningHostsGiveWay(_ trial: ReturnTrial) {
-        // A host whose record has rotted returns with a new identity, and may join the survivor.
-        let known = trial.others.filter { trial.newest.state.member(hosts[$0].node) != nil }
-        let isGone = known.allSatisfy { host in
+        let isGone = trial.others.filter { mustGiveWay($0, in: trial) }.allSatisfy { host in
             hosts[host].staysDown && hosts[host].record?.decided == trial.newest
         }
         if isGone { return }
@@ -94,7 +97,7 @@ extension World {
 
     /// Hosts that have returned beside a survivor elect no leader.
     mutating func checkLeader(_ host: Int) {
-        guard let trial = returnTrial, !trial.isMistaken, trial.others.contains(host) else {
+        guard let trial = returnTrial, !trial.isMistaken, mustGiveWay(host, in: trial) else {
             return
         }
         violate("returningHostsGiveWay", "\(hosts[host].node) leads beside the survivor")
