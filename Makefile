@@ -32,7 +32,7 @@ demo: debug-electd debug-electctl ## three daemons on this machine: a job moves 
 	@Tests/known-environment.sh Tests/Demo/demo.sh
 
 test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl electsim electbench) ## the tests that need no root, on the debug build
-	@Tests/run.sh
+	@BUILD= SKIP= Tests/run.sh
 
 test-all: lint test explore simulate proof model-small test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
 	ALL=1 $(MAKE) test-host test-services

@@ -19,7 +19,7 @@ test_with() { # SANITIZER
 
 # XCTest does not free its memory. Swift 6.3 reads one byte too many where `#expect` compares an optional number.
 echo 'interceptor_via_fun:*convertToAnyHashable*' >"$known/address"
-ASAN_OPTIONS=detect_leaks=0:suppressions=$known/address test_with address
+SKIP='' ASAN_OPTIONS=detect_leaks=0:suppressions=$known/address test_with address
 
 # The sanitizer does not see the lock of a `Mutex`, so it reports the closures that hold one. Their names end like this.
 echo 'race:*YTXEfU_' >"$known/thread"
