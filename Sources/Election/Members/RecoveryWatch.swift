@@ -4,9 +4,8 @@ public import Paxos
 
 /// Decides whether this host gives way to a voter that was recovered without it (R25, recovery).
 ///
-/// An identity gets into another cluster only by `electctl recover`. So a voter of the newest
-/// decree that names a later cluster is a *survivor*. It was recovered by mistake if the old
-/// cluster still has a leader:
+/// Only `electctl recover` begins a later cluster. A voter of the newest decree that names such a
+/// cluster counts as a *survivor*. The recovery was a mistake if the old cluster still has a leader:
 ///
 ///     meets a survivor ── hears a leader, or a member that has outlived it ──▶ continues
 ///                      └─ hears neither in time ─────────────────────────────▶ halts
