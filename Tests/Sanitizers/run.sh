@@ -14,7 +14,8 @@ test_with() { # SANITIZER
     for product in electdPackageTests electd electctl electsim electbench; do
         "$swift" build --sanitize="$1" --scratch-path ".build-$1" --product "$product"
     done
-    BUILD=.build-$1 Tests/run.sh
+    # Sanitized daemons are so slow that suites side by side would starve each other.
+    BESIDE=1 BUILD=.build-$1 Tests/run.sh
 }
 
 # XCTest does not free its memory. Swift 6.3 reads one byte too many where `#expect` compares an optional number.
