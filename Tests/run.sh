@@ -28,7 +28,7 @@ suite() { # NAME COMMAND...
 export -f suite
 export logs
 
-side_by_side() { xargs -L 1 -P "$1" bash -c 'suite "$@"' -; }
+side_by_side() { xargs -r -L 1 -P "$1" bash -c 'suite "$@"' -; }
 
 python_suites() {
     echo "Examples python3 -B Tests/Examples/examples.py"
