@@ -181,9 +181,9 @@ struct NodeTests {
         while host.node.leader(at: .now()).role != .leader { try host.turn() }
         host.node.settings.diskPatience = .milliseconds(50)
         let record = Record(id: RecordID(1 << 32), node: Samples.db1, origin: .join)
-        host.disk.gate.withLock { _ in
+        try host.disk.gate.withLock { _ in
             host.node.writer.write(record, at: .now())
-            while host.node.lifetime.exit == nil { try? host.turn() }
+            while host.node.lifetime.exit == nil { try host.turn() }
             #expect(host.node.lifetime.exit == .failure)
             #expect(host.node.leader(at: .now()).role == .unsure)
         }

@@ -88,8 +88,10 @@ final class TestDisk: RecordPlace {
     let gate = Mutex(())
 
     func write(_ record: Record) throws(SystemError) {
-        let hangs = state.withLock { $0.hangs }
-        if hangs(record) { gate.withLock { _ in } }
+        // A test may change `hangs` while the first record is on its way to the gate.
+        while state.withLock({ $0.hangs(record) }), gate.withLockIfAvailable({ _ in }) == nil {
+            usleep(1_000)
+        }
         let failure = state.withLock { state in
             if state.failure == nil { state.written.append(record.id.number) }
             return state.failure
