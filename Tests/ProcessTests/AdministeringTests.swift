@@ -122,7 +122,7 @@ extension ProcessTests {
             let again = try gone.startInVain()
             #expect(again.status == 77)
             #expect(again.text.contains(sentence), "\(again.text)")
-            #expect(try causes(leader).contains("removed"))
+            #expect(try causes(leader).last == "removed")
             // The remaining hosts are not affected.
             #expect(try leader.leader().epoch == old.epoch)
         }
