@@ -181,10 +181,7 @@ final class Program {
 
     /// The directory of the programs that were built with these tests.
     static let directory: String = {
-        var path = [CChar](repeating: 0, count: 4096)
-        let count = unsafe readlink("/proc/self/exe", &path, path.count)
-        let bytes = path.prefix(max(0, count)).map(UInt8.init(bitPattern:))
-        let here = parent(String(decoding: bytes, as: UTF8.self))
+        let here = parent(SymbolicLink.resolve("/proc/self/exe"))
         if unsafe access("\(here)/electd", X_OK) == 0 { return here }
         // The tests may run inside a helper process of the package manager.
         return parent(CommandLine.arguments.first { $0.hasSuffix(".xctest") } ?? "")
