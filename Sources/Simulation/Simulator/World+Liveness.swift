@@ -60,11 +60,7 @@ extension World {
         // The others find a moved host by its next messages. Both ends suspect a session once a
         // second, and the canvass is repeated half a second later.
         let search: Int64 = plan.has(.move) ? 1_500_000_000 : 0
-        // If the other candidates have left for good, an unready one still lets them go first, by up
-        // to a lease each, and again after it has repeated its canvass.
-        let yielding =
-            plan.has(.readiness) && plan.has(.turnover) ? lease * Int64(plan.hosts) * 2 : 0
-        let once = lease * 4 + yielding + grace + trip * 7 + sync * 8 + stagger
+        let once = lease * 4 + grace + trip * 7 + sync * 8 + stagger
         // Several attempts fail before the leader asks for a longer lease.
         let attempts: Int64 = plan.profile == .far ? 6 : 1
         // A promise, an Accept and the decree may each cross a narrow link.
