@@ -21,6 +21,15 @@ import Testing
         #expect(host.replica.peer(CandidateFixture.third)?.roundTrip.smoothed == Span.zero)
     }
 
+    /// Unready candidates wait longest for their turn, which is counted in round trips.
+    @Test("a voter that starts late does not delay the election", arguments: [0, 2, 4])
+    func lateStart(seconds: Int) {
+        let stage = Stage()
+        stage.run("founded n1 n2 n3 n4:witness n5:witness lease=2s", "crash")
+        stage.run("start n2 n4", "unready n2", "advance \(seconds)s", "start n5", "advance 4s")
+        #expect(stage.hosts.contains { $0.leads(stage.now) })
+    }
+
     @Test("after a long cut, a candidate that goes deaf soon gives up its ballot")
     func deafCandidate() {
         var host = CandidateFixture(.voter).host
