@@ -314,7 +314,9 @@ extension World {
         // The fastest clock gains a tenth. A leader sends 11 heartbeats in the time of 9, because
         // it counts only that share of its lease (R15, heartbeats and grants).
         let heartbeat = newest.state.settings.heartbeat.nanoseconds
-        let beats = stretch * 121 / (heartbeat * 90) + 3
+        let renewals = stretch * 121 / (heartbeat * 90) + 3
+        // The leader repeats a heartbeat if its ack is late. One in ten may be.
+        let beats = renewals + renewals / 10
         for host in hosts where newest.state.member(host.node) != nil {
             let others = newest.leader == host.node ? members - 1 : 1
             // Hosts repeat unanswered requests at growing intervals, mostly to members that are
