@@ -266,8 +266,13 @@ def idle_unit_is_named():
             lambda: said in leader.run("electctl", "status").stdout,
             within=20,
         )
-        done = leader.run("electctl", "doctor")
-        expect(done.returncode == 1 and said in done.stdout, f"the doctor says {done.stdout}")
+
+        # systemd forgets the reason at each restart, so a single look can miss it.
+        def is_a_fault():
+            done = leader.run("electctl", "doctor")
+            return done.returncode == 1 and said in done.stdout
+
+        eventually("the doctor names the unit", is_a_fault, within=20)
         told = leader.journal("-u", "broken.service")
         expect("Failed with result 'exit-code'" in told, f"the journal says {told}")
     finally:
