@@ -51,6 +51,16 @@ import Testing
         #expect(stage.tells("only n1 could lead then") && stage.member("n2")?.isDrained == false)
     }
 
+    @Test("a refusal does not advise to let a witness lead")
+    func onlyWitnesses() {
+        stage.run("founded n1 n2 n3:witness", "ask n1 set n2 role=witness", "advance 100ms")
+        #expect(
+            stage.tells(
+                "only n1 could lead then, beside witnesses; add a voter first, or use --force"
+            )
+        )
+    }
+
     @Test("rebuilt hosts get their places although they are many, and keep no new one out")
     func manyRebuilt() {
         (stage.limits.strangers, stage.limits.newNames) = (2, 2)

@@ -441,6 +441,11 @@ struct ChangeRules {
             unable.count >= Quorum(of: state.voters).needed
         else { return }
         let others = unable.filter { $0.role == .voter }.map { "\($0.id)" }.joined(separator: ", ")
+        guard !others.isEmpty else {
+            throw Refused(
+                "only \(only.id) could lead then, beside witnesses; add a voter first, or use --force"
+            )
+        }
         throw Refused(
             "only \(only.id) could lead then, and if it fails, no host can undrain \(others) or raise "
                 + "their priority; let one of them lead first, or use --force"
