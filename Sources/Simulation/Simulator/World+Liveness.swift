@@ -315,7 +315,7 @@ extension World {
         // it counts only that share of its lease (R15, heartbeats and grants).
         let heartbeat = newest.state.settings.heartbeat.nanoseconds
         let renewals = stretch * 121 / (heartbeat * 90) + 3
-        // The leader repeats a heartbeat if its ack is late. One in ten may be.
+        // The leader repeats a heartbeat if its ack is late. Allow a tenth more for that.
         let beats = renewals + renewals / 10
         for host in hosts where newest.state.member(host.node) != nil {
             let others = newest.leader == host.node ? members - 1 : 1

@@ -66,7 +66,7 @@ extension World {
 
     private mutating func mistakesStopNoMajority(_ trial: ReturnTrial) {
         guard let host = trial.others.first(where: { hosts[$0].staysDown }) else { return }
-        // An election can finish a forced change that leaves the survivor as the only candidate.
+        // An election can finish an old change that leaves the survivor as the only candidate.
         let state = (histories[0].newest ?? trial.newest).state
         guard trial.others.contains(where: { state.member(hosts[$0].node)?.mayLead ?? false })
         else { return }
