@@ -11,6 +11,7 @@ import time
 from example_cases import example
 from fleet import expect, fleet, status
 from hosts import ROOT, eventually
+from unit_cases import soon
 
 KEY = "/etc/electd/cluster.key"
 CONFIGURATION = "/etc/electd/electd.conf"
@@ -261,7 +262,7 @@ def idle_unit_is_named():
     try:
         leader.run("systemctl", "enable", "--now", "broken.service", check=True)
         said = "broken.service is restarting: exit-code"
-        eventually(
+        soon(
             "electctl status names the unit",
             lambda: said in leader.run("electctl", "status").stdout,
             within=20,
@@ -272,7 +273,7 @@ def idle_unit_is_named():
             done = leader.run("electctl", "doctor")
             return done.returncode == 1 and said in done.stdout
 
-        eventually("the doctor names the unit", is_a_fault, within=20)
+        soon("the doctor names the unit", is_a_fault, within=20)
         told = leader.journal("-u", "broken.service")
         expect("Failed with result 'exit-code'" in told, f"the journal says {told}")
     finally:
