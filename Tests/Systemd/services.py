@@ -56,7 +56,7 @@ def longest_start(machine, since):
     return max([0, *(end - begin for begin, end in starts if begin >= since)])
 
 
-def survive(units, packages, probes):
+def survive(units, packages, probes, settle=lambda: None):
     """Causes each event in turn. Nothing may be on two hosts, or be away for longer than it must."""
 
     def own_stop_and_start(leader):
@@ -102,6 +102,7 @@ def survive(units, packages, probes):
         failover = 1.5 * (lease.valid_until - lease.written_at) / 1e9
         by_hand = None
         for event in events:
+            settle()
             watch.gaps, began = {}, time.monotonic()
             event(fleet.agreed())
             is_on(fleet.agreed(), watch)
@@ -160,12 +161,19 @@ def named_services():
         "port 80": effects.listed("net/tcp", ":0050 00000000:0000 0A"),
         "socket": effects.listed("net/unix", "/run/uuidd/request"),
     }
-    try:
-        units = f"{packaged} {own} srv-data.mount timed.service"
-        survive(units, "postgresql-common redis-server nginx cron uuid-runtime", probes)
+
+    # The recipe promotes no Redis that has restarted and has not yet copied the data.
+    def replicas_follow():
         leader = fleet.agreed()
         for machine in fleet.others(leader):
             prints(machine, "redis-cli role", f"slave\n{leader.address}\n6379\nconnected")
+            prints(machine, "ls /run/redis", "current")
+
+    try:
+        units = f"{packaged} {own} srv-data.mount timed.service"
+        survive(units, "postgresql-common redis-server nginx cron uuid-runtime", probes, replicas_follow)
+        replicas_follow()
+        leader = fleet.agreed()
         doctor_says(leader, "unit-mount: if srv-data.mount")
         print(findings(leader), end="")
     finally:
