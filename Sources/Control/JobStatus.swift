@@ -24,6 +24,9 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
 
     package var kind: JobState.Kind { JobState.Kind(rawValue: state) ?? .unknown }
 
+    /// Whether the job should move to another host, but the last attempt was aborted.
+    package var cannotMove: Bool { reason?.hasPrefix(JobState.abortedHandOver) ?? false }
+
     private enum CodingKeys: String, CodingKey {
         case state, host, unit, reason, next, text
         case since = "since_boottime_ns"

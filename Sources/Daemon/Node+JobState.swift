@@ -24,6 +24,10 @@ struct JobReporter {
     fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
         nil, nil, []
     )
+    /// The programs that are slow to let go. Their names are read once, and not in each turn.
+    fileprivate var slowHolders: (connections: [UInt64], names: String?) = ([], nil)
+    /// Why the last hand-over was aborted. It is forgotten when this host needs none any longer.
+    var abortedHandOver: String?
     fileprivate var downtime = Downtime()
     fileprivate(set) var lastOutage: Outage?
 
@@ -54,6 +58,9 @@ extension Node {
         facts.hasHolder = jobs.holders.contains { $0 != companion.connection }
         facts.isOff = !replica.runsJobs
         facts.take(jobs, handsOver: replica.handsOver)
+        facts.slowHolders = nameSlowHolders(at: now)
+        if !leads || jobs.readiness.reasons.isEmpty { jobReporter.abortedHandOver = nil }
+        facts.abortedHandOver = jobReporter.abortedHandOver
         // The same report can mean another state later.
         guard facts != jobReporter.facts || companion.readAt.report != jobReporter.readAt else {
             return
@@ -63,6 +70,33 @@ extension Node {
         guard state != jobReporter.state else { return }
         jobReporter.state = state
         step(.asked(.job(state)), at: .now())
+    }
+
+    /// Names the programs that delay the end of the job, and logs when the first of them changes.
+    private func nameSlowHolders(at now: Instant) -> String? {
+        let slow = jobs.slowHolders(at: now).filter { $0 != companion.connection }
+        let known = jobReporter.slowHolders
+        guard slow != known.connections else { return known.names }
+        let names = slow.first.map { first in
+            describeProgram(on: first) + (slow.count > 1 ? " and \(slow.count - 1) more" : "")
+        }
+        jobReporter.slowHolders = (slow, names)
+        if let names, slow.first != known.connections.first {
+            say(
+                .notice,
+                "waiting for \(names) to let go of leadership, for up to \(jobs.holdLimit)"
+            )
+        }
+        return names
+    }
+
+    /// The program at the other end of a connection, such as "process 712 (gunicorn)".
+    func describeProgram(on connection: UInt64) -> String {
+        // The kernel gives no id for a process outside the PID namespace of electd.
+        guard let process = control?.process(of: connection), process > 0 else {
+            return "a process outside the container of electd"
+        }
+        return "process \(process)" + (ProcessStatus(of: process).map { " (\($0.name))" } ?? "")
     }
 
     /// Publishes a change of the state, and logs each outage that has ended.

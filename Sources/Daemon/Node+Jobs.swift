@@ -70,7 +70,7 @@ extension Node {
         case .reply(let news, let token): control?.reply(news, to: token)
         case .overdue(let token):
             warn(
-                "process \(control?.process(of: token) ?? 0) did not let go of leadership within "
+                "\(describeProgram(on: token)) did not let go of leadership within "
                     + "\(jobs.holdLimit): continuing the hand-over"
             )
         case .held(let isHeld): step(.asked(.held(isHeld)), at: .now())
@@ -119,6 +119,7 @@ extension Node {
                 + "run 'electctl resume' first"
         }
         warn(why)
+        jobReporter.abortedHandOver = why
         step(.asked(.callOff(why)), at: .now())
     }
 

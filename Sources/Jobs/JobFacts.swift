@@ -18,6 +18,10 @@ package struct JobFacts: Equatable {
     /// Whether the holders of the last run still have time to connect again.
     package var awaitsHolders = false
     package var handsOver = false
+    /// The programs that are slow to let go, such as "process 712 (gunicorn)"; nil if there are none.
+    package var slowHolders: String?
+    /// Why the last hand-over was aborted, as long as this host still needs one.
+    package var abortedHandOver: String?
     /// `jobs=off`.
     package var isOff = false
     /// Why `Strict=yes` forbids the job; nil if it does not.
@@ -58,6 +62,21 @@ extension JobState {
     private static let startPatience = Span.seconds(3)
 
     package init(_ facts: JobFacts, at now: Instant) {
+        let job = JobState(ofJobAlone: facts, at: now)
+        let (kind, reason) = (job.kind, job.reason)
+        var parts = [reason]
+        if kind == .stopping, let programs = facts.slowHolders {
+            parts.append("waiting for \(programs) to let go")
+        } else if let why = facts.abortedHandOver, kind == .running || kind == .starting {
+            parts = [Self.abortedHandOver + why]
+        } else if let why = facts.abortedHandOver, kind == .failed, reason != Self.cannotEnd {
+            parts.append(Self.abortedHandOver + why)
+        }
+        let text = parts.filter { !$0.isEmpty }.joined(separator: "; ")
+        self.init(kind, unit: job.unit, reason: text, movesAt: job.movesAt)
+    }
+
+    private init(ofJobAlone facts: JobFacts, at now: Instant) {
         let gate = facts.hasJob ? facts.report.all(.target).first?.detail ?? "" : ""
         let block = facts.block.map { "Strict=yes forbids it: \($0)" }
         let end = facts.isOff ? "jobs=off" : facts.handsOver ? "hand-over" : block

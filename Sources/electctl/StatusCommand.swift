@@ -68,7 +68,8 @@ extension Status {
         guard let job else { return [] }
         let line = job.sentence(at: Instant(now)).printable
         return [
-            job.kind == .running ? paint.good(line) : job.kind == .none ? line : paint.bad(line)
+            job.kind == .running && !job.cannotMove
+                ? paint.good(line) : job.kind == .none ? line : paint.bad(line)
         ]
     }
 

@@ -5,7 +5,8 @@ import time
 
 from fleet import expect, fleet, page, status
 from hosts import eventually
-from ready_cases import everywhere
+from job_cases import WANTED
+from ready_cases import configured, everywhere
 
 
 def all_say(state, words="", machines=None):
@@ -79,4 +80,60 @@ def host_without_the_job():
         everywhere("systemctl enable --now job")
 
 
-CASES = [followers_know_the_job, host_without_the_job]
+# Takes a hold, waits for `held`, and then never reads again.
+DEAF_HOLDER = r"""use IO::Socket::UNIX;
+my $electd = IO::Socket::UNIX->new("/run/electd/electd.sock") or die;
+print $electd qq({"method":"io.electd.Hold","more":true}\0);
+sysread($electd, my $reply, 1000);
+$0 = "deaf-holder";
+sleep;
+"""
+
+
+def blocking_program_is_named():
+    """status, doctor and journal name the process of another user that does not let go, also on a follower"""
+    leader = fleet.ready()
+    leader.write("/usr/local/lib/deaf-holder", DEAF_HOLDER)
+    everywhere("systemd-run -u deaf --uid=nobody --gid=electd perl /usr/local/lib/deaf-holder", [leader])
+    try:
+        pid = eventually("it holds", lambda: leader.run("pgrep", "-x", "deaf-holder").stdout.strip())
+        name = f"process {pid} (deaf-holder)"
+        transfer = leader.start("electctl", "transfer", "--timeout", "60s")
+        eventually("the journal names it", lambda: name in leader.journal("-u", "electd", "-n", "20"))
+        for machine in fleet.machines:
+            eventually("the status names it", lambda m=machine: name in m.run("electctl", "status").stdout)
+            expect(name in machine.run("electctl", "doctor").stdout, f"the doctor of {machine.name} does not name it")
+    finally:
+        everywhere("systemctl stop deaf", [leader])
+    said = transfer.communicate()[0]
+    expect(transfer.returncode == 0, f"the transfer fails: {said}")
+
+
+def aborted_hand_over_stays_visible():
+    """while a failing stop command keeps an unready leader in place, all hosts say so between the attempts"""
+    unit = "/etc/systemd/system/stubborn.service"
+    text = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=test ! -e /run/broken\n"
+
+    def reports_it(machine):
+        done = machine.run("electctl", "doctor", "--json")
+        job = status(machine)["job"]
+        said = job["state"] == "running" and "aborted: the stop command of stubborn.service failed" in job["text"]
+        return said and '"job-cannot-move"' in done.stdout and done.returncode == 1
+
+    with configured("[Ready]\nCommand=test ! -e /run/broken\n") as leader:
+        try:
+            for machine in fleet.machines:
+                machine.write(unit, f"{text}[Install]\n{WANTED}\n")
+            everywhere("systemctl enable --now stubborn")
+            eventually("the unit is known", lambda: "stubborn" in leader.run("cat", "/run/electd-switch/units").stdout)
+            everywhere("touch /run/broken", [leader])
+            for machine in fleet.machines:
+                eventually(f"{machine.name} reports the aborted hand-over", lambda m=machine: reports_it(m), within=40)
+            everywhere("rm /run/broken", [leader])
+            for machine in fleet.machines:
+                eventually("the report ends", lambda m=machine: "aborted" not in status(m)["job"]["text"], within=30)
+        finally:
+            everywhere(f"rm -f /run/broken; systemctl disable --now stubborn; rm {unit}; systemctl daemon-reload")
+
+
+CASES = [followers_know_the_job, host_without_the_job, blocking_program_is_named, aborted_hand_over_stays_visible]

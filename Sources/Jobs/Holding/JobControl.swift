@@ -128,6 +128,12 @@ package struct JobControl {
     /// The connections whose programs a hand-over would wait for.
     package var holders: [UInt64] { claims.filter(\.delays).map(\.connection) }
 
+    /// The connections whose programs were asked to let go a second ago or earlier, and have not.
+    package func slowHolders(at now: Instant) -> [UInt64] {
+        claims.filter { $0.until.map { $0 - now <= holdLimit - .seconds(1) } ?? false }
+            .map(\.connection)
+    }
+
     /// The connections of all programs that have called Hold or KeepHold.
     package var connections: [UInt64] { claims.map(\.connection) }
 

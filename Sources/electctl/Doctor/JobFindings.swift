@@ -3,7 +3,7 @@
 import Control
 import ElectTypes
 
-/// The state of the job, if it does not run, or the members that lack it.
+/// The state of the job, if it does not run or cannot move, or the members that lack it.
 struct JobFinding: Finding, Equatable {
     let word: String
     let isFault: Bool
@@ -16,6 +16,11 @@ struct JobFinding: Finding, Equatable {
     init?(_ job: JobStatus, at now: Instant) {
         // Without a leader, the finding about the leader is enough.
         guard let host = job.host else { return nil }
+        if job.cannotMove {
+            (word, isFault, sentence) = ("job-cannot-move", true, job.sentence(at: now))
+            step = "remove that obstacle, or make \(host) ready again; see 'electctl status' there"
+            return
+        }
         switch job.kind {
         case .none, .running: return nil
         case .failed, .stopped: isFault = true
