@@ -437,6 +437,20 @@ def reloaded():
     expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
 
 
+def reloaded_in_a_stall():
+    """a reload of a wrong configuration fails even if the daemon stands still for three seconds"""
+    machine = fleet.others(fleet.ready())[0]
+    good = (machine.root / "etc/electd/electd.conf").read_text()
+    pid = machine.show("electd.service", "MainPID")["MainPID"]
+    try:
+        machine.write("/etc/electd/electd.conf", good + "Leese=1s\n")
+        done = machine.run("sh", "-c", f"kill -STOP {pid}; (sleep 3; kill -CONT {pid}) & systemctl reload electd")
+        expect(done.returncode == 1, "the reload does not fail")
+    finally:
+        machine.write("/etc/electd/electd.conf", good)
+        machine.run("systemctl", "reload-or-restart", "electd.service", check=True)
+
+
 def reloaded_with_another_file():
     """a reload succeeds or fails by the configuration and the key that a drop-in names"""
     machine = fleet.others(fleet.ready())[0]
@@ -512,6 +526,7 @@ CASES = [
     removed,
     doctor,
     reloaded,
+    reloaded_in_a_stall,
     reloaded_with_another_file,
     catalog_fits_the_journal,
     run_under_a_filter,
