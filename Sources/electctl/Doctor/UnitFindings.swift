@@ -111,7 +111,8 @@ struct ReportedUnit: Finding {
                 + "otherwise remove one of these dependencies"
         case .ungated: "run 'systemctl daemon-reload', and see 'journalctl -u electd-switch'"
         case .escapes:
-            "run 'systemctl edit \(unit)'; use User=, 'runuser -u' or 'podman run' instead"
+            "run 'systemctl edit \(unit)'; change the user with User= or 'runuser -u', and start a "
+                + "container with 'podman run --cgroups=split', as in electd-recipes(7)"
         case .bothTargets:
             "run 'systemctl list-dependencies --reverse \(unit)', and remove it from one target"
         case .badFence:

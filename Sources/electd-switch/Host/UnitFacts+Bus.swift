@@ -67,7 +67,7 @@ extension UnitFacts {
         isPlaceholder = programs == ["true"]
         // The stop command of a promotion ends what it has started elsewhere.
         if !isPromotion {
-            escape = programs.first { ["su", "docker", "docker-compose"].contains($0) }
+            escape = commands("ExecStart").compactMap(Self.escape(of:)).first
         }
         if value("PAMName").text != "" { escape = "PAMName=" }
         if value("SourcePath").text.hasSuffix(".kube") { escape = "podman kube" }
@@ -78,5 +78,20 @@ extension UnitFacts {
         .first { ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0) }
         // Even without Persistent=, a timer that starts again makes up for a run that it has missed.
         if !value("TimersCalendar").list.isEmpty { repetition = "OnCalendar=" }
+    }
+
+    /// How this command starts processes outside the control group of its unit; nil if it is not
+    /// known to do that.
+    private static func escape(of command: [String]) -> String? {
+        let program = command.first?.fileName ?? ""
+        if ["su", "docker", "docker-compose", "podman-compose"].contains(program) {
+            return program
+        }
+        guard program == "podman", command.contains("run") else { return nil }
+        // In its other modes, Podman moves the container into a scope of its own.
+        let words = command.flatMap { $0.split(separator: "=") }
+        let mode = words.drop { $0 != "--cgroups" }.dropFirst().first
+        let stays = mode == "split" || mode == "disabled"
+        return stays ? nil : "podman run without --cgroups=split"
     }
 }
