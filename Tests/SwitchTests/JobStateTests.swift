@@ -37,6 +37,23 @@ import Testing
         )
     }
 
+    @Test("a program that is slow to let go is named, and an aborted hand-over stays visible")
+    func obstacles() {
+        let blocked = state("") {
+            ($0.hasHolder, $0.handsOver, $0.slowHolders) = (true, true, "process 7 (app)")
+        }
+        #expect(blocked.kind == .stopping)
+        #expect(blocked.reason == "hand-over; waiting for process 7 (app) to let go")
+        func aborted(_ line: String) -> JobState {
+            state(open(line)) { $0.abortedHandOver = "why" }
+        }
+        let note = "a hand-over was aborted: why"
+        #expect(aborted("running a") == JobState(.running, reason: note))
+        #expect(aborted("starting a") == JobState(.starting, unit: "a", reason: note))
+        #expect(aborted("missing a failed signal").reason == "signal; \(note)")
+        #expect(aborted("stuck a").reason == JobState.cannotEnd)
+    }
+
     @Test("a masked member and a finished task are not a running job")
     func nothingRuns() {
         var seen = Observation()
