@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -32,11 +33,11 @@ def example(page, beginning):
 
 
 def make_image(directory):
-    """A tar file with the two programs and their libraries: no shell, no users, no /etc/electd."""
+    """A tar file with the two programs, sleep(1) and their libraries: no shell, no users, no /etc/electd."""
     root = directory / "image"
     (root / "bin").mkdir(parents=True)
-    for name in ("electd", "electctl"):
-        program = shutil.copy(f"{os.environ['ELECTD_PROGRAMS']}/{name}", root / "bin")
+    for path in (f"{os.environ['ELECTD_PROGRAMS']}/electd", f"{os.environ['ELECTD_PROGRAMS']}/electctl", "/bin/sleep"):
+        program = shutil.copy(path, root / "bin")
         for library in re.findall(r"/\S+", subprocess.run(["ldd", program], capture_output=True, text=True).stdout):
             command("cp", "--parents", library, str(root))
     command("tar", "-C", str(root), "-cf", f"{root}.tar", ".")
@@ -85,8 +86,26 @@ def containers_follow_the_manual():
         assert leader_on(1) == "db0"
         doctor = subprocess.run([*engine, "exec", containers[1], "electctl", "doctor"], capture_output=True, text=True)
         assert "db1, voter of prod-db" in doctor.stdout, doctor
+
+        def process(container):
+            return int(command(*engine, "inspect", "--format={{.State.Pid}}", container))
+
+        def jobs():
+            tops = [subprocess.run([*engine, "top", app, "comm"], capture_output=True, text=True) for app in apps]
+            return [number for number, top in enumerate(tops) if "sleep" in top.stdout.split()]
+
+        command(*engine, "tag", "electd", "app")
+        application = example("electd.8", "podman run -d ").replace("the-one-job", "sleep inf")
+        # The lab has no network for containers to share, and the application needs none.
+        apps = [on(number, application.replace(" -d ", " -d --network none ")) for number in range(3)]
+        eventually("the job runs beside the leader", lambda: jobs() == [0])
+        crashed = process(containers[2])
+        os.kill(crashed, signal.SIGKILL)
+        eventually("electd is restarted", lambda: process(containers[2]) not in (0, crashed))
+        assert leader_on(2) == "db0"
         command(*engine, "rm", "--force", containers[0])
         eventually("another leader", lambda: leader_on(1) != "db0")
+        eventually("the job has moved", lambda: jobs() in ([1], [2]))
         on(0, start)
         assert leader_on(0) == leader_on(1)
 
