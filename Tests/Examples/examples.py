@@ -219,6 +219,31 @@ def status_file_in_a_shell():
     expect(hosts[1].run(script)[0] != 0, "a follower leads")
 
 
+def status_file_is_only_data():
+    """that script notices an expired answer, runs nothing from the file, and follows no link"""
+    script = text("electd-status.5", "#!/bin/sh").replace("/run/electd", "/srv/copy")
+    file = pathlib.Path("/srv/copy/status.env")
+    file.parent.mkdir()
+    real = hosts[0].does("cat /run/electd/status.env")
+    # Nothing renews a copy, just as after a crash of electd.
+    file.write_text(real)
+    eventually("the copy has expired", lambda: hosts[0].run(script)[0] == 1)
+    lasting = re.sub(r"(VALID_UNTIL_BOOTTIME_NS=)\d+", rf"\g<1>{2**62}", real)
+    file.write_text(lasting + "touch /srv/copy/ran\n")
+    expect(hosts[0].run(script)[0] == 0, "a valid answer is not accepted")
+    expect(not (file.parent / "ran").exists(), "the script runs the file")
+    file.symlink_to(file.rename(file.parent / "other"))
+    expect(hosts[0].run(script)[0] != 0, "the script follows a link")
+
+
+def no_example_trusts_the_daemons_files():
+    """no example or unit runs, copies or takes its environment from a file that the user electd can replace"""
+    units = [(file.name, file.read_text()) for file in ROOT.glob("Packaging/systemd/*.*")]
+    use = r"(?m)(?:(?:^|[\s;'])(?:\.|source|sh|cp|cat)\s+|EnvironmentFile=-?|^\w+=(?=\S+ \w+=))(?:/run|/var/lib)/electd/.*"
+    found = [(page, line) for page, example in pages.examples() + units for line in re.findall(use, example)]
+    expect(not found, f"{found}")
+
+
 def lease_page_in_c():
     """the program in C prints the epoch in which this host leads"""
     source = world_.directory / "lease.c"
@@ -418,6 +443,8 @@ CASES = [
     three_answers,
     each_change_of_leader,
     status_file_in_a_shell,
+    status_file_is_only_data,
+    no_example_trusts_the_daemons_files,
     lease_page_in_c,
     leads_in_c,
     leads_in_swift,

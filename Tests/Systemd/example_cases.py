@@ -29,8 +29,7 @@ def does(machine, script):
 
 def install(machine, unit, text):
     """Creates and enables a unit with a program that logs its arguments, and returns the log."""
-    program = next(line for line in text.split("\n") if line.startswith("ExecStart="))
-    program = program.removeprefix("ExecStart=").split()[0]
+    program = re.search(r"/usr/bin/\S+", text)[0]
     log = f"/var/log/{unit}"
     script = f"#!/bin/sh\necho \"$*\" >>{log}\nexec sleep infinity\n"
     machine.write(program, script, mode=0o755)

@@ -9,7 +9,6 @@ import json
 import time
 
 import ticks
-from cases import Skipped
 from fleet import expect, fleet, page
 from hosts import Failed, eventually
 from lease_page import boottime
@@ -122,39 +121,6 @@ def all_kinds_of_units():
             for name in del_units:
                 machine.run("rm", "-rf", f"/etc/systemd/system/{name}", f"/etc/systemd/system/{name}.d")
             machine.run("rm", "-rf", "/etc/systemd/system/electd-leader.target.wants/added.service")
-            machine.run("systemctl", "daemon-reload")
-
-
-PODMAN = f"""#!/bin/sh
-[ "$1" = run ] || exit 0
-systemd-notify --ready
-exec perl {ticks.PROGRAM} container
-"""
-
-
-def quadlets():
-    """a podman container that is defined by a .container file follows the leader"""
-    leader = fleet.ready()
-    file = "/etc/containers/systemd/ticking.container"
-    if not (leader.root / "usr/libexec/podman/quadlet").exists():
-        raise Skipped(f"podman of {fleet.suite} has no quadlets")
-    began = boottime()
-    try:
-        for machine in fleet.machines:
-            machine.write(ticks.PROGRAM, ticks.SCRIPT)
-            machine.write("/usr/bin/podman", PODMAN, mode=0o755)
-            machine.write(file, f"[Container]\nImage=ticks\n[Install]\n{WANTED}\n")
-            machine.run("systemctl", "daemon-reload", check=True)
-            machine.run("systemctl", "start", "ticking.service", check=True)
-        runs_on(leader)
-        heir = fleet.others(leader)[0]
-        fleet.transfer(heir)
-        runs_on(heir)
-        ticks.never_at_once(fleet.machines, began)
-    finally:
-        for machine in fleet.machines:
-            machine.run("systemctl", "stop", "ticking.service")
-            machine.run("rm", file, "/usr/bin/podman")
             machine.run("systemctl", "daemon-reload")
 
 
@@ -461,7 +427,6 @@ def moved_when_it_fails():
 CASES = [
     started_everywhere,
     all_kinds_of_units,
-    quadlets,
     slow_stop,
     slow_helpers,
     called_off,

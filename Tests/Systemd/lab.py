@@ -25,11 +25,6 @@ PACKAGES = (
 )
 if os.environ.get("KEEPALIVED"):
     PACKAGES += ",keepalived"
-# Installs only the generator of podman(1), which turns containers into services. Podman before 4.4 has none.
-QUADLET = (
-    "cd /root && apt-get download -qq podman && dpkg-deb --fsys-tarfile podman_*.deb"
-    " | tar -x -C / ./usr/libexec/podman/quadlet ./usr/lib/systemd/system-generators; rm podman_*"
-)
 NETWORK = "10.88.0"
 ENVIRONMENT = {
     "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
@@ -77,7 +72,7 @@ def root_file_system(suite, more=()):
     """
     packages = ",".join([PACKAGES, *more])
     keep = f"mkdir /root/packages && cd /root/packages && apt-get download -qq {' '.join(more)}" if more else ":"
-    key = hashlib.md5((packages + QUADLET).encode()).hexdigest()[:8]
+    key = hashlib.md5(packages.encode()).hexdigest()[:8]
     root = CACHE / f"{suite}-{key}"
     if (root / ".done").exists():
         return root
@@ -91,7 +86,6 @@ def root_file_system(suite, more=()):
             "--variant=minbase",
             f"--include={packages}",
             f"--customize-hook=chroot \"$1\" sh -c '{keep}'",
-            f"--customize-hook=chroot \"$1\" sh -c '{QUADLET}'",
             '--customize-hook=rm -f "$1/etc/hostname" "$1/etc/resolv.conf"; : >"$1/etc/machine-id"',
             '--customize-hook=chroot "$1" systemctl --quiet mask'
             " systemd-networkd-wait-online.service console-getty.service",

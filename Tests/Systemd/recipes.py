@@ -5,6 +5,7 @@ The case `checks_beside_keepalived` runs only if it is named. ROUNDS= is how oft
 """
 
 import contextlib
+import json
 import os
 import pathlib
 import random
@@ -17,17 +18,16 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Examples"))
 
 import cases
-import pages
+import container_cases
+import failover_cases
 from address_cases import has, there_alone
 from example_cases import example
 from fleet import expect, fleet, page, status
-from hosts import ROOT, eventually
+from following import CURRENT, follow, removed_afterwards
+from hosts import eventually
 from lab import command
 from network_watch import GET, Answers, Holders
 from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says, service_network
-
-# The operator runs this line of the recipe for Redis on only one host.
-CURRENT = "touch /run/redis/current"
 
 VRRP_ADDRESS = "10.0.0.101"
 VRRP = """vrrp_script haproxy {{
@@ -55,28 +55,6 @@ FAULTS = {
     "HAProxy hangs": lambda machine: machine.run("systemctl", "kill", "-s", "STOP", "haproxy"),
     "the cable is pulled": lambda machine: cable(machine, "down"),
 }
-
-
-def follow(title, machines):
-    """Writes the files of a recipe, and runs its commands."""
-    section = (ROOT / "man/electd-recipes.7.adoc").read_text().split(f"=== {title}")[1].split("\n==")[0]
-    for machine in machines:
-        for block in pages.listings(section):
-            if block.startswith("# /"):
-                script = 'mkdir -p "${0%/*}"; cat >>"$0"'
-                machine.run("sh", "-ec", script, block.split()[1], given=block, check=True)
-            elif not block.startswith(CURRENT):
-                everywhere(block, [machine])
-
-
-@contextlib.contextmanager
-def removed_afterwards(units, machines=None):
-    fleet.ready()
-    try:
-        yield
-    finally:
-        everywhere(f"systemctl disable --now {units}; rm -rf /etc/electd/electd.conf.d", machines)
-        afresh()
 
 
 @contextlib.contextmanager
@@ -297,6 +275,20 @@ def worker_with_a_fence():
         expect(late.returncode == 1 and "fenced" in late.stdout + late.stderr, f"a late worker writes: {late}")
 
 
+@contextlib.contextmanager
+def second_cluster():
+    first, key = fleet.machines[0], "etc/electd/reports.key"
+    with removed_afterwards("reports reports-election"):
+        everywhere("rm -rf /etc/electd/reports.* /etc/systemd/system/reports* /var/lib/reports /run/reports")
+        everywhere("systemctl daemon-reload")
+        for machine in fleet.machines:
+            machine.write("/usr/local/bin/reports", "#!/bin/sh\nexec flock /run/reports.lock sleep inf\n", mode=0o755)
+            if machine is not first:
+                shutil.copy(first.root / key, machine.root / key)
+            follow("A second, independent job", [machine])
+        yield
+
+
 def second_job():
     """the job of a second cluster runs on one host, and moves without the job of the first one"""
 
@@ -304,20 +296,45 @@ def second_job():
         time.sleep(0.2)
         return [m for m in fleet.machines if m.run("flock", "-n", "/run/reports.lock", "true").returncode]
 
-    with removed_afterwards("reports reports-election"):
-        leader, first, key = fleet.agreed(), fleet.machines[0], "etc/electd/reports.key"
-        lines = fleet.job_lines(leader)
-        for machine in fleet.machines:
-            machine.write("/usr/local/bin/reports", "#!/bin/sh\nexec flock /run/reports.lock sleep inf\n", mode=0o755)
-            if machine is not first:
-                shutil.copy(first.root / key, machine.root / key)
-            follow("A second", [machine])
+    leader = fleet.ready()
+    lines = fleet.job_lines(leader)
+    with second_cluster():
         for _ in range(2):
             running = eventually("the second job runs", hosts)
             expect(len(running) == 1, "it runs on two hosts")
             everywhere("systemctl stop reports", running)
         eventually("it runs on the last host", hosts)
         fleet.job_went_on(leader, lines)
+
+
+def second_address():
+    """the address of a second cluster moves after a cut, a hang and a kill, and is never on two hosts"""
+    address = "10.0.0.101"
+
+    def holder(machines):
+        time.sleep(0.2)
+        return next((machine for machine in machines if has(machine, address)), None)
+
+    def are_ready():
+        socket = ("--socket", "/run/reports/electd.sock")
+        replies = [json.loads(m.run("electctl", "status", "--json", *socket).stdout or "{}") for m in fleet.machines]
+        return all(reply.get("leader") and not reply.get("unready") for reply in replies)
+
+    faults = {
+        "the cable is pulled": lambda machine: cable(machine, "down"),
+        "electd hangs": lambda machine: everywhere("systemctl kill -s STOP reports-election", [machine]),
+        "the holder is killed": lambda machine: machine.run("systemctl", "kill", "-s", "KILL", "reports"),
+    }
+    with second_cluster(), Holders(fleet.machines, address):
+        follow("A second, independent address", fleet.machines)
+        for name, fault in faults.items():
+            eventually("all hosts of the second cluster are ready", are_ready, within=60)
+            old = eventually("a host has the address", lambda: holder(fleet.machines), within=30)
+            fault(old)
+            eventually(f"the address moves after {name}", lambda m=old: holder(fleet.others(m)), within=30)
+            expect(not has(old, address), f"{old.name} still has the address after {name}")
+            cable(old, "up")
+            everywhere("systemctl kill -s CONT reports-election || :; systemctl start reports-election reports", [old])
 
 
 def listed(machine):
@@ -372,7 +389,7 @@ def nginx_upstreams():
         eventually("only h2 answers", lambda: servers() == {"h2"})
         everywhere("systemctl stop electd", [h2])
         eventually("the list is old", lambda: h1.run("electctl", "members", "--up").returncode == 4)
-        everywhere("rm /run/upstreams.seen; systemctl restart upstreams", [h1])
+        everywhere("systemctl restart upstreams", [h1])
         time.sleep(2)
         expect(servers() == {"h2"}, "nginx has lost its list")
         fleet.ready()
@@ -381,13 +398,13 @@ def nginx_upstreams():
 
 CASES = [
     haproxy_on_an_address, probe_of_a_hung_job, route_with_the_address, gateway_behind_a_dead_port,
-    worker_with_a_fence, second_job, nginx_upstreams,
+    worker_with_a_fence, second_job, second_address, nginx_upstreams, *failover_cases.CASES, *container_cases.CASES,
     # These cut the power of a machine, which then lacks its address in the second network.
     redis_with_promotion, autoscaling_group_with_a_hook,
 ]
 
 if __name__ == "__main__":
-    fleet.packages = ("haproxy", "keepalived", "redis-server", "curl", "nginx-light")
+    fleet.packages = ("haproxy", "keepalived", "redis-server", "curl", "nginx-light", *container_cases.PACKAGES)
     with fleet, service_network():
         # Debian starts it at boot, on the port that HAProxy needs.
         everywhere("systemctl disable --now nginx")

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The recipes for a container as the job, with the real Podman. They run as part of recipes.py."""
+
+import contextlib
+import time
+
+import ticks
+from cases import Skipped
+from fleet import expect, fleet, page
+from following import follow
+from hosts import eventually
+from lease_page import boottime
+from ready_cases import afresh, everywhere
+
+PACKAGES = ("podman", "crun", "busybox-static")
+
+# The worst case: as process 1 without a handler, this job ignores SIGTERM. It logs in the format of ticks.py.
+JOB = """echo "$ELECTD_EPOCH" >/data/epoch
+word=begin
+while read -r now rest </proc/uptime; do
+    echo "$word container ${now/./}0000000" >>/data/ticks
+    word=runs
+    /busybox sleep 0.05
+done
+"""
+
+IMAGE = """podman image exists localhost/app && exit
+cp /bin/busybox /root/image
+tar -C /root/image -c . | podman import -q --change 'CMD ["/busybox", "sh", "/job"]' - localhost/app
+ln -s /var/log /srv/app
+"""
+
+# The machines are containers themselves, so they have no keyring, no controller for pids, and no device filter.
+ENGINE = "[containers]\nkeyring = false\npids_limit = 0\ndefault_sysctls = []\ndefault_ulimits = []\n"
+STORAGE = '[storage]\ndriver = "vfs"\nrunroot = "/run/containers/storage"\ngraphroot = "/var/lib/containers/storage"\n'
+
+
+def nested(recipe):
+    """Only a privileged container starts without a device filter. That does not change its control group."""
+    return recipe.replace("--env ELECTD_EPOCH", "--env ELECTD_EPOCH --privileged")
+
+
+@contextlib.contextmanager
+def container(title, adapt=nested):
+    fleet.ready()
+    for machine in fleet.machines:
+        machine.write("/etc/containers/containers.conf", ENGINE)
+        machine.write("/etc/containers/storage.conf", STORAGE)
+        machine.write("/root/image/job", JOB)
+    everywhere(IMAGE)
+    try:
+        follow(title, fleet.machines, adapt)
+        yield
+    finally:
+        files = "/etc/systemd/system/app.service /etc/containers/systemd/app.container"
+        everywhere(f"systemctl disable app || :; systemctl stop app; podman rm -af -t0; rm -f {files}")
+        everywhere("systemctl daemon-reload")
+        fleet.ready()
+        afresh()
+
+
+def works_on(leader):
+    """Waits until the container of this host logs, and checks that it knows the epoch."""
+    since = boottime()
+    eventually(f"a tick on {leader.name}", lambda: time.sleep(0.2) or ticks.runs([leader], since), within=60)
+    epoch = (leader.root / "var/log/epoch").read_text().strip()
+    expect(epoch == str(page(leader).epoch), f"the container has the epoch '{epoch}'")
+    return leader
+
+
+def survives_the_faults():
+    began = boottime()
+    old = works_on(fleet.agreed())
+    said = old.run("electctl", "doctor").stdout
+    expect("control group" not in said, f"the doctor objects to the recipe: {said}")
+    old.run("electctl", "transfer", "--timeout", "60s", check=True)
+    old = works_on(fleet.agreed())
+    old.pull_out()
+    works_on(fleet.agreed(fleet.others(old), above=page(old).epoch))
+    time.sleep(1)
+    found = ticks.never_at_once(fleet.machines, began)
+    expect(len(found) >= 3, f"the container did not run under three leaders: {found}")
+
+
+def container_as_the_job():
+    """a container that ignores SIGTERM never runs on two hosts, in a transfer or after a cut"""
+    with container("A container as the job"):
+        survives_the_faults()
+
+
+def quadlet_as_the_job():
+    """the same holds for a container that a quadlet defines"""
+    if not (fleet.client.root / "usr/libexec/podman/quadlet").exists():
+        raise Skipped(f"Podman of {fleet.suite} has no quadlets")
+    with container("A quadlet as the job"):
+        survives_the_faults()
+
+
+def plain_podman_is_a_fault():
+    """without --cgroups=split the container does run on two hosts after a cut, and the doctor warns of that"""
+    with container("A container as the job", lambda recipe: nested(recipe).replace("run --cgroups=split", "run")):
+        old = works_on(fleet.agreed())
+        eventually("a finding", lambda: "podman run without --cgroups=split" in old.run("electctl", "doctor").stdout)
+        old.pull_out()
+        works_on(fleet.agreed(fleet.others(old), above=page(old).epoch))
+        since = boottime()
+        eventually("the old container still works", lambda: ticks.runs([old], since))
+
+
+CASES = [container_as_the_job, quadlet_as_the_job, plain_podman_is_a_fault]
