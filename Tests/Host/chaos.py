@@ -5,8 +5,9 @@
   make chaos MINUTES=10 SEED=7
 
 For each host, programs read the lease page and the socket, write to a fenced register, and run a job with
-`electctl run`. The checker uses one clock and tests only the promises of the manual. The seed determines
-the faults and their order; the effect of each fault depends on the machine.
+`electctl run`. Others change one label concurrently, and one order must explain their results. The checker
+uses one clock and tests only the promises of the manual. The seed determines the faults and their order; the
+effect of each fault depends on the machine.
 
 In the first third of the time, the leader and a majority stay within the silence that `electctl timing`
 promises. No job may end then.
@@ -29,14 +30,16 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
 from cases import Skipped
-from evidence import Act, Register, longest_gap, violations
-from faults import FAULTS, dead_network, narrow, off
+from evidence import Act, Register, violations
+from faults import FAULTS, dead_network, narrow, off, reply_lost
 from hosts import Cluster, Failed, eventually
+from leaderless import ELECTION, ONSET, SECOND, gaps, longest_election
 from lease_page import boottime
 from leases import silence
 from machine import Disk, Network, command, need
 from membership import ask, configure
 from outages import label
+from writes import Recorder
 
 PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 COUNT = 5
@@ -67,6 +70,10 @@ class World:
         self.acts = []
         self.faults = collections.Counter()
         self.register = Register(threading.Lock())
+        self.recorder = Recorder(cluster.hosts[-1])
+        # The interval of each fault that has ended, and the last time at which a host was seen to lead.
+        self.fault_times = []
+        self.led_at = boottime()
         self.log = cluster.directory / "job"
         self.is_calm = threading.Event()
         self.is_over = threading.Event()
@@ -77,7 +84,7 @@ class World:
         self.longest_stall = self.recent_stall = 0
         for host in cluster.hosts:
             host.busy = threading.Lock()
-            host.job = None
+            host.job = host.faulty_since = None
 
     def index(self, host):
         return self.cluster.hosts.index(host)
@@ -97,11 +104,33 @@ class World:
             if host.job:
                 host.job.terminate()
 
+    def leader(self):
+        """The host that leads by its lease page, or None."""
+        return next((host for host in self.cluster.hosts if (page := host.page()) and page.leads(page.seen_at)), None)
+
     def victim(self, chance):
         """The host for the next fault: half of the time the leader, if there is one."""
-        pages = [(host, host.page()) for host in self.cluster.hosts]
-        leading = [host for host, page in pages if page and page.leads(page.seen_at)]
-        return chance.choice(leading if leading and chance.random() < 0.5 else self.cluster.hosts)
+        leader = self.leader()
+        return leader if leader and chance.random() < 0.5 else chance.choice(self.cluster.hosts)
+
+    def cause(self, fault, host, chance):
+        """Causes a fault and records it. Returns False if the host already has one."""
+        if not host.busy.acquire(blocking=False):
+            return False
+        try:
+            host.faulty_since = boottime()
+            if fault(self, host, chance) is not False:
+                self.faults[fault.__name__.replace("_", " ")] += 1
+                self.end_fault(host)
+        finally:
+            host.busy.release()
+        return True
+
+    def end_fault(self, host):
+        """From now on, the fault of this host no longer excuses the lack of a leader."""
+        if host.faulty_since:
+            self.fault_times.append((host.faulty_since, boottime()))
+            host.faulty_since = None
 
     # Each of the following functions runs in its own thread.
 
@@ -114,6 +143,7 @@ class World:
                 page = host.page()
                 if page and page.leads(page.seen_at):
                     self.acts.append(Act(began, page.seen_at, page.epoch, host.name, "page"))
+                    self.led_at = page.seen_at
             time.sleep(0.001)
             now = boottime()
             self.recent_stall, last = max(self.recent_stall, now - last), now
@@ -151,6 +181,17 @@ class World:
                 time.sleep(chance.choice([0, 0, 0, 0.01, 2 * LEASE]))
                 self.register.write(page.epoch, value + 1, host.name)
 
+    def write_label(self, host, chance):
+        """Changes the label through this host. Some timeouts are so short that they expire during a fault."""
+        while not self.is_calm.wait(chance.uniform(0.05, 0.5)):
+            self.recorder.write(host, seconds=chance.choice([0.2, 5, 5]))
+
+    def read_label(self):
+        """Reads the label on all hosts, and thereby sees the writes whose callers got no reply."""
+        while not self.is_over.wait(0.05):
+            for host in self.cluster.hosts:
+                self.recorder.read(host)
+
     def run_job(self, host):
         """Starts `electctl run` again whenever it has ended, as a container runtime does."""
         words = [f"{PROGRAMS}/electctl", "run", "--socket", host.socket, "--"]
@@ -185,16 +226,20 @@ class World:
 def misbehave(world, chance):
     """Causes one fault after another, each on a host that has none at the moment."""
     while not world.is_calm.is_set():
-        fault, host = chance.choice(FAULTS), world.victim(chance)
-        if not host.busy.acquire(blocking=False):
+        # See leaderless.py for why a long time without a leader holds back new faults.
+        if boottime() - world.led_at < ONSET * SECOND and world.cause(
+            chance.choice(FAULTS), world.victim(chance), chance
+        ):
+            time.sleep(chance.choice([0, 0.1, 1]))
+        else:
             time.sleep(0.01)
-            continue
-        try:
-            if fault(world, host, chance) is not False:
-                world.faults[fault.__name__.replace("_", " ")] += 1
-        finally:
-            host.busy.release()
-        time.sleep(chance.choice([0, 0.1, 1]))
+
+
+def lose_replies(world, chance):
+    """Causes this fault a few times on its own, because a short run would seldom complete it among the others."""
+    for _ in range(4):
+        leader = world.cluster.agreed()
+        world.cause(reply_lost, chance.choice(world.cluster.others(leader)), chance)
 
 
 def keep_promise(world, seconds, chance):
@@ -283,26 +328,41 @@ def play(world, seconds, seed):
     wrong = []
     workers = [started(wrong, *call) for call in calls]
     wrong += keep_promise(world, seconds / 3, random.Random(f"{seed} promise"))
-    storms = [started(wrong, *call) for call in storms]
+    # The writers begin only now, because a stream of long decrees on a narrow link is beyond the promise.
     began = boottime()
+    workers.append(started(wrong, world.read_label))
+    writers = [started(wrong, world.write_label, host, random.Random(f"{seed} label {host.name}")) for host in hosts]
+    started(wrong, lose_replies, world, random.Random(f"{seed} replies")).join()
+    storms = [started(wrong, *call) for call in storms]
     world.is_calm.wait(seconds * 2 / 3)
     world.is_calm.set()
-    for storm in storms:
-        storm.join()
-    ended = boottime()
+    for thread in storms + writers:
+        thread.join()
     try:
         world.cluster.agreed()
     except Failed as what:
         wrong.append(f"after the end of all faults: {what}")
+    ended = boottime()
     world.end()
     for worker in workers:
         worker.join()
     acts = world.acts + list(world.job_acts())
-    wrong += world.register.lost + violations(acts)
-    report(world, acts, longest_gap(world.acts, began, ended))
+    wrong += world.register.lost + violations(acts) + world.recorder.violations()
+    report(world, acts)
+    wrong += judge_elections(world, gaps(world.acts, began, ended))
     if wrong:
         keep_journals(hosts, seed)
     return wrong
+
+
+def judge_elections(world, intervals):
+    """Prints the times without a leader, and returns a violation if an election took too long."""
+    longest = max(ended - began for began, ended in intervals) / SECOND
+    election = longest_election(intervals, world.fault_times) / SECOND
+    # A stall of this machine can delay both the election and its observation.
+    bound = ELECTION + 2 * world.longest_stall / SECOND
+    print(f"worst time without a leader: {longest:.1f} s; without a fault too: {election:.1f} s of {bound:.1f} allowed")
+    return [f"no host led for {election:.1f} s although there was no fault"] if election > bound else []
 
 
 def keep_journals(hosts, seed):
@@ -327,14 +387,14 @@ def started(wrong, call, *arguments):
     return thread
 
 
-def report(world, acts, gap):
+def report(world, acts):
     faults = ", ".join(f"{count} {name}" for name, count in sorted(world.faults.items()))
     sources = collections.Counter(act.source for act in acts)
     print(f"faults: {faults}")
     print(f"leaderships: {len({act.epoch for act in acts})}")
     starts = world.job_starts()
     print(f"jobs ended although their host stayed the leader: {len(starts) - len(set(starts))} of {len(starts)}")
-    print(f"worst time without a leader: {gap / 1e9:.1f} s")
+    print(f"writes of the label: {world.recorder.summary()}")
     print(f"seen: {', '.join(f'{count} times by {name}' for name, count in sources.items())}")
     print(f"register: {world.register.written} written, {world.register.refused} refused")
     print(f"longest stall of this machine: {world.longest_stall / 1e6:.0f} ms")

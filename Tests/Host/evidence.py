@@ -55,13 +55,6 @@ def _epoch(act):
     return act.epoch
 
 
-def longest_gap(acts, began, ended):
-    """The longest time in nanoseconds in which no host led by its own lease page."""
-    moments = sorted(act.ended for act in acts if act.source == "page")
-    pairs = zip([began, *moments], [*moments, ended])
-    return max(later - earlier for earlier, later in pairs)
-
-
 class Register:
     """A value on shared storage, which refuses each epoch below the highest that it has seen.
 

@@ -134,7 +134,8 @@ def disk_dies(_, host, chance):
 
 def wiped(world, host, chance):
     """The host loses its state, joins with a new identity and replaces its old one."""
-    if not world.wiping.acquire(blocking=False):
+    # The new identity would not have the label that the writers use.
+    if host is world.recorder.owner or not world.wiping.acquire(blocking=False):
         return False
     with contextlib.ExitStack() as stack:
         stack.callback(world.wiping.release)
@@ -144,6 +145,8 @@ def wiped(world, host, chance):
         host.kill()
         shutil.rmtree(host.state)
         host.start()
+        # The rest needs a leader, so it must not excuse the lack of one.
+        world.end_fault(host)
         # No other host may lose its promises until this one votes again.
         while not world.is_calm.wait(0.2):
             # Without this command, which only a member can give, the old identity stays for minutes.
@@ -164,6 +167,35 @@ def member(host, name):
 
 def transferred(_, host, chance):
     host.electctl("transfer", "--timeout", "5s")
+
+
+def reply_lost(world, host, chance):
+    """A follower misses the reply to a write. Another write follows, and then the leader restarts or hands over.
+
+    The leader thereby forgets its replies, and the newest decree names only the second write."""
+    leader = world.leader()
+    if not leader or not leader.busy.acquire(blocking=False):
+        return False
+    with contextlib.ExitStack() as stack:
+        stack.callback(leader.busy.release)
+        with filtered(world, host, ["input"], "udp dport 7377 drop"):
+            try:
+                value, finish = world.recorder.begin(host)
+            except OSError:
+                return False
+            stack.callback(finish)
+            end = time.monotonic() + 0.5
+            while world.recorder.read(leader) != value and time.monotonic() < end:
+                time.sleep(0.002)
+            world.recorder.write(leader, seconds=1)
+            if chance.random() < 0.5:
+                leader.electctl("transfer", "--timeout", "2s")
+            else:
+                leader.send(signal.SIGUSR1)
+                leader.ended()
+                leader.start()
+        world.end_fault(host)
+    return True
 
 
 def member_changed(_, host, chance):
@@ -219,6 +251,7 @@ FAULTS = [
     disk_dies,
     wiped,
     transferred,
+    reply_lost,
     member_changed,
     job_watcher_fails,
 ]
