@@ -17,14 +17,17 @@ import doctor
 import hangs
 import job_state
 import keys
+import leaderless
 import leases
 import limits
+import linearizability
 import measures
 import membership
 import moves
 import networks
 import outages
 import releases
+import results
 import strangers
 import users
 
@@ -32,6 +35,6 @@ if __name__ == "__main__":
     modules = [
         networks, membership, keys, disks, limits, users, strangers, doctor, measures, evidence,
         releases, containers, container_recipe, addresses,
-        leases, moves, outages, hangs, job_state,
+        leases, moves, outages, hangs, job_state, leaderless, linearizability, results,
     ]
     sys.exit(cases.run([case for module in modules for case in module.CASES]))
