@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 Packaging/need.sh build-essential
 # One tree serves all releases, so that their libraries are built once.
 tree=$PWD/.build-old
-for release in d1de0b7 d4ef23d 176cabd3; do
+for release in d1de0b7 d4ef23d 176cabd3 d61960b2; do
     if ls dist/old/$release/electd_*.deb 2>/dev/null; then continue; fi
     [ -d "$tree" ] || git clone --quiet --no-checkout . "$tree"
     git -C "$tree" checkout --quiet --detach $release

@@ -11,8 +11,11 @@ import tempfile
 
 from cases import Skipped
 from commands import does, expect
-from hosts import ROOT, Cluster, Failed, eventually
+from hosts import ROOT, Cluster, Failed, eventually, free_ports
 from lease_page import boottime
+from results import blank, has_left, names, status
+from setting_up import run, set_up
+from writes import call
 
 PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 
@@ -41,7 +44,7 @@ def restarted_with(programs, cluster):
 
 def back_to_each_earlier_release():
     """a cluster changes to this release, gets a new decree, and goes back, under the same leader and epoch"""
-    for release in ("d1de0b7", "d4ef23d"):
+    for release in ("d1de0b7", "d4ef23d", "d61960b2"):
         back_to(release)
 
 
@@ -192,6 +195,72 @@ def control_among_old_hosts():
         expect(cluster.agreed([old, second]) is old, old.journal)
 
 
+def every_command_among_old_hosts():
+    """each command that changes the cluster works on hosts of this release and of 0.3.0, under a leader of either"""
+    endpoints = [f"127.0.0.1:{port}" for port in free_ports(16)]
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as old, Cluster(PROGRAMS, endpoints) as cluster:
+        unpack("d61960b2", pathlib.Path(old))
+        members, spares = cluster.hosts[:4], cluster.hosts[4:]
+        for host, programs in zip(members, [old, PROGRAMS, old, PROGRAMS]):
+            blank(host, programs)
+        token = set_up(members[0], "create test").stdout
+        for host in members[1:]:
+            set_up(host, "join", token)
+        does(members[0], "set", members[3].name, "role=voter")
+        for leader in members[:2]:
+            for asker in (leader, *members[2:]):
+                for target in (members[2], leader):
+                    does(asker, "transfer", "--to", target.name)
+                    expect(cluster.agreed(members) is target, asker.journal)
+                change_settings(asker, leader, members[3].name)
+                change_members(asker, leader, token, spares.pop(), spares.pop())
+        expect(not any("cannot read a message" in host.journal for host in cluster.hosts), members[0].journal)
+
+
+def change_settings(asker, leader, name):
+    """Gives each command on `asker`, and looks for its effect on the leader."""
+
+    def member():
+        return next(one for one in status(leader)["members"] if one["name"] == name)
+
+    def is_paused():
+        return bool(call(leader, "ListMembers")["parameters"].get("pause_left_ms"))
+
+    steps = [
+        (f"set {name} label=by={asker.name}", lambda: member()["labels"].get("by") == asker.name),
+        (f"set {name} priority=7", lambda: member()["priority"] == 7),
+        (f"set {name} priority=100", lambda: member()["priority"] == 100),
+        (f"drain {name}", lambda: member()["drained"]),
+        (f"undrain {name}", lambda: not member()["drained"]),
+        ("set jobs=off", lambda: not status(leader)["settings"]["jobs"]),
+        ("set jobs=on", lambda: status(leader)["settings"]["jobs"]),
+        ("pause --for 1h", is_paused),
+        ("resume", lambda: not is_paused()),
+    ]
+    for line, has_effect in steps:
+        does(asker, *line.split())
+        eventually(f"'{line}' on {asker.name} takes effect on {leader.name}", has_effect)
+
+
+def change_members(asker, leader, token, first, second):
+    """Two hosts with the release of `asker` join. The second replaces the first, and then leaves."""
+
+    def announced():
+        return [one["name"] for one in call(leader, "ListMembers")["parameters"]["announced"]]
+
+    does(asker, "add", "absent")
+    eventually("add takes effect", lambda: announced() == ["absent"])
+    does(asker, "remove", "absent")
+    eventually("remove takes effect", lambda: not announced())
+    for host in (first, second):
+        blank(host, asker.programs)
+        set_up(host, "join --observer", token)
+    does(asker, "replace", first.name, "--by", second.name)
+    expect(first.ended() == 77 and first.name not in names(leader), first.journal)
+    has_left(second, run(second, "leave", status=None))
+    expect(second.name not in names(leader), names(leader))
+
+
 CASES = [
     back_to_each_earlier_release,
     voters_of_an_earlier_release,
@@ -199,4 +268,5 @@ CASES = [
     readiness_among_old_hosts,
     passing_host_among_old_hosts,
     control_among_old_hosts,
+    every_command_among_old_hosts,
 ]
