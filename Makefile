@@ -16,8 +16,8 @@ DAEMON = release-electd release-electctl
 
 .PHONY: needs $(shell sed -n 's/^\([a-z-]*\):.*#.*/\1/p' Makefile)
 
-help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 16
+help: # list the targets, under the headings of this file
+	@sed -n -e 's/^##@ \(.*\)/\n\1:/p' -e 's/^\([a-z-]*\):.*## /  \1\t/p' Makefile | tail -n +2 | expand -t 18
 
 needs:
 	@Packaging/need.sh $(BUILD_NEEDS)
@@ -28,18 +28,42 @@ debug-%: needs
 release-%: needs
 	$(RELEASE) --product $*
 
+##@ Every day
+
 demo: debug-electd debug-electctl ## three daemons on this machine: a job moves at a hand-over, and when its leader is killed
 	@Tests/known-environment.sh Tests/Demo/demo.sh
+
+build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release
+	@ln -sf electd .build/release/electd-switch
 
 test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl electsim electbench) ## the tests that need no root, on the debug build
 	@BUILD= SKIP= Tests/run.sh
 
-test-all: lint test explore simulate proof model-small test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
-	ALL=1 $(MAKE) test-host test-services
-	$(MAKE) chaos fuzz
+lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
+	@Packaging/need.sh $(BUILD_NEEDS)
+	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests \
+		HTTP/Package.swift HTTP/Sources HTTP/Tests
+	@Tests/Tidy/scripts.sh
+	@Tests/Tidy/man.sh
+	@python3 -B Tests/Tidy/modules.py
+	@python3 -B Tests/Mutants/mutants.py --list >/dev/null
 
-build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release
-	@ln -sf electd .build/release/electd-switch
+format: ## format the code
+	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests \
+		HTTP/Package.swift HTTP/Sources HTTP/Tests
+
+clean: ## remove what was built
+	rm -rf .build .build-* HTTP/.build $(VENV) dist
+
+##@ Installation and packages
+
+# It builds nothing, because root often has no Swift.
+install: ## install what `make build` has built; as root, or DESTDIR=; PARTS="electd electd-http electd-dev electsim"
+	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && Packaging/stage.sh "$$work/stage" && \
+		"$$work/stage/install.sh" $(PARTS)
+
+uninstall: ## stop and remove what `make install` has installed; the configuration, the state and the gates stay
+	@Packaging/install.sh --uninstall $(PARTS)
 
 http: needs ## electd-http into HTTP/.build/release
 	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product electd-http
@@ -53,20 +77,9 @@ rpm: build ## RPM packages into dist/
 tar: build ## a tar file with the programs and install.sh, into dist/
 	Packaging/tar.sh
 
-# It builds nothing, because root often has no Swift.
-install: ## install what `make build` has built; as root, or DESTDIR=; PARTS="electd electd-http electd-dev electsim"
-	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && Packaging/stage.sh "$$work/stage" && \
-		"$$work/stage/install.sh" $(PARTS)
-
-uninstall: ## stop and remove what `make install` has installed; the configuration, the state and the gates stay
-	@Packaging/install.sh --uninstall $(PARTS)
-
 docs: debug-electctl ## web pages: the manual into dist/manual, the documentation of ElectClient into dist/docs
 	Packaging/manual.sh html dist/manual
 	Packaging/docs.sh
-
-old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
-	Packaging/old-release.sh
 
 release: ## packages, programs, notes and checksums of a release, into dist/
 	@Packaging/notes.sh >/dev/null
@@ -74,87 +87,13 @@ release: ## packages, programs, notes and checksums of a release, into dist/
 	$(MAKE) test-packages
 	Packaging/release.sh
 
-test-packages: deb rpm tar ## check the packages with lintian, the versions of symbols, and make install
-	@Tests/Packages/symbols.sh
-	@Tests/Packages/install.sh
-	@Tests/Packages/check.sh
-
-clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an hour); SUITES=
-	for suite in $(or $(SUITES),bookworm trixie); do Tests/Packages/clean-root.sh $$suite || exit 1; done
-
-# Only root can make the machines on which the package is installed, so only root needs the package.
-test-host: build release-electbench ## tests that need root or systemd; skips what this machine cannot run, and says why
-	@[ "$$(id -u)" -ne 0 ] || $(MAKE) deb rpm tar
-	Tests/Host/run.sh
-	Tests/Systemd/run.sh
-
-test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
-	SERVICES=1 Tests/Systemd/run.sh
-	CRASHES=1 Tests/Systemd/run.sh
-	RECIPES=1 Tests/Systemd/run.sh
-
-long-run: build ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
-	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
-	Tests/Systemd/long_run.py
-
-pacemaker: deb ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
-	@Packaging/need.sh iproute2 mmdebstrap python3 systemd-container util-linux
-	python3 -B Tests/Systemd/pacemaker.py $(or $(ROUNDS),7)
-
-hung-disk: deb ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
-	@Packaging/need.sh e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
-	python3 -B Tests/Systemd/kernel.py $(PACKAGE)
-
-chaos: $(DAEMON) ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
-	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/chaos.py $(or $(MINUTES),10) $(SEED)
-
-loss: $(DAEMON) ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
-	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/loss.py $(or $(MINUTES),10) $(AGAINST)
-
-outages: $(DAEMON) ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
-	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/compare.py $(AGAINST)
-
-crowd: $(DAEMON) ## the failover of three voters, alone and with many observers; OBSERVERS=97
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/crowd.py $(or $(OBSERVERS),97)
-
-turnover: $(DAEMON) ## passing hosts join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/turnover.py $(or $(MINUTES),10) $(SEED)
-
-news: $(DAEMON) ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
-	@Packaging/need.sh python3 serf
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/news.py $(or $(HOSTS),5 50)
-
-steady: $(DAEMON) ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/steady.py $(or $(MINUTES),60)
-
-test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; CASES=
-	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product swift-reader
-	Tests/Outside/run.sh $(CASES)
-
-bench: $(DAEMON) release-electbench ## measure times, memory and traffic of electd on this machine
-	@Tests/Bench/bench.sh
-
-explore: release-electsim ## visit every state of small worlds
-	.build/release/electsim explore
+##@ Simulation, proofs and checks of the code
 
 simulate: release-electsim ## 2,000 simulated worlds and a new one with each commit; they must reach each rare situation
 	@Tests/Seeds/seeds.sh
 
-fuzz: ## test the daemon's parsers with generated input; TIME=60 seconds in all
-	@Packaging/need.sh $(BUILD_NEEDS)
-	@TIME=$(or $(TIME),60) Tests/Fuzz/run.sh
-
-sanitize: ## run the Swift tests with the address and the thread sanitizer (an hour)
-	@Packaging/need.sh $(BUILD_NEEDS)
-	@Tests/Sanitizers/run.sh
-
-mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of each group
-	@Packaging/need.sh $(BUILD_NEEDS) python3
-	@python3 -B Tests/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \
-		$(if $(SEEDS),--seeds $(SEEDS)) $(NAMES)
+explore: release-electsim ## visit every state of small worlds
+	.build/release/electsim explore
 
 # Debian's python3-z3 belongs to Debian's Python.
 proof: ## prove the rules for any number of hosts, and show that each one is needed
@@ -172,21 +111,94 @@ model: model-small ## take each rule out of the model in turn, then search those
 	@Tests/Model/check.sh mutations
 	@Tests/Model/check.sh controls
 
-lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
+fuzz: ## test the daemon's parsers with generated input; TIME=60 seconds in all
 	@Packaging/need.sh $(BUILD_NEEDS)
-	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests \
-		HTTP/Package.swift HTTP/Sources HTTP/Tests
-	@Tests/Tidy/scripts.sh
-	@Tests/Tidy/man.sh
-	@python3 -B Tests/Tidy/modules.py
-	@python3 -B Tests/Mutants/mutants.py --list >/dev/null
+	@TIME=$(or $(TIME),60) Tests/Fuzz/run.sh
 
-format: ## format the code
-	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests \
-		HTTP/Package.swift HTTP/Sources HTTP/Tests
+sanitize: ## run the Swift tests with the address and the thread sanitizer (an hour)
+	@Packaging/need.sh $(BUILD_NEEDS)
+	@Tests/Sanitizers/run.sh
 
-clean: ## remove what was built
-	rm -rf .build .build-* HTTP/.build $(VENV) dist
+mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of each group
+	@Packaging/need.sh $(BUILD_NEEDS) python3
+	@python3 -B Tests/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \
+		$(if $(SEEDS),--seeds $(SEEDS)) $(NAMES)
+
+##@ Tests with real daemons, services and packages
+
+# Only root can make the machines on which the package is installed, so only root needs the package.
+test-host: build release-electbench ## tests that need root or systemd; skips what this machine cannot run, and says why
+	@[ "$$(id -u)" -ne 0 ] || $(MAKE) deb rpm tar
+	Tests/Host/run.sh
+	Tests/Systemd/run.sh
+
+test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
+	SERVICES=1 Tests/Systemd/run.sh
+	CRASHES=1 Tests/Systemd/run.sh
+	RECIPES=1 Tests/Systemd/run.sh
+
+test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; CASES=
+	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product swift-reader
+	Tests/Outside/run.sh $(CASES)
+
+test-packages: deb rpm tar ## check the packages with lintian, the versions of symbols, and make install
+	@Tests/Packages/symbols.sh
+	@Tests/Packages/install.sh
+	@Tests/Packages/check.sh
+
+clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an hour); SUITES=
+	for suite in $(or $(SUITES),bookworm trixie); do Tests/Packages/clean-root.sh $$suite || exit 1; done
+
+hung-disk: deb ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
+	@Packaging/need.sh e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
+	python3 -B Tests/Systemd/kernel.py $(PACKAGE)
+
+old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
+	Packaging/old-release.sh
+
+test-all: lint test explore simulate proof model-small test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
+	ALL=1 $(MAKE) test-host test-services
+	$(MAKE) chaos fuzz
+
+##@ Long runs with random faults
+
+chaos: $(DAEMON) ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
+	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/chaos.py $(or $(MINUTES),10) $(SEED)
+
+long-run: build ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
+	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
+	Tests/Systemd/long_run.py
+
+turnover: $(DAEMON) ## passing hosts join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/turnover.py $(or $(MINUTES),10) $(SEED)
+
+steady: $(DAEMON) ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/steady.py $(or $(MINUTES),60)
+
+##@ Measurements
+
+bench: $(DAEMON) release-electbench ## measure times, memory and traffic of electd on this machine
+	@Tests/Bench/bench.sh
+
+loss: $(DAEMON) ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
+	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/loss.py $(or $(MINUTES),10) $(AGAINST)
+
+outages: $(DAEMON) ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
+	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/compare.py $(AGAINST)
+
+crowd: $(DAEMON) ## the failover of three voters, alone and with many observers; OBSERVERS=97
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/crowd.py $(or $(OBSERVERS),97)
+
+news: $(DAEMON) ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
+	@Packaging/need.sh python3 serf
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/news.py $(or $(HOSTS),5 50)
+
+pacemaker: deb ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
+	@Packaging/need.sh iproute2 mmdebstrap python3 systemd-container util-linux
+	python3 -B Tests/Systemd/pacemaker.py $(or $(ROUNDS),7)
 
 $(VENV)/ready:
 	@Packaging/need.sh $(TEST_NEEDS)
