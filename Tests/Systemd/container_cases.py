@@ -53,8 +53,9 @@ def container(title, adapt=nested):
         yield
     finally:
         files = "/etc/systemd/system/app.service /etc/containers/systemd/app.container"
-        everywhere(f"systemctl disable app || :; systemctl stop app; podman rm -af -t0; rm -f {files}")
-        everywhere("systemctl daemon-reload")
+        everywhere(f"systemctl disable app || :; systemctl stop app; rm -f {files}; systemctl daemon-reload")
+        # The first attempt of Podman 5 fails if the monitor of the container was killed.
+        everywhere("podman rm -af -t0 || podman rm -af -t0")
         fleet.ready()
         afresh()
 
@@ -77,13 +78,16 @@ def survives_the_faults():
     old = works_on(fleet.agreed())
     old.pull_out()
     works_on(fleet.agreed(fleet.others(old), above=page(old).epoch))
-    time.sleep(1)
+    # The killed Podman has left its container behind, which must not prevent the next start.
+    old.plug_in()
+    fleet.transfer(old)
+    works_on(old)
     found = ticks.never_at_once(fleet.machines, began)
-    expect(len(found) >= 3, f"the container did not run under three leaders: {found}")
+    expect(len(found) >= 4, f"the container did not run under four leaders: {found}")
 
 
 def container_as_the_job():
-    """a container that ignores SIGTERM never runs on two hosts, in a transfer or after a cut"""
+    """a container that ignores SIGTERM never runs on two hosts, in a transfer or after a cut, and can return"""
     with container("A container as the job"):
         survives_the_faults()
 
