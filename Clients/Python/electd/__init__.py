@@ -5,12 +5,11 @@
 
     if electd.leader().role == "leader": ...      # one call
     for event in electd.watch(): ...              # every change
-    lease = electd.Lease()                        # shared memory, for a check right before a write
-    if epoch := lease.epoch(guard=0.02): write_as_leader(epoch)
+    with electd.Hold(program="app") as hold: ...  # a job that runs only on the leader
 
-A program that acts as the leader sends the epoch along with each write, and the store rejects an epoch
+Work keeps the epoch under which it began, and sends it along with each write. The store rejects an epoch
 lower than one that it has seen: see FENCING in electd(7). Times are nanoseconds on CLOCK_BOOTTIME.
-`electd.aio` has the same calls for asyncio.
+`electd.aio` has the same calls for asyncio; gevent and eventlet need only their monkey patching.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from dataclasses import dataclass
 from typing import Any, Dict, Iterator, NoReturn, Optional, Tuple, Union
 
 from . import _page
-from ._calls import Call, Error, Steps, Unreachable, ask, deadline, is_temporary, run
+from ._calls import PAUSE, Call, Error, Steps, Unreachable, ask, deadline, is_temporary, pause, run
 from ._page import now
 
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
@@ -35,9 +34,6 @@ SOCKET = "/run/electd/electd.sock"
 PAGE = "/run/electd/lease"
 
 _Path = Union[str, "os.PathLike[str]", None]
-
-# Seconds between two tries to connect, and between two looks at the lease page while electd is silent.
-_PAUSE = 0.05
 
 
 @dataclass(frozen=True)
@@ -150,7 +146,8 @@ def wait_leader(
 
     `kind` is `any`, `self`, `not_self`, or `host` together with a name in `host`. The wait continues if
     electd is not running yet or restarts. Raises `Error` with the name `TimedOut` after `timeout` seconds;
-    without a timeout it waits forever. Raises `Unreachable` if this user may not open the socket.
+    without a timeout it waits forever. Raises `Error` with the name `Refused` if the lease is too short for
+    `min_validity`, and `Unreachable` if this user may not open the socket.
     """
     return run(_wait_leader(socket, timeout, min_validity, kind=kind, host=host, after_epoch=after_epoch))
 
@@ -163,7 +160,7 @@ def _wait_leader(socket: _Path, timeout: Optional[float], min_validity: float, *
             reply = yield from ask(
                 _socket_path(socket),
                 "WaitLeader",
-                left + 1,
+                left + 0.1,  # electd reports the timeout itself, unless it hangs
                 min_validity_ms=round(min_validity * 1000) or None,
                 timeout_ms=None if left == math.inf else round(left * 1000),
                 **wanted,
@@ -174,7 +171,7 @@ def _wait_leader(socket: _Path, timeout: Optional[float], min_validity: float, *
                 raise
             if time.monotonic() >= end:
                 raise Error("TimedOut", f"there was no matching leader in time: {error}") from None
-        yield None, min(left, _PAUSE)
+        yield pause(end)
 
 
 def watch(*, socket: _Path = None) -> Iterator[Event]:
@@ -214,7 +211,7 @@ class _Watch:
                 if not is_temporary(error):
                     raise
                 self.end()
-                yield None, _PAUSE
+                yield None, PAUSE
             if self._time_left() <= 0:
                 cause, text = "no_answer", "electd is silent, and its last answer has expired"
                 self._status.update(role="unsure", cause=cause, text=text, valid_until_boottime_ns=0)
@@ -233,64 +230,72 @@ class _Watch:
         self._call = None
 
 
+def _stop_at(answer: _page.Answer) -> int:
+    """Returns when work must stop unless the lease is renewed: with a third left, as under `electctl run`."""
+    return answer.valid_until - (answer.valid_until - answer.written_at) // 3
+
+
 class _Claim:
-    """A hold from its first call until `lost` or `let_go`. It outlasts a planned restart of electd."""
+    """A hold from its first call until the program lets go. It outlasts a planned restart of electd."""
 
     def __init__(self, path: str, page: _page.Page):
         self._path = path
         self._page = page
-        self._call: Optional[Call] = Call(path, "Hold", more=True)
+        self._call: Optional[Call] = None
         self._told: Optional[Notice] = None
         self._answer: Optional[_page.Answer] = None
         # Whether electd has replied on the present connection.
         self._is_confirmed = False
         # The last planned restart before that reply.
         self._restarted_at = 0
-        self.has_ended = False
+        # Whether no more notices follow. After `lost` the connection stays open until `end`,
+        # because the lease may still be renewed, and a hand-over must then wait for the job.
+        self.is_over = False
+
+    def connect(self) -> Call:
+        if self._call is None or self._call.socket.fileno() < 0:  # closed by a fork
+            self._call = Call(self._path, "Hold", more=True)
+        return self._call
 
     def end(self) -> None:
-        self.has_ended = True
+        self.is_over = True
         if call := self._call:
             call.end()
 
     def next(self, end: float) -> Steps[Optional[Notice]]:
-        """Returns None at the time `end`, and when the claim has ended without news for the program."""
-        while not self.has_ended:
-            told = self._told
-            look_at = min(end, deadline(min(self._time_left(told), _PAUSE))) if told else end
-            notice = yield from self._receive(look_at)
-            if self.has_ended:
-                self.end()  # also a connection that was made while another thread let go
-                break
-            if told and self._time_left(told) <= 0:
-                notice = Notice("lost", told.epoch, 0, None)
-            if notice and notice.state == "lost":
-                self.end()
-                return notice
-            if notice and not told and self._time_left(notice) <= 0:
-                # The notice has waited in the socket for longer than its lease.
-                self.end()
-                yield None, _PAUSE
-            elif notice and not (told and told.state == notice.state):
-                if self._answer is None:
-                    _warn(self._page, "the hold will not notice if electd hangs")
-                self._told = notice
-                return notice
-            elif time.monotonic() >= end:
-                break
-        return None
+        """Waits for news, at most until the time `end`. Returns None if there is none for the program."""
+        told = self._told
+        if not told and self._is_renewal_late():
+            yield pause(end)
+            return None
+        notice = yield from self._receive(min(end, deadline(min(self._time_left(told), PAUSE))) if told else end)
+        if self.is_over:
+            self.end()  # also a connection that was made while another thread let go
+            return None
+        if told and (self._time_left(told) <= 0 or (notice and notice.state == "lost")):
+            self.is_over = True
+            return Notice("lost", told.epoch, 0, None)
+        if notice is None or (told and told.state == notice.state):
+            return None
+        if not told and (notice.state != "held" or self._time_left(notice) <= 0):
+            # electd is away, or its notice has waited in the socket for too long. The program has nothing to stop.
+            self.end()
+            yield pause(end)
+            return None
+        if self._answer is None:
+            _warn(self._page, "the hold will not notice if electd hangs")
+        self._told = notice
+        return notice
 
     def _receive(self, end: float) -> Steps[Optional[Notice]]:
         try:
-            if self._call is None or self._call.socket.fileno() < 0:  # closed by a fork
-                self._call = Call(self._path, "Hold", more=True)
-            reply = yield from self._call.reply(end)
+            reply = yield from self.connect().reply(end)
         except Error as error:
             self._call, self._is_confirmed = None, False
             if self._told and self._answer:
                 yield None, end - time.monotonic()
                 return None
-            if isinstance(error, Unreachable):
+            if self._told or is_temporary(error):
                 return Notice("lost", 0, 0, None)
             raise
         if reply is None:
@@ -305,8 +310,13 @@ class _Claim:
             reply.get("let_go_by_boottime_ns"),
         )
 
+    def _is_renewal_late(self) -> bool:
+        """Whether electd would say `held` for a lease that is too near its end to start work."""
+        answer = self._page.read()
+        return answer is not None and answer.role == _page.LEADER and _stop_at(answer) <= now() < answer.valid_until
+
     def _time_left(self, notice: Notice) -> float:
-        """Returns the seconds for which the lease page supports the notice."""
+        """Returns the seconds for which the lease page allows work under the notice."""
         answer = self._answer = self._page.read() or self._answer
         if answer is None:
             return math.inf
@@ -314,19 +324,44 @@ class _Claim:
             return 0
         if not self._is_confirmed and answer.restarted_at == self._restarted_at:
             return 0  # electd has crashed, and the job may need the whole rest of the lease to stop
-        # Without electd no renewal is under way, so the job gets the same time to stop as that of `electctl run`.
-        warning = 0 if self._is_confirmed else (answer.valid_until - answer.written_at) // 3
-        return (answer.valid_until - warning - now()) / 1e9
+        return (_stop_at(answer) - now()) / 1e9
+
+
+class _Presence:
+    """States that a program is ready for as long as a connection lasts, so that electd notices its death at once."""
+
+    def __init__(self, path: str, program: str):
+        self._path = path
+        self._program = program
+        self._call: Optional[Call] = None
+
+    def renew(self) -> None:
+        """Repeats the statement if electd has restarted. It never waits."""
+        try:
+            self._call = self._call or Call(self._path, "SetReady", name=self._program, ready=True)
+            run(self._call.reply(end=0))
+        except Error as error:
+            self.end()
+            if error.name not in ("Unreachable", "Busy"):
+                raise
+
+    def end(self) -> None:
+        call, self._call = self._call, None
+        if call:
+            call.end()
 
 
 class _Holder:
     """The part of `Hold` that is the same for threads and for asyncio."""
 
-    def __init__(self, *, socket: _Path = None):
+    def __init__(self, *, program: Optional[str] = None, socket: _Path = None):
         self._path = _socket_path(socket)
         self._page = _page_beside(self._path)
         self._claim = _Claim(self._path, self._page)
+        self._presence = None if program is None else _Presence(self._path, program)
         self._is_closed = False
+        if program is None:
+            self._claim.connect()
 
     def let_go(self) -> None:
         """Allows the hand-over. Call it when the job has stopped. `next` claims leadership again."""
@@ -335,6 +370,8 @@ class _Holder:
     def close(self) -> None:
         """Lets go, and ends the loop over this hold, also in another thread or task. `with` calls it."""
         self._is_closed = True
+        if self._presence:
+            self._presence.end()
         self.let_go()
 
     def __reduce__(self) -> NoReturn:
@@ -343,29 +380,23 @@ class _Holder:
     def _next(self, timeout: Optional[float]) -> Steps[Optional[Notice]]:
         end = deadline(timeout)
         while not self._is_closed:
-            if self._claim.has_ended:
+            if self._claim.is_over:
+                self._claim.end()
                 self._claim = _Claim(self._path, self._page)
                 continue  # another thread may have closed the hold meanwhile
-            notice = yield from self._claim.next(end)
+            if self._presence:
+                self._presence.renew()
+            notice = yield from self._claim.next(min(end, deadline(1)))
             if notice or time.monotonic() >= end:
                 return notice
-        self.let_go()
+        self.close()
         return None
-
-    def _next_in_loop(self) -> Steps[Optional[Notice]]:
-        while True:
-            try:
-                return (yield from self._next(None))
-            except Error as error:
-                if not is_temporary(error):
-                    raise
-            yield None, _PAUSE
 
 
 class Hold(_Holder):
-    """A claim on this host's leadership: electd waits for this program before a planned hand-over.
+    """Runs a job only while this host leads. electd waits for this program before a planned hand-over.
 
-    with electd.Hold() as hold:
+    with electd.Hold(program="app") as hold:
         for notice in hold:
             if notice.state == "held":
                 start(notice.epoch)
@@ -373,9 +404,12 @@ class Hold(_Holder):
                 stop()
                 hold.let_go()
 
-    `lost` comes at once if electd crashes, and at the end of the lease if it hangs. A planned restart of electd
-    causes no notice if it ends while a third of the lease is left. The claim does not extend the lease, and `stop`
-    takes time: check a `Lease` right before each action of the leader.
+    With `program`, the hold waits for an electd that has not started yet, and states that this program is ready
+    until the hold is closed. Add `Program=app` to `[Ready]` in electd.conf, so that leadership moves to another
+    host when the program dies. Without `program`, the constructor raises `Unreachable` if electd is not running.
+
+    `lost` comes when a third of the lease is left without a renewal, and at once if electd crashes. `stop` must
+    not return before the job has ended. WORKING ON THE LEADER in electd-socket(7) has the whole contract.
 
     One thread reads the notices; any thread may call `let_go` and `close`. A forked child neither keeps nor ends
     the claim of its parent. electd elects a host, so all holds on that host get `held`.
@@ -387,7 +421,7 @@ class Hold(_Holder):
         return run(self._next(timeout))
 
     def __iter__(self) -> Iterator[Notice]:
-        while notice := run(self._next_in_loop()):
+        while notice := run(self._next(None)):
             yield notice
 
     def __enter__(self) -> Hold:
@@ -413,7 +447,8 @@ class Lease:
     def epoch(self, guard: float = 0) -> Optional[int]:
         """Returns the epoch if this host leads and its lease has more than `guard` seconds left, otherwise None.
 
-        A hand-over ends the lease early, but waits for a `Hold`."""
+        Before each write, compare the result with the epoch under which the work began. A newer epoch means that
+        another host may have led in between. A hand-over ends the lease early, but waits for a `Hold`."""
         if guard < 0:
             raise ValueError(f"a guard of {guard} s would lengthen the lease")
         answer = self._page.read()

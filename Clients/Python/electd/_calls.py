@@ -12,7 +12,6 @@ import errno
 import json
 import math
 import os
-import select
 import socket
 import time
 import weakref
@@ -24,6 +23,8 @@ Steps = Generator[tuple[Optional["Call"], float], None, T]
 
 # The longest message, in bytes. Those of electd are far shorter.
 _LONGEST = 16 << 20
+# Seconds between two tries to connect, and between two reads of the lease page.
+PAUSE = 0.05
 
 
 class Error(Exception):
@@ -59,7 +60,9 @@ class Call:
         self._path = path
         self._rest = b""
         self._messages: list[bytes] = []
-        self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
+        self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        # The sockets of gevent and eventlet ignore SOCK_NONBLOCK.
+        self.socket.setblocking(False)
         _open_calls.add(self)
         call: dict[str, Any] = {"method": f"io.electd.{method}"}
         call["parameters"] = {name: value for name, value in parameters.items() if value is not None}
@@ -84,6 +87,18 @@ class Call:
         with contextlib.suppress(OSError):
             self.socket.shutdown(socket.SHUT_RDWR)
 
+    def wait(self, seconds: float) -> None:
+        """Blocks this thread until the connection is readable, at most for this long.
+
+        The socket does the waiting, because gevent and eventlet then run other tasks; eventlet has no `select.poll`.
+        """
+        with contextlib.suppress(OSError):
+            self.socket.settimeout(seconds)
+            try:
+                self.socket.recv(1, socket.MSG_PEEK)
+            finally:
+                self.socket.setblocking(False)
+
     def reply(self, end: float) -> Steps[dict[str, Any] | None]:
         """Returns the parameters of the next reply, or None at the time `end` of `time.monotonic`."""
         while not self._messages:
@@ -98,8 +113,8 @@ class Call:
             raise Error(answer["error"].rpartition(".")[2], parameters.get("message", ""), parameters)
         return parameters
 
-    def expected_reply(self, timeout: float | None) -> Steps[dict[str, Any]]:
-        reply = yield from self.reply(deadline(timeout))
+    def expected_reply(self, end: float) -> Steps[dict[str, Any]]:
+        reply = yield from self.reply(end)
         if reply is None:
             raise Unreachable("Unreachable", f"no reply from electd at {self._path} in time")
         return reply
@@ -132,10 +147,24 @@ def deadline(timeout: float | None) -> float:
     return math.inf if timeout is None else time.monotonic() + timeout
 
 
+def pause(end: float) -> tuple[None, float]:
+    """Returns the step that waits before another try, but not beyond the time `end`."""
+    return None, min(PAUSE, end - time.monotonic())
+
+
 def ask(path: str, method: str, timeout: float | None, **parameters: Any) -> Steps[dict[str, Any]]:
-    call = Call(path, method, **parameters)
+    end = deadline(timeout)
+    while True:
+        try:
+            call = Call(path, method, **parameters)
+            break
+        except Unreachable as error:
+            # EAGAIN means that electd's backlog is full, as in a burst of connections.
+            if error.parameters["errno"] != errno.EAGAIN or time.monotonic() >= end:
+                raise
+        yield pause(end)
     with call.socket:
-        return (yield from call.expected_reply(timeout))
+        return (yield from call.expected_reply(end))
 
 
 def run(steps: Steps[T]) -> T:
@@ -147,7 +176,7 @@ def run(steps: Steps[T]) -> T:
             except StopIteration as done:
                 result: T = done.value
                 return result
-            waiting = select.poll()
             if call:
-                waiting.register(call.socket, select.POLLIN)
-            waiting.poll(max(0, seconds) * 1000)
+                call.wait(max(0, seconds))
+            else:
+                time.sleep(max(0, seconds))

@@ -74,7 +74,7 @@ class Hold(_Holder):
         return self
 
     async def __anext__(self) -> Notice:
-        if notice := await _run(self._next_in_loop()):
+        if notice := await _run(self._next(None)):
             return notice
         raise StopAsyncIteration
 
