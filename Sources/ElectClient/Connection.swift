@@ -124,10 +124,15 @@ struct Subscription: ~Copyable {
     /// Readable when `next` has something to return; nil without a connection.
     var descriptor: FileDescriptor? { mutating get { connection?.descriptor } }
 
-    /// Connects and sends the call. Fails if electd is not running.
-    init(_ request: Request, socket: String?, timeout: Duration) throws(ClientError) {
+    /// Leaves connecting to `next`, which waits for electd.
+    init(_ request: Request, socket: String?) {
         self.socket = socket ?? Electd.socket
         call = Call(request, more: true).bytes()
+    }
+
+    /// Connects and sends the call. Fails if electd is not running.
+    init(_ request: Request, socket: String?, timeout: Duration) throws(ClientError) {
+        self.init(request, socket: socket)
         let end = deadline(after: timeout)
         connection = try called(try Connection(socket: self.socket, deadline: end), until: end)
     }

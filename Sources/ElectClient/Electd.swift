@@ -17,8 +17,8 @@ package import Linux
 /// if answer.role == .leader { … }
 /// ```
 ///
-/// A program that acts as the leader passes `answer.epoch` along with its writes, and asks a
-/// ``LeasePageReader`` right before each of them.
+/// Work of the leader keeps the epoch under which it began, and passes it along with its writes. A
+/// long-running program uses a ``Hold``, which tells it when to start and to stop.
 public struct Electd: ~Copyable {
     /// The socket of a default installation.
     public static let defaultSocket = "/run/electd/electd.sock"

@@ -10,44 +10,78 @@ public enum HoldNotice: Hashable, Sendable {
     case held(HoldReply)
     /// A hand-over is waiting: stop all work of the leader, then call ``Hold/letGo()``.
     case letGo(HoldReply)
-    /// This host no longer leads: electd has said so, or the lease has expired.
+    /// Stop all work of the leader: this host no longer leads, or its lease is about to expire.
+    /// If the lease is renewed after all, `held` follows with the same epoch.
     case lost(HoldReply)
     /// The connection was lost, as in a restart of electd. If this host led, `held` follows again
     /// when electd is back within the lease, and `lost` otherwise.
     case gap
 }
 
-/// A claim on this host's leadership: electd waits for this program before a planned hand-over.
-///
-/// The claim lasts as long as the value, across leadership changes and restarts of electd. It does
-/// not extend the lease: a program must ask a ``LeasePageReader`` right before it acts as the
-/// leader.
-///
-/// If electd is dead or hangs, `lost` comes from the lease page beside the socket, at the end of
-/// the lease. A program that cannot use that page gets `lost` only from electd.
+/// Runs a job only while this host leads. electd waits for this program before a planned hand-over.
 ///
 /// ```swift
-/// var hold = try Hold()
+/// var hold = Hold(program: "app")
 /// while let notice = try hold.next() {
 ///     switch notice {
 ///     case .held(let reply): startUnlessRunning(reply.epoch)
-///     case .letGo: stop(); hold.letGo()
-///     case .lost: stop()
+///     case .letGo, .lost: stop(); hold.letGo()
 ///     case .gap: break
 ///     }
 /// }
 /// ```
+///
+/// The claim lasts as long as the value, across leadership changes and restarts of electd.
+///
+/// `lost` comes when a third of the lease is left without a renewal, even if electd is dead or
+/// hangs. A hand-over then waits until the program lets go or asks for the next notice, so `stop`
+/// must not return before the job has ended. WORKING ON THE LEADER in electd-socket(7) has the whole
+/// contract. A program that cannot use the lease page beside the socket gets `lost` only from electd.
 public struct Hold: ~Copyable {
-    private var words: Subscription
-    private var isLost = false
-    /// The leadership that the program has, with the newest end that the page has shown.
-    private var held: HoldReply?
-    private var page: LeasePageReader?
-    /// Whether electd will ask on this connection before it ends the lease early.
-    private var isProtected = false
+    /// When a lease that is not renewed counts as lost.
+    package enum Loss {
+        /// In time for the job to stop.
+        case early
+        /// At its end, for callers that time the end of their jobs by the lease page themselves.
+        case atExpiry
+    }
 
-    /// The time between two looks at the page while the lease may end early.
-    private static let lookPause = Span.milliseconds(20)
+    private enum Phase {
+        /// The program has no leadership, or none that the lease page can confirm.
+        case waiting
+        /// The reply has the newest end that the page has shown.
+        case held(HoldReply)
+        /// electd has sent its last reply to the call.
+        case answered
+        /// The page has caused `lost`, and the connection still protects the job that is stopping.
+        case stopping
+    }
+
+    private var words: Subscription
+    private let loss: Loss
+    private var readiness: ReadyReporter?
+    private var phase = Phase.waiting
+    private var page: LeasePageReader?
+    /// When electd wrote the lease that the page showed last.
+    private var renewedAt = Instant.zero
+
+    /// The time between two reads of the page.
+    private static let pollInterval = Span.milliseconds(20)
+
+    /// Makes this host a candidate for a program, as `electctl run --as` does.
+    ///
+    /// The hold waits for an electd that has not started yet, and states that the program is ready
+    /// for as long as the value lives. Leadership therefore moves when the program dies.
+    ///
+    /// - Parameters:
+    ///   - program: a name that `Program=` in electd.conf lists.
+    ///   - socket: the path of electd's socket, or nil for ``Electd/socket``.
+    public init(program: String, socket: String? = nil) {
+        words = Subscription(.hold, socket: socket)
+        loss = .early
+        readiness = ReadyReporter(socket: words.socket)
+        readiness?.state([SetReady(name: program, isReady: true)])
+    }
 
     /// Connects to electd. Fails if electd is not running; later restarts are not errors.
     ///
@@ -58,7 +92,12 @@ public struct Hold: ~Copyable {
         socket: String? = nil,
         timeout: Duration = .seconds(5)
     ) throws(ClientError) {
+        try self.init(socket: socket, timeout: timeout, loss: .early)
+    }
+
+    package init(socket: String?, timeout: Duration = .seconds(5), loss: Loss) throws(ClientError) {
         words = try Subscription(.hold, socket: socket, timeout: timeout)
+        self.loss = loss
     }
 
     /// Readable when a notice has arrived; nil without a connection. It can change with each
@@ -70,33 +109,47 @@ public struct Hold: ~Copyable {
     /// - Throws: only permanent errors, such as missing permission.
     public mutating func next(timeout: Duration? = nil) throws(ClientError) -> HoldNotice? {
         let end = deadline(after: timeout)
+        if case .stopping = phase { letGo() }
         repeat {
-            let notice = try receive(until: min(nextLook, end))
+            readiness?.renew()
+            if held == nil, isRenewalLate {
+                sleep(for: max(.zero, min(Self.pollInterval, end - .now())))
+                continue
+            }
+            let notice = try receive(until: min(nextPoll, readiness?.due ?? .never, end))
             switch notice {
             case .held(let reply):
                 if take(reply) { return notice }
-                if let lost = lose() { return lost }
+                if let held { return lose(held) }
                 // The reply was outdated. Without a pause, a wrong page would cause a busy loop.
+                letGo()
                 sleep(for: .milliseconds(1))
-            case .lost:
-                held = nil
-                return notice
-            case .letGo, .gap:
-                isProtected = false
-                return notice
+            case .letGo, .lost, .gap: return notice
             case nil:
-                guard let last = held else { continue }
-                guard let current = renewed(last) else { return lose() }
-                held = current
+                guard let held else { continue }
+                guard let current = renewed(held) else { return lose(held) }
+                phase = .held(current)
             }
         } while end > .now()
         return nil
     }
 
-    private var nextLook: Instant {
+    private var held: HoldReply? { if case .held(let reply) = phase { reply } else { nil } }
+
+    private var nextPoll: Instant {
         guard let held else { return .never }
-        let end = Instant(held.validUntil)
-        return isProtected ? end : min(end, .now() + Self.lookPause)
+        return min(stopAt(renewedAt, Instant(held.validUntil)), .now() + Self.pollInterval)
+    }
+
+    private func stopAt(_ writtenAt: Instant, _ validUntil: Instant) -> Instant {
+        loss == .early ? JobEnd(writtenAt: writtenAt, validUntil: validUntil).stopAt : validUntil
+    }
+
+    /// Whether electd would say `held` for a lease that is too near its end to start work.
+    private var isRenewalLate: Bool {
+        guard let fields = page?.read(), fields.answer == .leader else { return false }
+        let (now, end) = (Instant.now(), Instant(fields.validUntil))
+        return stopAt(Instant(fields.writtenAt), end) <= now && now < end
     }
 
     /// Returns false if the page contradicts the reply, or an earlier epoch must be lost first.
@@ -104,37 +157,34 @@ public struct Hold: ~Copyable {
         if let held, held.epoch != reply.epoch { return false }
         page = try? LeasePageReader(path: LeasePageReader.path(beside: words.socket))
         guard page?.hasOtherClock == false else {
-            held = nil
+            phase = .waiting
+            page = nil
             return true
         }
         guard let current = renewed(reply) else { return false }
-        (held, isProtected) = (current, true)
+        phase = .held(current)
         return true
     }
 
-    /// Returns the reply with the present end of its lease; nil if that lease has ended.
+    /// Returns the reply with the present end of its lease; nil if work under it must stop.
     private mutating func renewed(_ reply: HoldReply) -> HoldReply? {
         var reply = reply
         // If electd was stopped while it wrote, the previous end stays valid.
         if let fields = page?.read() {
             guard fields.answer == .leader, fields.epoch == reply.epoch else { return nil }
-            reply.validUntil = fields.validUntil
+            (reply.validUntil, renewedAt) = (fields.validUntil, Instant(fields.writtenAt))
         }
-        return .now() < Instant(reply.validUntil) ? reply : nil
+        return .now() < stopAt(renewedAt, Instant(reply.validUntil)) ? reply : nil
     }
 
-    /// Drops the connection with its outdated replies. Returns `lost` if the program had leadership.
-    private mutating func lose() -> HoldNotice? {
-        let last = held
-        letGo()
-        return last.map {
-            .lost(HoldReply(.lost, epoch: $0.epoch, bootID: $0.bootID, validUntil: 0))
-        }
+    private mutating func lose(_ held: HoldReply) -> HoldNotice {
+        phase = .stopping
+        return .lost(HoldReply(.lost, epoch: held.epoch, bootID: held.bootID, validUntil: 0))
     }
 
     private mutating func receive(until end: Instant) throws(ClientError) -> HoldNotice? {
-        if isLost {
-            isLost = false
+        if case .answered = phase {
+            phase = .waiting
             try words.callAgain(until: end)
         }
         let message: [UInt8]?
@@ -150,7 +200,7 @@ public struct Hold: ~Copyable {
         case .held: return .held(reply)
         case .letGo: return .letGo(reply)
         case .lost:
-            isLost = true
+            phase = .answered
             return .lost(reply)
         }
     }
@@ -158,7 +208,7 @@ public struct Hold: ~Copyable {
     /// Allows the hand-over. The next call of ``next(timeout:)`` claims the next leadership of this
     /// host.
     public mutating func letGo() {
-        (isLost, held) = (false, nil)
+        phase = .waiting
         words.close()
     }
 }

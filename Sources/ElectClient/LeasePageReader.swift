@@ -12,7 +12,8 @@ import SystemPackage
 ///
 /// ```swift
 /// var page = try LeasePageReader()
-/// if let lease = page.lease(guard: 20_000_000) { write(order, epoch: lease.epoch) }
+/// // `epoch` is the one under which this work began.
+/// if page.lease(guard: 20_000_000)?.epoch == epoch { write(order, epoch: epoch) }
 /// ```
 public struct LeasePageReader: ~Copyable {
     /// The right to act as the leader until a fixed time.

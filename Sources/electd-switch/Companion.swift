@@ -120,7 +120,7 @@ struct Companion: ~Copyable {
 
     private mutating func readHold() {
         if hold == nil, claimAt <= .now() {
-            hold = try? Hold(socket: socket, timeout: Duration(Self.pause.polling))
+            hold = try? Hold(socket: socket, timeout: Duration(Self.pause.polling), loss: .atExpiry)
         }
         do throws(ClientError) {
             while let notice = try hold?.next(timeout: .zero) {

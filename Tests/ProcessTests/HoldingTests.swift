@@ -77,17 +77,17 @@ extension ProcessTests {
         }
 
         @Test(
-            "a hold is lost with its lease if electd hangs or is dead",
+            "a hold is lost before its lease ends if electd hangs or is dead",
             arguments: [SIGSTOP, SIGKILL]
         )
         func expires(signal: Int32) throws {
-            let cluster = try Cluster(["n1"], election: "Lease=1s")
+            let cluster = try Cluster(["n1"], election: "Lease=3s")
             let old = try cluster.startAll()
             let host = cluster.hosts[0]
             var unread = try Hold(socket: host.socket)
             var hold = try Hold(socket: host.socket)
             try held(&hold, epoch: old.epoch)
-            #expect(try hold.next(timeout: .milliseconds(1200)) == nil, "renewals count")
+            #expect(try hold.next(timeout: .seconds(3)) == nil, "renewals count")
             host.program?.send(signal)
             if signal == SIGKILL {
                 try host.crash()
@@ -97,7 +97,9 @@ extension ProcessTests {
                 throw Failure("the hold outlives its lease")
             }
             #expect(reply.epoch == old.epoch)
-            #expect(try host.pageFields().validUntil <= UInt64(BootClock.now()))
+            let (now, page) = (UInt64(BootClock.now()), try host.pageFields())
+            let third = (page.validUntil - page.writtenAt) / 3
+            #expect((page.validUntil - third..<page.validUntil).contains(now))
             #expect(try unread.next(timeout: .milliseconds(50)) == nil, "its `held` is outdated")
             if signal == SIGKILL {
                 try host.start()

@@ -264,7 +264,7 @@ struct JobWatch: ~Copyable {
         let now = Instant.now()
         if hold == nil, now >= claimAt {
             claimAt = now + .seconds(1)
-            hold = try? Hold(socket: socket, timeout: .zero)
+            hold = try? Hold(socket: socket, timeout: .zero, loss: .atExpiry)
         }
         do throws(ClientError) {
             while let notice = try hold?.next(timeout: .zero) {

@@ -104,7 +104,7 @@ struct RunCommand: ParsableCommand {
             var hold: Hold?
             var epoch: UInt64?
             do {
-                hold = try Hold(socket: socket.path)
+                hold = try Hold(socket: socket.path, loss: .atExpiry)
                 // electd does not reply during a hand-over.
                 if case .held(let reply)? = try hold?.next(timeout: .seconds(1)) {
                     epoch = reply.epoch
