@@ -46,7 +46,9 @@ public struct UnixListener: ~Copyable {
     /// The file to remove at the end; nil if the socket was inherited.
     private let file: (path: String, device: UInt64, inode: UInt64)?
 
-    private static let backlog: Int32 = 128
+    /// As many as electd serves at once, because a client that does not block is refused when the
+    /// backlog is full. The kernel lowers it to `net.core.somaxconn`.
+    private static let backlog: Int32 = 4096
 
     /// The file is removed when the listener ends. Its permissions are set before any program can
     /// connect. Only root, or a member of `group`, can give the file to that group.

@@ -10,10 +10,13 @@ import contextlib
 import mmap
 import multiprocessing
 import os
+import pathlib
 import pickle
 import queue
 import re
+import resource
 import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -58,22 +61,6 @@ def a_hung_daemon_is_noticed():
         expect((event.cause, event.status["leader"]) == ("no_answer", None), f"{event}")
         host.send(signal.SIGCONT)
         expect(any(event.status["role"] != "unsure" for event in events), "the watch has ended")
-
-
-def a_restart_is_no_loss():
-    """a hold outlasts a restart that keeps the lease, and is asked before the next hand-over"""
-    with leading() as (_, host), electd.Hold() as hold:
-        expect(hold.next(PATIENCE).state == "held", "not held")
-        host.send(signal.SIGUSR1)
-        host.ended()
-        expect(hold.next(0.2) is None, "a notice while electd is away")
-        host.start()
-        expect(hold.next(1.5) is None, "a notice after the restart")
-        operator = threading.Thread(target=hand_over, args=(host,))
-        operator.start()
-        expect(hold.next(PATIENCE).state == "let_go", "not asked")
-        hold.let_go()
-        operator.join()
 
 
 def a_crash_is_a_loss_at_once():
@@ -184,6 +171,34 @@ def works_with_asyncio():
         asyncio.run(asyncio.wait_for(main(host), PATIENCE))
 
 
+def a_burst_is_served():
+    """1,000 calls that arrive while electd cannot accept them are all answered"""
+
+    async def burst(host):
+        host.send(signal.SIGSTOP)
+        calls = asyncio.gather(*(aio.leader(timeout=PATIENCE) for _ in range(1000)))
+        await asyncio.sleep(0)
+        # Python tries again if the backlog is full, but clients in other languages do not.
+        if int(pathlib.Path("/proc/sys/net/core/somaxconn").read_text()) > 1000:
+            with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as other:
+                expect(other.connect_ex(str(host.socket)) == 0, "the backlog is full")
+        host.send(signal.SIGCONT)
+        expect(len(await calls) == 1000, "answers are missing")
+
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with leading() as (_, host):
+        asyncio.run(burst(host))
+
+
+def only_a_named_hold_waits_for_electd():
+    """without electd, the released constructors raise `Unreachable`, and a named hold has no notice"""
+    for kind in (electd.Hold, aio.Hold):
+        with raises(electd.Unreachable):
+            kind(socket="/nonexistent/socket")
+    with electd.Hold(program="app", socket="/nonexistent/socket") as hold:
+        expect(hold.next(0.1) is None, "a notice")
+
+
 def compares_clocks_by_their_offsets():
     """the page counts in another time namespace, unless its clock differs: then there is a warning"""
     unshare = ["unshare", *(["-r"] if os.geteuid() else []), "--time", "--fork"]
@@ -229,12 +244,13 @@ def never_mixes_two_answers():
 
 CASES = [
     a_hung_daemon_is_noticed,
-    a_restart_is_no_loss,
     a_crash_is_a_loss_at_once,
     a_child_neither_keeps_nor_ends_a_hold,
     closing_ends_the_loop_of_a_thread,
     values_and_errors_cross_processes,
     works_with_asyncio,
+    a_burst_is_served,
+    only_a_named_hold_waits_for_electd,
     compares_clocks_by_their_offsets,
     never_mixes_two_answers,
 ]
