@@ -69,6 +69,16 @@ def errors_have_names():
         expect(error.name == "TimedOut", f"the error is {error.name}")
 
 
+def an_impossible_validity_is_refused():
+    """a wait for more validity than the lease can have fails at once, and the limit that it names can be reached"""
+    for host in (leader, cluster.others(leader)[0]):
+        code, said = host.electctl("wait-leader", "--min-validity", "1s")
+        limit = re.search(r"ask for less than (\d+) ms", said)
+        expect(code == 5 and limit, f"{host.name} exits with {code}: {said}")
+        code, said = host.electctl("wait-leader", "--min-validity", f"{int(limit[1]) - 30}ms")
+        expect((code, said) == (0, leader.name), f"near its limit, {host.name} exits with {code}: {said}")
+
+
 def reads_the_lease_page():
     """the page gives the epoch on the leader's host only, and only if the lease is long enough"""
     for host in cluster.hosts:
@@ -171,6 +181,7 @@ if __name__ == "__main__":
                 names_the_leader,
                 has_the_version_of_the_release,
                 errors_have_names,
+                an_impossible_validity_is_refused,
                 reads_the_lease_page,
                 reads_a_page_in_a_container,
                 watches_and_holds,

@@ -38,8 +38,8 @@ extension ControlServer {
             say(StatusReply(status: host.status(at: now)).reply(), to: connection)
         case .waitLeader(let wait):
             let until = deadline(wait.timeoutMilliseconds, from: now)
-            if wait.isSatisfied(by: host.leader(at: now), now: UInt64(now)) {
-                say(host.leaderBytes(at: now), to: connection)
+            if let reply = reply(to: wait, at: now) {
+                say(reply, to: connection)
             } else {
                 connection.waitsFor = .leader(wait, until: until)
             }
@@ -161,9 +161,7 @@ extension ControlServer {
                 }
             }
             guard case .leader(let wait, _) = connection.waitsFor else { continue }
-            let now = Instant.now()
-            guard wait.isSatisfied(by: host.leader(at: now), now: UInt64(now)) else { continue }
-            finish(connection, host.leaderBytes(at: now))
+            if let reply = reply(to: wait, at: .now()) { finish(connection, reply) }
         }
     }
 

@@ -10,6 +10,8 @@ package struct JobMargin: Sendable {
     /// The longest silence that the job survives, with time for one more retry.
     package let silence: Span
     package let timeToStop: Span
+    /// How long the leader's answer is valid right after a renewal.
+    package let validity: Span
 
     /// The leases that are advised to operators.
     package static let roundLeases: [Span] = [1, 2, 3, 5, 10, 20, 30, 60].map(Span.seconds)
@@ -27,5 +29,6 @@ package struct JobMargin: Sendable {
         let retry = RoundTrip.shortest + roundTrip * 2
         silence = max(.zero, end.stopAt - sent - interval - retry)
         timeToStop = end.killAt - end.stopAt
+        validity = validUntil - sent - roundTrip
     }
 }

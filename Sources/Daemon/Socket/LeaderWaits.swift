@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import ElectTypes
+internal import Election
+
+extension ControlServer {
+    /// The reply to WaitLeader; nil if the call must continue to wait.
+    func reply(to wait: WaitLeader, at now: Instant) -> [UInt8]? {
+        let answer = host.leader(at: now)
+        if wait.isSatisfied(by: answer, now: UInt64(now)) { return host.leaderBytes(at: now) }
+        // Without a leader, this host may not know the present length of the lease.
+        guard wait.minimumValidityMilliseconds > 0, answer.role != .unsure,
+            let settings = host.status(at: now).settings,
+            let lease = settings.lease, let heartbeat = settings.heartbeat
+        else { return nil }
+        let margin = JobMargin(
+            lease: .milliseconds(UInt64(lease)),
+            heartbeat: .milliseconds(UInt64(heartbeat))
+        )
+        let isOwnLease =
+            switch wait.wanted {
+            case .thisHost: true
+            case .anotherHost: false
+            case .anyone: answer.role == .leader
+            case .host(let name): name == host.name
+            }
+        // A follower learns of each renewal only with the next heartbeat.
+        let longest = (margin.validity - (isOwnLease ? .zero : margin.interval)).wholeMilliseconds
+        guard wait.minimumValidityMilliseconds >= longest else { return nil }
+        let why = """
+            no answer can be valid for \(wait.minimumValidityMilliseconds) ms, because the lease is \
+            \(lease) ms; ask for less than \(longest) ms, or raise the lease with 'electctl set'
+            """
+        return ControlError.refused(why).reply()
+    }
+}
