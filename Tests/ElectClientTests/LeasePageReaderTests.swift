@@ -44,7 +44,7 @@ struct LeasePageReaderTests {
         #expect(all == fields)
     }
 
-    @Test("the example of electd-status(5) writes under the epoch of the lease")
+    @Test("the example of electd-status(5) writes only for work that began under the present epoch")
     func example() throws {
         let (path, order) = (try page(try fields(.leader)), "an order")
         var written: [(String, UInt64)] = []
@@ -52,8 +52,10 @@ struct LeasePageReaderTests {
         func write(_ order: String, epoch: UInt64) { written.append((order, epoch)) }
 
         var page = try LeasePageReader()
-        if let lease = page.lease(guard: 20_000_000) {
-            write(order, epoch: lease.epoch)
+        for epoch: UInt64 in [417, 418] {
+            if page.lease(guard: 20_000_000)?.epoch == epoch {
+                write(order, epoch: epoch)
+            }
         }
 
         #expect(written.map(\.0) == ["an order"] && written.map(\.1) == [418])

@@ -21,11 +21,13 @@ sys.path.insert(0, str(ROOT / "Tests/Python"))
 
 import cases
 import pages
+import swift_program
 import world
 from hosts import Failed, eventually
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
 MACHINES = "Tests/Systemd/example_cases.py"
+CLIENTS = "Tests/Clients/rows.py"
 NEWCOMER = ("Tests/Systemd/setup_cases.py", "def newcomer_follows_the_readme")
 
 # Examples that another test runs, or that cannot be run. Each has the file of that test and a text in it that
@@ -37,8 +39,10 @@ ELSEWHERE = {
     ("electd-status.5", "var page = "): ("Tests/ElectClientTests/LeasePageReaderTests.swift", None),
     ("electd-socket.7", "printf "): ("Tests/Python/socket_calls.py", "pages.listings(PAGE)[0]"),
     ("electd-socket.7", "> "): ("Tests/Python/socket_calls.py", "pages.exchanges(PAGE)"),
-    ("electd-socket.7", "package main"): ("Tests/Outside/socket_clients.py", '"package main"'),
-    ("electd-socket.7", "const net"): ("Tests/Outside/socket_clients.py", '"const net"'),
+    ("electd-socket.7", "package main"): (CLIENTS, '"package main"'),
+    ("electd-socket.7", "const net"): (CLIENTS, '"const net"'),
+    ("README.md", "import electd"): (CLIENTS, '"import electd"'),
+    ("ElectClient.md", "import ElectClient\n\n///"): (CLIENTS, r'"import ElectClient\n\n///"'),
     ("electd-http.8", "backend leader"): ("Tests/Outside/balancing.py", '"backend leader"'),
     ("electd-http.8", "location "): ("Tests/Outside/browsing.py", '"location "'),
     ("electd-http.8", "scrape_configs:"): ("Tests/Outside/watching.py", '"scrape_configs:"'),
@@ -133,15 +137,16 @@ def founds_a_cluster():
 def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
-    for page, beginning in (("electctl.1", "electctl run -- "), ("README.md", "electctl leader ")):
-        script = text(page, beginning)
-        expect(hosts[0].does(script).endswith("it runs\n"), f"{page}: the job does not run")
-        status, said = hosts[1].run('timeout 1 sh -c "$1"', script[script.index("electctl run") :])
-        expect(status == 124 and not said, f"{page}: on a follower it ends with {status}: {said}")
+    loop = text("README.md", "while :; ")
+    expect(text("electctl.1", "while :; ") == loop, "electctl(1) has another loop than the one that Tests/Clients runs")
+    script = loop.split("; ")[1].removeprefix("do ")
+    expect(hosts[0].does(script) == "it runs\n", "the job does not run")
+    status, said = hosts[1].run('timeout 1 sh -c "$1"', script)
+    expect(status == 124 and not said, f"on a follower it ends with {status}: {said}")
 
 
 def readme_asks_electd():
-    """the status, the socket, the file, the shell and the Python of README.md show the leader"""
+    """the status, the socket, the file and the shell of README.md show the leader"""
     job = world.begin(hosts[0].words("electctl", "run", "--", "sleep", "60"))
     try:
         for step in re.split(r"(?m)^\$ ", text("README.md", "$ "))[1:]:
@@ -150,11 +155,44 @@ def readme_asks_electd():
     finally:
         job.terminate()
         job.wait()
-    questions = text("README.md", "electctl leader ").split("electctl run")[0]
+    questions = text("README.md", "electctl leader ")
     expect([host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong")
-    script = text("README.md", "import electd")
-    _, said = hosts[0].run('PYTHONPATH=$1 python3 -B -c "$2"', str(ROOT / "Clients/Python"), script)
-    expect(re.fullmatch(r"leading under epoch \d+\n", said), f"Python says {said}")
+
+
+def readme_notices_an_expired_file():
+    """after the leader's daemon was killed, README's jq names no leader on its host"""
+    [line] = re.findall(r"(?m)^\$ (jq .*)", text("README.md", "$ "))
+    hosts[0].stop()
+    try:
+        hosts[1].does("electctl wait-leader --timeout 20s --after $(jq .epoch /run/electd/status.json)")
+        expect(hosts[0].does("jq -r .leader /run/electd/status.json") == "db1\n", "the file is not outdated")
+        expect(hosts[0].does(line) == "", "jq names the dead leader")
+    finally:
+        hosts[0].start()
+        hosts[0].leads()
+
+
+def keeps_its_epoch(*command):
+    """Gives a batch job one order, lets the leadership leave and return, and gives it another one."""
+    hosts[0].leads()
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    job = world.begin(hosts[0].words("timeout", "60", *command), **pipes)
+    try:
+        print("first", file=job.stdin, flush=True)
+        said = job.stdout.readline()
+        expect(said == f"first, epoch {hosts[0].does('electctl leader --json | jq .epoch')}", f"it says {said}")
+        hosts[1].leads()
+        hosts[0].leads()
+        said = job.communicate("second\n")[0]
+        expect(said == "the leadership has ended\n", f"after another leader it says {said}")
+    finally:
+        world.end(job)
+
+
+def batch_job_in_python():
+    """README's batch job writes nothing more after another host has led, although its own host leads again"""
+    script = text("README.md", "import sys, electd")
+    keeps_its_epoch("env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
 
 
 def runs_by_cron():
@@ -272,29 +310,10 @@ def leads_in_c():
     expect(hosts[1].run(program) == (3, ""), "on a follower")
 
 
-def leads_in_swift():
-    """the program in Swift on ElectClient's first page acts while this host leads"""
-    build = pathlib.Path(PROGRAMS)
-    linked = build / "electctl.product/Objects.LinkFileList"
-    if not linked.exists():
-        raise cases.Skipped(f"{build} is not where 'make test' puts its modules")
-    source = world_.directory / "leads.swift"
-    readme = text("README.md", "import ElectClient").split("\n", 1)[1]
-    source.write_text(text("ElectClient.md", "import ElectClient") + f"do {{\n{readme}}}\n")
-    program = str(world_.directory / "leads-swift")
-    # electctl is linked with everything that the library needs.
-    objects = [o for o in linked.read_text().split() if "/electctl.build/" not in o]
-    system = ROOT / ".build/checkouts/swift-system/Sources/CSystem/include"
-    words = ["-I", str(build / "Modules"), "-lstdc++", "-o", program, str(source)]
-    for directory in (build / "CLinux.build", system):
-        words += ["-Xcc", f"-fmodule-map-file={directory}/module.modulemap"]
-    swift = subprocess.run([ROOT / "Packaging/swift.sh"], capture_output=True, text=True).stdout.strip()
-    compiles(f"{swift}c", *words, *objects)
-    hosts[0].leads()
-    said = hosts[0].does(f"timeout 20 {program}")
-    epoch = said.split("\n")[0].removeprefix("this host leads under epoch ")
-    expect(f"\nfirst order, epoch {epoch}\nsecond order, epoch {epoch}\n" in said, f"it says {said}")
-    expect(said.endswith(f"leading under epoch {epoch}\n"), f"the lines of README.md say {said}")
+def batch_job_in_swift():
+    """the batch job on ElectClient's first page writes nothing more after another host has led"""
+    source = text("ElectClient.md", "import ElectClient\n\nlet epoch")
+    keeps_its_epoch("stdbuf", "-oL", str(swift_program.build(source, world_.directory / "batch", PROGRAMS)))
 
 
 def leads_in_a_shell():
@@ -438,6 +457,7 @@ CASES = [
     configuration_files,
     begins_a_job,
     readme_asks_electd,
+    readme_notices_an_expired_file,
     runs_by_cron,
     repeated_and_lost_ticks,
     three_answers,
@@ -447,7 +467,8 @@ CASES = [
     no_example_trusts_the_daemons_files,
     lease_page_in_c,
     leads_in_c,
-    leads_in_swift,
+    batch_job_in_python,
+    batch_job_in_swift,
     leads_in_a_shell,
     links_are_whole,
     fence_in_a_database,
