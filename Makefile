@@ -137,6 +137,9 @@ test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow 
 	CRASHES=1 Tests/Systemd/run.sh
 	RECIPES=1 Tests/Systemd/run.sh
 
+test-clients: debug-electd debug-electctl ## every published client in every outage: its job must run once (two minutes)
+	Tests/Clients/run.sh
+
 test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; CASES=
 	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product swift-reader
 	Tests/Outside/run.sh $(CASES)
@@ -156,7 +159,7 @@ hung-disk: deb ## in a virtual machine whose root disk hangs, the job must end i
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
 
-test-all: lint test explore simulate proof model-small test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
+test-all: lint test explore simulate proof model-small test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
 	ALL=1 $(MAKE) test-host test-services
 	$(MAKE) chaos fuzz
 

@@ -11,7 +11,7 @@ set -eu
 
 # These variables find programs, or are options of the tests. All others are removed.
 for name in PATH HOME LD_LIBRARY_PATH SEED REWRITE SERVERS SECONDS_OF_TROUBLE ASAN_OPTIONS TSAN_OPTIONS \
-    ELECTD_BIN ELECTD_PROGRAMS ELECTD_HTTP ELECTD_PICTURES ELECTD_CLIENT; do
+    ELECTD_BIN ELECTD_PROGRAMS ELECTD_HTTP ELECTD_PICTURES ELECTD_CLIENT ELECTD_ROWS; do
     if value=$(printenv "$name"); then set -- "$name=$value" "$@"; fi
 done
 umask 022

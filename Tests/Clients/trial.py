@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One row of the table: three hosts that each run the same client, and the log by which it is judged.
+
+The job appends a line `time host epoch state` to `$JOB_LOG` twenty times a second. The state is `works`, and then
+`stops` for the `$JOB_STOP` seconds that the job needs to end.
+"""
+
+import contextlib
+import os
+import signal
+import subprocess
+import time
+import typing
+
+import electd
+from hosts import Cluster, Failed
+
+PROGRAMS = os.environ["ELECTD_PROGRAMS"]
+LEASE = 10
+# README.md allows a job 2.4 s to stop with this lease.
+TIME_TO_STOP = 2.2
+
+
+class Line(typing.NamedTuple):
+    time: float
+    host: str
+    epoch: int
+    state: str
+
+
+def expect(is_so, what):
+    if not is_so:
+        raise Failed(what)
+
+
+class Trial:
+    def __init__(self, number, row, command):
+        self.row, self._command = row, command
+        endpoints = [f"127.0.{number}.{host}:7377" for host in (1, 2, 3)]
+        settings = f"Lease={LEASE}s\nHeartbeat=1s\n" + (f"[Ready]\nProgram={row.program}" if row.program else "")
+        self.cluster = Cluster(PROGRAMS, endpoints, election=settings)
+        self._log = self.cluster.directory / "job.log"
+        self._lines, self._programs = [], {}
+
+    def __enter__(self):
+        self.cluster.prepare()
+        self._log.touch()
+        self._file = self._log.open()
+        return self
+
+    def __exit__(self, *_):
+        for host in list(self._programs):
+            self.kill_program(host)
+        self._file.close()
+        self.cluster.__exit__()
+
+    def start_program(self, host):
+        names = {
+            "ELECTD_SOCKET": str(host.socket),
+            "HOST": host.name,
+            "JOB_LOG": str(self._log),
+            "JOB_STOP": str(TIME_TO_STOP),
+            "PATH": f"{PROGRAMS}:{os.environ['PATH']}",
+        }
+        with open(host.directory / "output", "ab") as output:
+            self._programs[host] = subprocess.Popen(
+                self._command, env={**os.environ, **names}, stdout=output, stderr=output, start_new_session=True
+            )
+
+    def kill_program(self, host):
+        program = self._programs.pop(host)
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(program.pid, signal.SIGKILL)
+        program.wait()
+
+    @contextlib.contextmanager
+    def cut_off(self, host):
+        address = host.endpoint.split(":")[0]
+        table = f"table inet cut_{address.replace('.', '_')}"
+        rules = f"type filter hook input priority 0; ip saddr {address} drop; ip daddr {address} drop;"
+        subprocess.run(["nft", f"{table} {{ chain cut {{ {rules} }}; }}"], check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["nft", f"delete {table}"], check=True)
+
+    def lines(self):
+        for text in self._file.readlines():
+            moment, host, epoch, state = text.split()
+            self._lines.append(Line(float(moment), host, int(epoch), state))
+        return self._lines
+
+    def wait(self, what, is_so):
+        """Like `eventually`, but slow enough for many rows side by side. No program may end meanwhile."""
+        end = time.monotonic() + 3 * LEASE
+        while not (seen := is_so()):
+            for host, program in self._programs.items():
+                expect(program.poll() is None, f"the program on {host.name} has exited with {program.returncode}")
+            expect(time.monotonic() < end, f"{what}: not within {3 * LEASE} s")
+            time.sleep(0.05)
+        return seen
+
+    def wait_for_job(self, state, above=0):
+        """Waits for a new line with this state and an epoch above `above`, and returns it."""
+        known = len(self.lines())
+
+        def look():
+            return next((line for line in self.lines()[known:] if line.state == state and line.epoch > above), None)
+
+        return self.wait(f"a job that {state} under an epoch above {above}", look)
+
+    def settle(self):
+        """Waits until all hosts follow one leader, whose job works. Sets `leader` and `epoch`."""
+
+        def look():
+            with contextlib.suppress(electd.Unreachable):
+                answers = [electd.leader(socket=host.socket) for host in self.cluster.hosts]
+                line = self.wait_for_job("works")
+                return all((one.leader, one.epoch) == (line.host, line.epoch) for one in answers) and line
+
+        line = self.wait("one leader with a job", look)
+        self.leader = next(host for host in self.cluster.hosts if host.name == line.host)
+        self.epoch = line.epoch
+
+    def judge(self, situation, longest_gap):
+        """Plays a situation, and returns the longest time without a line in the log."""
+        known = max(0, len(self.lines()) - 1)
+        situation(self)
+        self.settle()
+        lines = self.lines()[known:]
+        pairs = list(zip(lines, lines[1:]))
+        for one, after in pairs:
+            # All hosts append to one file, so its order shows an overlap without any clock.
+            is_in_order = after.epoch > one.epoch or (after.epoch, after.host) == (one.epoch, one.host)
+            expect(is_in_order, f"the job runs on two hosts: {after} follows {one}")
+        gap = max((after.time - one.time for one, after in pairs), default=0)
+        expect(gap <= longest_gap, f"the job ran nowhere for {gap:.1f} s, but {longest_gap} s are allowed")
+        return gap
+
+    def evidence(self):
+        texts = [(host.name, host.journal + (host.directory / "output").read_text()) for host in self.cluster.hosts]
+        return "\n".join(f"      {name}: {line}" for name, text in texts for line in text.splitlines()[-12:])
