@@ -34,7 +34,7 @@ NEWCOMER = ("Tests/Systemd/setup_cases.py", "def newcomer_follows_the_readme")
 # names the example, or None if the file has the lines of the example.
 ELSEWHERE = {
     ("electd-protocol.7", "initiator  "): "a drawing",
-    ("electd-recipes.7", ""): ("Tests/Systemd/recipes.py", "man/electd-recipes.7"),
+    ("electd-recipes.7", ""): ("Tests/Systemd/following.py", "man/electd-recipes.7"),
     ("electd-protocol.7", "01 08 "): ("Tests/Tidy/man.sh", '"example heartbeat"'),
     ("electd-status.5", "var page = "): ("Tests/ElectClientTests/LeasePageReaderTests.swift", None),
     ("electd-socket.7", "printf "): ("Tests/Python/socket_calls.py", "pages.listings(PAGE)[0]"),
