@@ -35,10 +35,12 @@ extension Stage {
     @Test("passing hosts make three voters and an odd number, and never a larger majority")
     func promotion() {
         stage.run("founded n1")
-        stage.join("n2:passing", "n3:passing", "n4:passing", "n5:passing", "n6")
+        stage.join("n2:passing", "n3:passing", "n4:passing", "n5:passing")
         #expect(stage.voters == ["n1", "n2", "n3"])
+        stage.join("n6")
+        #expect(stage.voters == ["n1", "n2", "n6"], "the permanent host comes first")
         stage.run("ask n1 set n4 role=voter", "advance 2s")
-        #expect(stage.voters == ["n1", "n2", "n3", "n4", "n6"], "the permanent host comes first")
+        #expect(stage.voters == ["n1", "n2", "n3", "n4", "n6"])
         stage.run("ask n1 remove n6", "advance 100ms")
         #expect(stage.voters == ["n1", "n2", "n3", "n4", "n5"])
     }
@@ -49,6 +51,51 @@ extension Stage {
         stage.join("n4:observer", "n5:witness", "n6")
         stage.run("ask n1 remove n3", "advance 20ms")
         #expect(stage.voters == ["n1", "n2", "n6"] && stage.newest?.cause == .removed)
+    }
+
+    @Test("a drained member gets no vote until it is undrained")
+    func drainedWaits() {
+        stage.run("founded n1 n2 n3", "ask n1 set max-voters=3")
+        stage.join("n4:passing", "n5:passing")
+        stage.run("ask n1 drain n4", "advance 100ms", "ask n1 remove n3", "advance 1s")
+        #expect(stage.voters == ["n1", "n2", "n5"])
+        stage.run("ask n1 remove n5 --force", "advance 2s")
+        #expect(stage.voters == ["n1", "n2"])
+        stage.run("ask n1 undrain n4", "advance 1s")
+        #expect(stage.voters == ["n1", "n2", "n4"])
+    }
+
+    @Test("a permanent host takes the vote of a passing one, which then waits")
+    func exchanged() {
+        stage.run("founded n1 n2 n3")
+        stage.join("n4:passing")
+        stage.run("ask n1 remove n3", "advance 1s")
+        #expect(stage.voters == ["n1", "n2", "n4"])
+        stage.join("n5")
+        #expect(stage.voters == ["n1", "n2", "n5"] && stage.member("n4")?.asked == .voter)
+        #expect(stage.leader == "n1" && stage.newest?.epoch == 1)
+    }
+
+    @Test("a passing voter that is down gives up its vote first, and the leader last")
+    func exchangeOrder() {
+        stage.run("founded n1:passing n2:passing n3:passing", "ask n1 set max-voters=3")
+        stage.run("crash n2", "advance 3s")
+        stage.join("n4")
+        #expect(stage.voters == ["n1", "n3", "n4"])
+        stage.join("n5", "n6")
+        #expect(stage.voters == ["n1", "n4", "n5"])
+        stage.run("ask n1 transfer n4", "advance 2s")
+        #expect(stage.voters == ["n4", "n5", "n6"])
+    }
+
+    @Test(
+        "a passing voter keeps its vote without auto-promote, or if the other host could not lead",
+        arguments: [("no", "n4"), ("yes", "n4:witness"), ("yes", "n4:0")]
+    )
+    func notExchanged(autoPromote: String, entry: String) {
+        stage.run("founded n1 n2 n3:passing", "ask n1 set auto-promote=\(autoPromote)")
+        stage.join(entry)
+        #expect(stage.member("n4") != nil && stage.voters == ["n1", "n2", "n3"])
     }
 
     @Test("a vacated vote stays vacant without auto-promote, or above max-voters")

@@ -296,6 +296,6 @@ extension Replica {
             }
             if let state { return state }
         }
-        return rules.promoting(next)
+        return rules.promoting(next) ?? rules.exchanging(next)
     }
 }

@@ -6,7 +6,8 @@ import Paxos
 //
 // electd cannot tell a host that is down for a while from one that is gone, so each host says
 // whether it stays. A permanent host never loses its vote automatically. A passing host is
-// forgotten when it stays down, and never raises the votes that three or more voters need.
+// forgotten when it stays down, never raises the votes that three or more voters need, and votes only
+// while no permanent host waits.
 //
 //      observer ── asks for a vote ──▶ waits ── promoted, or a vote is vacated ──▶ voter
 //          └──────────── passing, and down for its time: forgotten ◀─────────────────┘
@@ -23,9 +24,10 @@ extension Member {
 }
 
 extension ClusterState {
-    /// The places of the members that wait for a vote, the permanent ones first.
+    /// The places of the members that wait for a vote, the permanent ones first. A drained member is
+    /// left out, because it is about to be shut down and would never be forgotten.
     var waiting: [Int] {
-        let all = members.indices.filter { members[$0].wantsVote }
+        let all = members.indices.filter { members[$0].wantsVote && !members[$0].isDrained }
         return all.filter { !members[$0].isPassing } + all.filter { members[$0].isPassing }
     }
 
@@ -39,8 +41,28 @@ extension ClusterState {
         return able.count >= size ? Array(able.prefix(size)) : []
     }
 
+    /// A permanent member that waits, and the passing voter whose vote it takes: one that is down or
+    /// drained if possible. The leader keeps its vote, because the exchange is not worth moving the job.
+    fileprivate func exchange(where isFit: (Member) -> Bool) -> (taker: Int, giver: Int)? {
+        guard settings.autoPromote else { return nil }
+        for taker in waiting where !members[taker].isPassing && isFit(members[taker]) {
+            let givers = members.indices.filter { at in
+                let member = members[at]
+                return member.isPassing && member.role == members[taker].asked
+                    && member.id != leader && (members[taker].priority > 0 || !member.mayLead)
+            }
+            let giver =
+                givers.first { !members[$0].isUp } ?? givers.first { members[$0].isDrained }
+                ?? givers.last
+            if let giver { return (taker, giver) }
+        }
+        return nil
+    }
+
     /// Whether observers will become voters as soon as they have answered enough heartbeats.
-    package var expectsPromotion: Bool { !promotion { _ in true }.isEmpty }
+    package var expectsPromotion: Bool {
+        !promotion { _ in true }.isEmpty || exchange { _ in true } != nil
+    }
 
     mutating func promote(_ at: Int) {
         (members[at].role, members[at].asked) = (members[at].asked ?? .observer, nil)
@@ -63,6 +85,18 @@ extension ChangeRules {
         for at in promoted { state.promote(at) }
         state.cause = .promoted
         return hasQuorum(state) ? state : nil
+    }
+
+    /// Moves a vote from a passing member to a permanent one. The passing member then waits.
+    func exchanging(_ next: ClusterState) -> ClusterState? {
+        guard let (taker, giver) = next.exchange(where: { isFit($0.id) }) else { return nil }
+        var state = next
+        state.promote(taker)
+        state.members[giver].asked = next.members[giver].role
+        state.members[giver].role = .observer
+        state.cause = .promoted
+        guard hasQuorum(state) else { return nil }
+        return state
     }
 
     /// Removes the first of these members that `remove` would without force, unless fewer than

@@ -163,7 +163,9 @@ extension World {
             return Wrong("leaderComesToRest", "\(member.id) is not forgotten")
         }
         guard state.voters.count == 3,
-            let heir = state.members.first(where: { $0.isUp && $0.asked == member.role })
+            let heir = state.members.first(where: {
+                $0.isUp && !$0.isDrained && $0.asked == member.role
+            })
         else { return nil }
         return Wrong(
             "votesReachTheLiving",
