@@ -14,12 +14,13 @@ struct Retransmission: Hashable, Sendable {
 
     /// Heartbeats measure round trips for leaders only, so a host that never led has only this
     /// measure. It is too long if the first of several copies was lost. A handshake must succeed
-    /// within five seconds, so a longer time was an outage.
+    /// within five seconds, so a longer time was an outage. A shorter outage cannot be told from a slow
+    /// path, so the sample is limited: a ballot gets six times as long (R17), even if its owner is deaf.
     mutating func answeredCanvass(at now: Instant) {
         guard let canvass = wanted.first(where: { $0.kind == .canvass }),
             now - canvass.since <= .milliseconds(5000)
         else { return }
-        roundTrip.sample(now - canvass.since)
+        roundTrip.sample(min(now - canvass.since, RoundTrip.longest))
     }
 
     /// The node may have just started, and then it has not received the earlier copies.

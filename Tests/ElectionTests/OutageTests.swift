@@ -40,10 +40,19 @@ import Testing
         #expect(host.ballots.count == 1 && host.replica.phase != .holdingBallot)
     }
 
-    /// An outage below five seconds still counts as a round trip, and gives a ballot six times that.
+    @Test("after a cut of nearly five seconds, a deaf candidate holds its ballot for three")
+    func deafAfterShortCut() {
+        var host = CandidateFixture(.voter).host
+        host.pass(.milliseconds(4800))
+        host.hear(free, slot: 5, from: CandidateFixture.peer)
+        host.pass(.milliseconds(4000))
+        #expect(host.ballots.count == 1 && host.replica.phase != .holdingBallot)
+    }
+
+    /// An outage below five seconds counts as a round trip of half a second, and a ballot gets six.
     @Test(
         "a majority elects a leader, whenever a host goes deaf after an outage",
-        arguments: [(outage: 2, limit: 15), (outage: 20, limit: 4), (outage: 90, limit: 4)]
+        arguments: [(2, 5), (4, 5), (5, 5), (20, 4), (90, 4)]
     )
     func deafAfter(outage: Int, limit: Int) {
         for moment in stride(from: 0, through: 700, by: 50) {
