@@ -13,6 +13,8 @@ struct Peer: Hashable, Sendable {
     private(set) var heardAt: Instant?
     /// Whether its last message named another cluster.
     private(set) var isOfOtherCluster = false
+    /// It was still in this cluster at this time, by its own messages or by the leader's (R25).
+    private(set) var seenInClusterAt: Instant?
     /// When it last answered. Unlike `heardAt`, this shows that it receives this host's messages.
     private(set) var repliedAt: Instant?
     /// Since when a canvass has been without an answer.
@@ -64,6 +66,10 @@ struct Peer: Hashable, Sendable {
         (heardAt, isOfOtherCluster, shownSlot) = (now, false, max(shownSlot, slot))
         if shownSlot >= newest { requests.stopResending(.decided) }
         requests.resendSoon(at: now)
+    }
+
+    mutating func seenInCluster(at time: Instant) {
+        seenInClusterAt = max(seenInClusterAt ?? time, time)
     }
 
     /// Returns whether two copies of it are running (R23b).
@@ -194,6 +200,7 @@ struct Peer: Hashable, Sendable {
         (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)
         (alsoHears, joinRefusal, contradictedAt) = ([], RepeatedNotice(), nil)
         (silentSince, downSince, stoppedAt, missedSlot, missedAt) = (nil, nil, nil, nil, .zero)
+        seenInClusterAt = nil
         if heardAt != nil { heardAt = .never }
         if durableAt != nil { durableAt = .never }
     }

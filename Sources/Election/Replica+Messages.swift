@@ -20,6 +20,7 @@ extension Replica {
             return heardOtherCluster(message.body, from: node, at: now)
         }
         noteReturn(of: node, at: now)
+        if message.cluster != nil { heardInOwnCluster(node, at: now) }
         let (newest, quiet) = (learner.slot, quietOfCopies)
         let hasMissedDecree =
             message.slot < newest && message.body.isAnswer && hasMissedHeartbeats(node, at: now)
@@ -194,6 +195,7 @@ extension Replica {
         (hello.isReady, hello.hasUnits) = (isReady, job.hasUnits)
         hello.outlived = electorate.filter(recovery.outlived.contains)
         hello.generation = learner.decided?.state.generation ?? 0
+        hello.apart = recovery.timeApart(at: lastStep)
         return hello
     }
 

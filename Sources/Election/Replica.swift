@@ -67,6 +67,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         invariant((me == .nobody) == input.isStart, "a replica is started once, and first")
         outgoing.begin()
         lastStep = now
+        checkForFreeze(at: now)
         // If the lease expired since the last step, report that first. This input may start a new
         // lease, and watchers must see both changes.
         if publishing.deadline <= now { announce(at: now) }
@@ -193,7 +194,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     private mutating func announce(at now: Instant) {
         let answer = answer(at: now)
         if answer.standing == .leader {
-            recovery.led(until: answer.validUntil, lease: settings.lease)
+            recovery.led(until: answer.validUntil, lease: settings.lease, at: now)
         }
         for event in publishing.announce(answer) {
             tell(event)
@@ -210,6 +211,9 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         learner = Learner(decided: record.decided)
         founding = Founding(record, Hash.self)
         recovery = RecoveryWatch(outlived: recovered.outlived)
+        if record.decided?.state.isRecovered ?? false {
+            recovery.startedInRecoveredCluster(at: now)
+        }
         voter.start(record, at: now)
         recordState = RecordState(written: record.id.number, decided: record.decided)
         candidate.contactRetry.postpone(until: now + settings.lease)
@@ -303,6 +307,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     }
 
     package var holdsEvents: Bool { recordState.holdsEvents }
+    package var learnedCluster: ClusterID? { learner.decided?.cluster }
     package var released: Ballot { voter.voterGuard.released }
     package var longestLease: Span { voter.longestLease }
 }

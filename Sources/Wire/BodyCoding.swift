@@ -285,6 +285,7 @@ extension Hello {
         for node in outlived { row.put(Tag.outlived, node) }
         if let resignation { row.put(Tag.resignation, resignation.rawValue) }
         if generation > 0 { row.put(Tag.generation, generation) }
+        if apart > .zero { row.put(Tag.apart, UInt32(clamping: apart.millisecondsUp)) }
     }
 
     init(from row: inout FieldCursor, versions: ClosedRange<UInt8>) throws(WireError) {
@@ -321,6 +322,10 @@ extension Hello {
             try row.field(ifAny: Tag.generation)?.reading { field throws(FieldError) in
                 try field.number(UInt32.self)
             } ?? 0
+        let milliseconds = try row.field(ifAny: Tag.apart)?.reading { field throws(FieldError) in
+            try field.number(UInt32.self)
+        }
+        apart = .milliseconds(Int64(milliseconds ?? 0))
     }
 }
 

@@ -206,7 +206,7 @@ enum Tag {
     static let leaderAddress: UInt8 = 54, unfit: UInt8 = 55, writeRun: UInt8 = 56
     static let applicant: UInt8 = 57, postponed: UInt8 = 58, futureVoter: UInt8 = 59
     static let ready: UInt8 = 60, unready: UInt8 = 61, stopping: UInt8 = 62
-    static let labelKey: UInt8 = 63, padding: UInt8 = 70, generation: UInt8 = 71
+    static let labelKey: UInt8 = 63, padding: UInt8 = 70, generation: UInt8 = 71, apart: UInt8 = 75
     static let units: UInt8 = 64, outlived: UInt8 = 65, job: UInt8 = 66, resignation: UInt8 = 67
 }
 

@@ -95,6 +95,7 @@ extension Layout {
         56: Line("write run", .opaque), 57: Line("applicant", .text),
         58: Line("postponed", .number), 59: Line("future voter", .number),
         65: Line("outlived", .node), 71: Line("generation", .number),
+        75: Line("apart, ms", .number),
         60: Line("ready", .number), 61: Line("unready", .opaque),
         64: Line("units", .opaque), 66: Line("job", .row(job)), 67: Line("resignation", .number),
     ])

@@ -73,6 +73,17 @@ struct MessageSample: CustomTestStringConvertible {
             )
         ),
         MessageSample(
+            "hello-apart",
+            "db1 was recovered, and has run for 90 s since (R25, recovery).",
+            .hello(
+                {
+                    var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
+                    (hello.generation, hello.apart) = (9, .milliseconds(90_000))
+                    return hello
+                }()
+            )
+        ),
+        MessageSample(
             "hello-resignation",
             "db1 abdicates, and lets its lease run out (R18, release).",
             .hello(

@@ -9,6 +9,9 @@ public import Paxos
 ///
 ///     meets a survivor ── hears a leader, or a member that has outlived it ──▶ continues
 ///                      └─ hears neither in time ─────────────────────────────▶ halts
+///
+/// A host that was frozen, by SIGSTOP or with its virtual machine, still remembers a leader and finds
+/// old heartbeats in its socket. Neither shows that there is a leader now.
 struct RecoveryWatch: Hashable, Sendable {
     /// From then on this host counts as long without a leader. A run begins so.
     private var adriftAt = Instant.zero
@@ -16,14 +19,24 @@ struct RecoveryWatch: Hashable, Sendable {
     private(set) var waitUntil = Instant.zero
     /// The survivor that it has met, until the outcome is known.
     private(set) var survivor: NodeID?
+    private(set) var metAt = Instant.zero
     private var haltsFrom = Instant.zero
     /// Whether it neither votes nor stands meanwhile. A host that had a leader lately does both,
     /// because an election may be under way.
     private(set) var abstains = false
     /// The survivors beside which this cluster has had a leader.
     private(set) var outlived: [NodeID]
+    /// Until then no lease counts as a sign of a live leader, because this host was frozen.
+    private(set) var doubtsUntil = Instant.zero
+    /// When this run began, if it began in a recovered cluster.
+    private var apartSince: Instant?
 
     init(outlived: [NodeID] = []) { self.outlived = outlived }
+
+    mutating func startedInRecoveredCluster(at now: Instant) { apartSince = now }
+
+    /// For `Hello.apart`.
+    func timeApart(at now: Instant) -> Span { apartSince.map { now - $0 } ?? .zero }
 
     /// When this host halts.
     var deadline: Instant { survivor == nil ? .never : max(haltsFrom, adriftAt) }
@@ -33,7 +46,13 @@ struct RecoveryWatch: Hashable, Sendable {
     /// Longer than an election, and shorter than an operator needs to decide on a recovery.
     static func longTime(lease: Span) -> Span { max(lease * 5, .milliseconds(10_000)) }
 
-    mutating func led(until end: Instant, lease: Span) {
+    /// This host has been frozen. It may have missed a whole outage, and a recovery.
+    mutating func thawed(doubtingUntil end: Instant, at now: Instant) {
+        (adriftAt, doubtsUntil) = (min(adriftAt, now), max(doubtsUntil, end))
+    }
+
+    mutating func led(until end: Instant, lease: Span, at now: Instant) {
+        guard doubtsUntil <= now else { return }
         (adriftAt, waitUntil) = (max(adriftAt, end + Self.longTime(lease: lease)), .zero)
         if let survivor { outlive(survivor) }
     }
@@ -46,13 +65,13 @@ struct RecoveryWatch: Hashable, Sendable {
 
     mutating func met(_ node: NodeID, lease: Span, at now: Instant) {
         guard survivor == nil, !outlived.contains(node) else { return }
-        (survivor, abstains) = (node, isAdrift(at: now))
-        haltsFrom = now + max(lease * 2, .milliseconds(1000))
+        (survivor, metAt, abstains) = (node, now, isAdrift(at: now))
+        haltsFrom = max(now, doubtsUntil) + max(lease * 2, .milliseconds(1000))
     }
 
     mutating func outlive(_ node: NodeID) {
         if !outlived.contains(node) { outlived.append(node) }
-        if survivor == node { (survivor, abstains) = (nil, false) }
+        if survivor == node { (survivor, abstains, doubtsUntil) = (nil, false, .zero) }
     }
 
     mutating func forgetIncidentals() { (adriftAt, waitUntil) = (.never, .zero) }
@@ -71,11 +90,52 @@ extension Replica {
         }
         // An old image of a survivor's disk is in an earlier cluster. A founded cluster has no
         // earlier one, so there a survivor of any release counts.
-        if state.isRecovered {
-            guard case .hello(let hello) = body, hello.generation > state.generation else { return }
+        if case .hello(let hello) = body {
+            if state.isRecovered, hello.generation <= state.generation { return }
+            checkOwnClock(by: hello, of: node, at: now)
+        } else if state.isRecovered || !recovery.isAdrift(at: now) {
+            // Only a Hello can show that the leader which this host remembers is from long ago.
+            return
         }
         recovery.met(node, lease: settings.lease, at: now)
-        if recovery.abstains { abandonBallots() }
+        guard recovery.abstains else { return }
+        if leaseEnd(at: now) != nil { publishing.mayCease(.released) }
+        leader.disinherit()
+        abandonBallots()
+    }
+
+    /// A step that comes long after its deadline shows that the process was frozen while its clock ran.
+    /// The doubt lasts until the socket is empty and a survivor has been found: it takes a second to
+    /// suspect an old session, and then a handshake.
+    mutating func checkForFreeze(at now: Instant) {
+        guard let deadline, deadline < now else { return }
+        // A host that stalls again during the doubt may not have emptied its socket.
+        let isInDoubt = deadline < recovery.doubtsUntil
+        let limit = isInDoubt ? .milliseconds(1000) : RecoveryWatch.longTime(lease: settings.lease)
+        guard now - deadline >= limit, electorate.count > 1 else { return }
+        recovery.thawed(doubtingUntil: now + .milliseconds(2500), at: now)
+    }
+
+    /// Notices a freeze in which this host's clock stood still: the survivor has been in its new cluster
+    /// for longer than this host has missed it. The quarter allows for clock rates, and the lease for
+    /// late messages. The doubt is long, so that the other frozen hosts meet the survivor meanwhile.
+    private mutating func checkOwnClock(by hello: Hello, of node: NodeID, at now: Instant) {
+        guard recovery.survivor == nil, !recovery.outlived.contains(node),
+            !recovery.isAdrift(at: now), let seen = peer(node)?.seenInClusterAt,
+            hello.apart > (now - seen) * 5 / 4 + settings.lease
+        else { return }
+        recovery.thawed(doubtingUntil: now + RecoveryWatch.longTime(lease: settings.lease), at: now)
+    }
+
+    /// A survivor that still speaks in this cluster was not recovered, but a copy of its disk was.
+    /// Messages that waited during a freeze have all been read a lease after the meeting.
+    mutating func heardInOwnCluster(_ node: NodeID, at now: Instant) {
+        withPeer(node) { $0.seenInCluster(at: now) }
+        if recovery.survivor == node, now < recovery.doubtsUntil,
+            now - recovery.metAt > settings.lease
+        {
+            recovery.outlive(node)
+        }
     }
 
     /// Hosts that return together could elect a leader before a survivor reaches them. The wait
@@ -90,7 +150,9 @@ extension Replica {
     }
 
     /// No ballot is taken before this time, unless all voters are heard: then none is a survivor.
+    /// After a freeze that exception does not apply, because what was heard may be old.
     var silentVotersDue: Instant {
+        if recovery.doubtsUntil > lastStep { return recovery.doubtsUntil }
         let isWaiting =
             recovery.waitUntil > lastStep && !electorate.allSatisfy { isHeard($0, at: lastStep) }
         return isWaiting ? recovery.waitUntil : .zero

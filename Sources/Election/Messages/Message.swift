@@ -89,6 +89,8 @@ public struct Hello: Hashable, Sendable {
     public var resignation: Resignation?
     /// `ClusterState.generation` of the sender; 0 from releases before 0.3.0.
     public var generation: UInt32 = 0
+    /// For how long the sender has run in a recovered cluster (R25); zero from older releases.
+    public var apart = Span.zero
 
     public init(
         run: UInt64,

@@ -95,7 +95,7 @@ extension Replica {
             handleDecided(accepted, from: node, at: now)
         }
         if heartbeat.leaseLeft > .zero, isMember(node) {
-            recovery.led(until: now + heartbeat.leaseLeft, lease: settings.lease)
+            recovery.led(until: now + heartbeat.leaseLeft, lease: settings.lease, at: now)
         }
         guard heartbeat.ballot.owner == node, isAwake, heartbeat.slot == learner.slot,
             let decided = learner.decided
@@ -160,12 +160,14 @@ extension Replica {
         }
         let members = decided.state.members
         guard heartbeat.table.count == members.count else { return }
+        let heardSince = now - lately
         for (member, entry) in zip(members, heartbeat.table) {
             if member.id == me {
                 checkImage(told: entry.writeNumber, by: node)
             } else {
                 withPeer(member.id) {
                     $0.described(by: entry, knowsUnits: heartbeat.job != nil, at: now)
+                    if entry.isHeard { $0.seenInCluster(at: heardSince) }
                 }
             }
         }
