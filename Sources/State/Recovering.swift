@@ -4,6 +4,7 @@
 // must not run.
 
 public import Election
+internal import Glibc
 public import Linux
 internal import Paxos
 internal import Storage
@@ -54,8 +55,8 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
     }
     let state: ClusterState
     do throws(RootError) {
-        let random = UInt64.random(in: 1...1 << 16)
-        state = try record.root(keeping: kept, after: decided, above: above, random: random)
+        let now = wallClockMilliseconds()
+        state = try record.root(keeping: kept, after: decided, above: above, wallClock: now)
     } catch {
         throw .root(error)
     }
@@ -117,6 +118,12 @@ extension Memory {
 
 extension Record {
     var isWholeCluster: Bool { decided?.state.voters == [node] }
+}
+
+private func wallClockMilliseconds() -> UInt64 {
+    var now = timespec()
+    unsafe clock_gettime(CLOCK_REALTIME, &now)
+    return UInt64(clamping: now.tv_sec) * 1000 + UInt64(now.tv_nsec) / 1_000_000
 }
 
 private func locked(_ path: String) throws(RecoveringError) -> Directory {

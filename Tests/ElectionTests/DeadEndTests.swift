@@ -101,7 +101,7 @@ import Testing
         let root = try record.root(
             keeping: ["n2", "n4"],
             after: #require(record.decided),
-            random: 1
+            wallClock: 0
         )
         stage["n1"].record = record.recovered(by: Decree(root, digest: StoryDigest.self))
         stage.run("wipe n2 n4", "start n1 n2 n4", "advance 10s")

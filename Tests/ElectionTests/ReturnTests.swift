@@ -15,7 +15,7 @@ import Testing
         let host = stage[name]
         stage.run("crash \(name)")
         let decided = try #require(host.record.decided)
-        let state = try host.record.root(keeping: ["n1", "n2", "n3"], after: decided, random: 1)
+        let state = try host.record.root(keeping: ["n1", "n2", "n3"], after: decided, wallClock: 0)
         host.record = host.record.recovered(by: Decree(state, digest: StoryDigest.self))
         stage.run("start \(name)", "advance 2s")
     }
@@ -67,6 +67,65 @@ import Testing
         try recover("n1")
         stage.run("advance 10s", "heal", "regreet n1", "advance 2s")
         #expect(leaders == ["n1"] && stopped == ["n2", "n3"])
+    }
+
+    @Test(
+        "frozen hosts elect no leader by the heartbeats that have waited for them",
+        arguments: ["stop", "crash"],
+        1...3
+    )
+    func frozen(end: String, survivor: Int) throws {
+        let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
+        let names = others.joined(separator: " ")
+        stage.run("founded n1 n2 n3 lease=400ms", "pause \(names)", "advance 20s")
+        stage.run("\(end) n\(survivor)", "advance 1s", "cut n\(survivor)>*")
+        try recover("n\(survivor)")
+        stage.run("resume \(names)", "advance 1500ms", "heal", "regreet n\(survivor)", "advance 3s")
+        #expect(leaders == ["n\(survivor)"] && stopped == others)
+        #expect(others.allSatisfy { stage[$0].record.decided?.epoch == 1 })
+    }
+
+    @Test(
+        "hosts that froze with their clocks give way when they reach the survivor",
+        arguments: 1...3
+    )
+    func frozenClocks(survivor: Int) throws {
+        let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
+        let names = others.joined(separator: " ")
+        stage.run("founded n1 n2 n3 lease=400ms", "pause \(names)")
+        for name in others { stage.run("slew \(name) -999999ppm") }
+        stage.run("advance 20s", "cut n\(survivor)>*")
+        try recover("n\(survivor)")
+        stage.run("advance 5s")
+        for name in others { stage.run("slew \(name) 0ppm") }
+        stage.run("resume \(names)", "advance 1s")
+        #expect(leaders.count == 2)
+        stage.run("heal", "regreet n\(survivor)", "advance 100ms")
+        #expect(leaders == ["n\(survivor)"])
+        stage.run("advance 12s")
+        #expect(leaders == ["n\(survivor)"] && stopped == others)
+    }
+
+    @Test("a frozen host continues if its cluster has kept a leader")
+    func frozenMinority() throws {
+        stage.run("founded n1 n2 n3 n4 n5 lease=400ms", "pause n2", "advance 20s")
+        try recover("n3")
+        stage.run("resume n2", "advance 15s")
+        #expect(leaders == ["n1", "n3"] && stopped.isEmpty)
+    }
+
+    @Test("without a recovery, frozen hosts have a leader again after three seconds")
+    func frozenTogether() {
+        stage.run("founded n1 n2 n3 lease=400ms", "pause", "advance 60s", "resume", "advance 3s")
+        #expect(leaders.count == 1)
+    }
+
+    @Test("a recovered copy of a voter that still runs stops no host")
+    func recoveredCopy() throws {
+        stage.run("founded n1 n2 n3 lease=400ms", "copy n3 c3", "partition c3 | n1 n2 n3")
+        try recover("c3")
+        stage.run("heal", "regreet c3", "advance 20s")
+        #expect(leaders.count == 2 && stopped.isEmpty)
     }
 
     @Test("a mistaken recovery stops no majority, even if each host restarts", arguments: 1...3)

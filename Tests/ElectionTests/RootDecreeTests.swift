@@ -32,9 +32,9 @@ struct RootDecreeTests {
 
     private func root(
         _ kept: [String] = ["n1", "n3"],
-        random: UInt64 = 1
+        wallClock: UInt64 = 0
     ) throws -> ClusterState {
-        try record().root(keeping: kept, after: decided, random: random)
+        try record().root(keeping: kept, after: decided, wallClock: wallClock)
     }
 
     @Test(
@@ -58,23 +58,38 @@ struct RootDecreeTests {
         state.members[0].priority = 0
         state.members[0].isDrained = true
         let decree = Decree(state, digest: ToyDigest.self)
-        let root = try record().root(keeping: [], after: decree, random: 1)
+        let root = try record().root(keeping: [], after: decree, wallClock: 0)
         #expect(root.members.count == 1 && root.members[0].mayLead)
     }
 
     @Test("its name is its own digest, and its epoch is above every earlier one")
     func identity() throws {
-        let one = Decree(try root(random: 1), digest: ToyDigest.self)
-        let other = Decree(try root(random: 2), digest: ToyDigest.self)
+        let one = Decree(try root(wallClock: 0), digest: ToyDigest.self)
+        let other = Decree(try root(wallClock: 2 << 21), digest: ToyDigest.self)
         #expect(one.cluster == one.id && other.cluster == other.id)
         #expect(one.cluster != decided.cluster && one.cluster != other.cluster)
-        #expect(one.epoch == 1 << 32 && other.epoch == 2 << 32)
+        #expect(one.epoch == 1 << 32 && other.state.generation == 2)
         let again = try record().root(
             keeping: [],
             after: Self.decree(9, epoch: 65_536 << 32 + 7),
-            random: 65_536
+            wallClock: 0
         )
-        #expect(again.epoch == 131_072 << 32)
+        #expect(again.epoch == 65_537 << 32)
+    }
+
+    @Test(
+        "of two recoveries that know nothing of each other, the later one has the higher epoch",
+        arguments: [0, 857_000 << 32 + 7] as [UInt64]
+    )
+    func laterIsHigher(known: UInt64) throws {
+        let start: UInt64 = 857_000 << 21
+        let times: [UInt64] = [0, 1, 1000, 1 << 21 - 1, 1 << 21, 1 << 21 + 1, 1 << 22, 1 << 40]
+        let epochs = try times.map { time in
+            let decree = Self.decree(7, epoch: known + 4)
+            return try record().root(keeping: [], after: decree, wallClock: start + time).epoch
+        }
+        #expect(zip(epochs, epochs.dropFirst()).allSatisfy { $0 + 512 <= $1 })
+        #expect(epochs.allSatisfy { $0 >> 32 > known >> 32 && $0 < 1 << 53 })
     }
 
     @Test("promises and grants still bind the survivor, accepted proposals do not")
@@ -96,7 +111,7 @@ struct RootDecreeTests {
                 == "n4 is not a member by the newest decree that it knows; recover on a host that is one"
         )
         #expect(throws: RootError.isNoMember("n4")) {
-            try record(ThreeVoters.nodes[3]).root(keeping: [], after: decided, random: 1)
+            try record(ThreeVoters.nodes[3]).root(keeping: [], after: decided, wallClock: 0)
         }
     }
 
@@ -108,7 +123,7 @@ struct RootDecreeTests {
                 + "install one that does"
         )
         #expect(throws: RootError.speaksOther("n1", version: 1)) {
-            try record().root(keeping: [], after: decided, random: 1, speaking: 2...3)
+            try record().root(keeping: [], after: decided, wallClock: 0, speaking: 2...3)
         }
     }
 
@@ -117,7 +132,7 @@ struct RootDecreeTests {
         var record = record()
         let ballot = Ballot(round: 12, owner: ThreeVoters.n2)
         record.accepted = Proposal(ballot: ballot, value: Self.decree(8, epoch: 3 << 32 + 1))
-        let root = try record.root(keeping: [], after: decided, random: 1)
+        let root = try record.root(keeping: [], after: decided, wallClock: 0)
         #expect(root.epoch == 4 << 32)
     }
 }

@@ -76,7 +76,7 @@ extension ProcessTests {
             try left.start()
             let new = try left.waitForLeader(after: old.epoch)
             #expect(new.role == .leader)
-            #expect(new.epoch >= 1 << 32 && new.epoch % (1 << 32) == 0)
+            #expect(new.epoch >= 1 << 32 && new.epoch < 1 << 53)
             let after = try left.status()
             #expect(after.clusterID != before.clusterID)
             #expect(after.cause == "recovered")
@@ -115,7 +115,7 @@ extension ProcessTests {
             #expect(agreed.epoch == new.epoch)
         }
 
-        @Test("two separate recoveries give two clusters with different names and epochs")
+        @Test("two separate recoveries give two clusters with different names, and growing epochs")
         func twice() throws {
             let cluster = try Cluster()
             _ = try cluster.startAll()
@@ -128,8 +128,29 @@ extension ProcessTests {
                 seen.append((epoch, try host.status().clusterID))
             }
             #expect(seen[0].cluster != seen[1].cluster)
-            // The epochs are the same with a probability of 1 in 65,536.
-            #expect(seen[0].epoch != seen[1].epoch)
+            #expect(seen[0].epoch < seen[1].epoch)
+        }
+
+        @Test("a frozen majority gives way to the former leader, and elects none of its own")
+        func frozenMajority() throws {
+            let cluster = try Cluster(election: "Lease=1s")
+            let old = try cluster.startAll()
+            let survivor = try cluster[old.leader ?? ""]
+            let frozen = cluster.hosts.filter { $0.name != survivor.name }
+            for host in frozen { host.program?.send(SIGSTOP) }
+            // R25 takes a host for frozen if it is ten seconds late.
+            sleep(12)
+            survivor.program?.send(SIGTERM)
+            #expect(try survivor.program?.waitForEnd() == 0)
+            #expect(try recover(survivor, "--keep", "n1,n2,n3", "--yes").0 == 0)
+            try survivor.start()
+            let new = try survivor.waitForLeader(.thisHost)
+            for host in frozen { host.program?.send(SIGCONT) }
+            for host in frozen {
+                #expect(try host.program?.waitForEnd() == 77)
+                #expect(try host.pageFields().epoch <= old.epoch)
+            }
+            #expect(try survivor.waitForLeader(.thisHost).epoch == new.epoch)
         }
 
         @Test("inspect shows the state of each survivor, and which one is the newest")

@@ -7,8 +7,8 @@
 //                              └── decree 8: the root of a new cluster, its only voter db1
 //
 // If both halves of a split recover, they are two clusters, because the digest of the root is the
-// name of the new cluster. Their epochs also differ, except for one chance in 65,536. Either may
-// be the higher one, unless the operator names the epoch of the first.
+// name of the new cluster. The two survivors know nothing of each other, so the epoch comes from the
+// wall clock, which is all that they share: the later recovery gets the higher epoch.
 
 import Paxos
 
@@ -46,15 +46,14 @@ extension Record {
     /// - Parameters:
     ///   - kept: Other members to keep. They are observers until they return with new identities.
     ///   - above: An epoch that this host may not know, such as that of an earlier recovery.
-    ///   - random: A random number from 1 to 65,536.
+    ///   - wallClock: Milliseconds since 1970.
     public func root(
         keeping kept: [String],
         after decided: Decree,
         above: UInt64 = 0,
-        random: UInt64,
+        wallClock: UInt64,
         speaking versions: ClosedRange<UInt8> = ProtocolVersion.supported
     ) throws(RootError) -> ClusterState {
-        invariant((1...1 << 16).contains(random), "\(random) is not a step of an epoch")
         let old = decided.state
         guard var survivor = old.member(node) else { throw .isNoMember(node.name) }
         let version = old.settings.protocolVersion
@@ -66,7 +65,7 @@ extension Record {
         }
         let highest = max(old.epoch, accepted?.value.epoch ?? 0, above)
         guard highest < Ballot.heardLimit else { throw .noEpochLeft }
-        let epoch = ((highest >> 32) + random) << 32
+        let epoch = Self.firstEpoch(above: highest, wallClock: wallClock)
         guard epoch < Ballot.heardLimit else { throw .noEpochLeft }
         (survivor.role, survivor.asked) = (.voter, nil)
         (survivor.isUp, survivor.isDrained) = (true, false)
@@ -90,6 +89,19 @@ extension Record {
         (state.cause, state.askedBy, state.lastRequest) = (.recovered, node.name, nil)
         state.pause = nil
         return state
+    }
+
+    /// An epoch that grows with the wall clock, and has a higher upper half than `highest` even if the
+    /// clock is behind.
+    ///
+    /// The upper half counts periods of 2²¹ ms, about 35 minutes. So until the year 2109 an epoch stays
+    /// below 2⁵³, which programs that read JSON numbers as doubles need. The lower half has the time
+    /// within the period, and leaves room for 2³¹ elections.
+    private static func firstEpoch(above highest: UInt64, wallClock: UInt64) -> UInt64 {
+        let (period, within) = (min(wallClock >> 21, 1 << 21), (wallClock % (1 << 21)) << 9)
+        let next = (highest >> 32) + 1
+        // A recovery that must borrow the next period stays below those that are made in it.
+        return period < next ? next << 32 | within : period << 32 | 1 << 30 | within
     }
 
     /// The promises and grants of the survivor still bind it. A proposal that it had accepted

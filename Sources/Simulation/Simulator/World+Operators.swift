@@ -238,14 +238,15 @@ extension World {
         else { return }
         let kept = decided.state.members.filter { $0.id != record.node && faultDice.one(in: 2) }
             .map(\.id.name)
-        // In half of the cases two recoveries draw the same number.
-        let random = faultDice.one(in: 2) ? 1 : UInt64(faultDice.pick(1...1 << 16))
+        // In half of the cases the wall clock is wrong, by up to two years.
+        let error = faultDice.one(in: 2) ? 0 : (faultDice.pick(1...1 << 16) - 1 << 15) << 21
+        let wallClock = UInt64(1 << 40 + now / 1_000_000 + error)
         let state: ClusterState
         do throws(RootError) {
             state = try record.root(
                 keeping: kept,
                 after: decided,
-                random: random,
+                wallClock: wallClock,
                 speaking: hosts[host].versions
             )
         } catch {
@@ -341,9 +342,9 @@ extension World {
     }
 
     func isForeign(_ message: Message, to host: Int) -> Bool {
-        guard histories.count > 1, let own = hosts[host].record?.decided?.cluster,
-            let theirs = message.cluster
-        else { return false }
-        return own != theirs
+        guard histories.count > 1, let theirs = message.cluster else { return false }
+        // A blank host belongs to a cluster as soon as it has learned a decree, before the sync.
+        let own = hosts[host].record?.cluster ?? hosts[host].process?.inspect { $0.learnedCluster }
+        return own != nil && own != theirs
     }
 }
