@@ -17,14 +17,16 @@ from workshop import Workshop
 
 ROOT = Path(__file__).resolve().parents[2]
 RULES = {f"R{number}" for number in range(1, 26)} | {"J1", "J2", "J3"}
-# The seeds of the profile `jobs` that may be needed to catch a mutant of the job's rules.
-JOB_SEEDS = 2000
+# The seeds that may be needed to catch a mutant whose entry names a property of the simulator.
+PROPERTY_SEEDS = 2000
 
 
 def bench_of(mutant: Mutant) -> str:
-    """The bench: "seeds" for a property of the job, "shell" for other tests outside the core, otherwise "core"."""
+    """The bench: "seeds" for a property of the simulator, "shell" for tests outside the core, otherwise "core"."""
     if mutant.rule.startswith("J"):
         return "shell" if " " in mutant.catcher else "seeds"
+    if mutant.rule == "R25" and " " not in mutant.catcher:
+        return "seeds"
     return "shell" if mutant.file.startswith(("Sources/Daemon/", "Sources/Session/")) else "core"
 
 
@@ -99,7 +101,7 @@ class Trial:
         bench = bench_of(mutant)
         if trouble := self.workshop.build(bench):
             return f"DOES NOT BUILD: {trouble}", False
-        found = self._test(bench, mutant.catcher)
+        found = self._test(bench, mutant)
         seeds = self._play() if self.seeds and bench == "core" else ""
         expected = [line for line in found if mutant.catcher in line]
         if expected:
@@ -110,9 +112,11 @@ class Trial:
             return f"IS NOT CAUGHT BY '{mutant.catcher}', but by {by}{seeds}", False
         return f"SURVIVES{seeds}", False
 
-    def _test(self, bench: str, catcher: str | None = None) -> list[str]:
+    def _test(self, bench: str, mutant: Mutant | None = None) -> list[str]:
+        catcher = mutant.catcher if mutant else None
         if bench == "seeds":
-            return self.workshop.seeds(JOB_SEEDS, "jobs", catcher or "")
+            profile = "swarm" if mutant and mutant.rule.startswith("R") else "jobs"
+            return self.workshop.seeds(PROPERTY_SEEDS, profile, catcher or "")
         return self.workshop.test(bench, catcher)
 
     def _play(self) -> str:

@@ -103,6 +103,11 @@ struct HostClock {
         time / divisor * factor + time % divisor * factor / divisor
     }
 
+    /// The clock has stood still since `start`, as in a paused virtual machine.
+    mutating func stoodStill(from start: Moment, until end: Moment) {
+        (reading, anchor) = (now(at: start).nanoseconds, end)
+    }
+
     mutating func run(ppm: Int64, from moment: Moment) {
         reading = now(at: moment).nanoseconds
         anchor = moment

@@ -3,19 +3,32 @@
 import Election
 import Paxos
 
-// A world with the fault `recovery` that still has one cluster at its end plays one of two trials
+// A world with the fault `recovery` that still has one cluster at its end plays one of three trials
 // (R25, recovery). A round lasts long enough for an election, and for a host to give way.
 //
 //     round       0                        1, 2, …                         last
 //     needed      n2, n3 fail; recover n1  n2 and n3 return together       both have stopped
 //     mistaken    recover n1               n2, then n3 loses power         neither has stopped
+//     frozen      n2, n3 freeze            recover n1; n2 and n3 continue  both have stopped
+//
+// A frozen process reads nothing, so its datagrams queue up. Its clock may stand still as well.
 
 struct ReturnTrial {
+    struct Freeze {
+        let survivor: Int
+        let since: Moment
+        let stopsClocks: Bool
+    }
+
     let isMistaken: Bool
     /// The members other than the survivor.
     let others: [Int]
     let newest: Decree
     var round = 0
+    var freeze: Freeze?
+
+    /// Hosts whose clocks stood still cannot know of the outage before they reach the survivor.
+    var mayElect: Bool { isMistaken || freeze?.stopsClocks ?? false }
 }
 
 extension World {
@@ -35,6 +48,10 @@ extension World {
             return
         }
         let (others, isMistaken) = (members.filter { $0 != survivor }, faultDice.one(in: 2))
+        // The seed decides this without dice, so that the other worlds stay as they were.
+        if [1, 2].contains(plan.seed % 5) {
+            return freeze(others, beside: survivor, newest, stopsClocks: plan.seed % 5 == 2)
+        }
         for host in others where !isMistaken {
             crash(host, power: true)
             hosts[host].staysDown = true
@@ -46,9 +63,49 @@ extension World {
         queue.plan(.returnRound, at: now + bound + plan.lease * 3)
     }
 
+    /// The time after which a host no longer waits for an election (R25).
+    private var longOutage: Int64 { max(plan.lease * 5, 10_000_000_000) }
+
+    private mutating func freeze(
+        _ others: [Int],
+        beside survivor: Int,
+        _ newest: Decree,
+        stopsClocks: Bool
+    ) {
+        for host in others {
+            trace.note(now, host, 8, 1, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
+            hosts[host].process?.isPaused = true
+        }
+        returnTrial = ReturnTrial(isMistaken: false, others: others, newest: newest)
+        returnTrial?.freeze = .init(survivor: survivor, since: now, stopsClocks: stopsClocks)
+        isOver = false
+        queue.plan(.returnRound, at: now + longOutage * 5 / 4 + plan.lease)
+    }
+
+    private mutating func playFrozenRound(_ trial: ReturnTrial, _ freeze: ReturnTrial.Freeze) {
+        switch trial.round {
+        case 0:
+            beginCluster(on: freeze.survivor)
+            isOver = histories.count == 1
+            queue.plan(.returnRound, at: now + bound + plan.lease * 3)
+        case 1:
+            for host in trial.others where freeze.stopsClocks {
+                hosts[host].clock.stoodStill(from: freeze.since, until: now)
+            }
+            for host in trial.others {
+                if let run = hosts[host].process?.run { wake(host, run) }
+            }
+            queue.plan(.returnRound, at: now + longOutage * 5 / 4 + bound + plan.lease * 3)
+        default:
+            returningHostsGiveWay(trial)
+            isOver = true
+        }
+    }
+
     mutating func playReturnRound() {
         guard let trial = returnTrial else { return }
         returnTrial?.round += 1
+        if let freeze = trial.freeze { return playFrozenRound(trial, freeze) }
         if trial.isMistaken { mistakesStopNoMajority(trial) }
         guard trial.round < (trial.isMistaken ? min(3, trial.others.count) : 1) else {
             if !trial.isMistaken { returningHostsGiveWay(trial) }
@@ -83,7 +140,7 @@ extension World {
 
     private mutating func returningHostsGiveWay(_ trial: ReturnTrial) {
         let isGone = trial.others.filter { mustGiveWay($0, in: trial) }.allSatisfy { host in
-            hosts[host].staysDown && hosts[host].record?.decided == trial.newest
+            hosts[host].staysDown && (trial.mayElect || hosts[host].record?.decided == trial.newest)
         }
         if isGone { return }
         violate("returningHostsGiveWay", "not all have stopped with their records; " + activities)
@@ -101,7 +158,7 @@ extension World {
 
     /// Hosts that have returned beside a survivor elect no leader.
     mutating func checkLeader(_ host: Int) {
-        guard let trial = returnTrial, !trial.isMistaken, mustGiveWay(host, in: trial) else {
+        guard let trial = returnTrial, !trial.mayElect, mustGiveWay(host, in: trial) else {
             return
         }
         violate("returningHostsGiveWay", "\(hosts[host].node) leads beside the survivor")
