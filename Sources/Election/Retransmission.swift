@@ -16,11 +16,13 @@ struct Retransmission: Hashable, Sendable {
     /// measure. It is too long if the first of several copies was lost. A handshake must succeed
     /// within five seconds, so a longer time was an outage. A shorter outage cannot be told from a slow
     /// path, so the sample is limited: a ballot gets six times as long (R17), even if its owner is deaf.
-    mutating func answeredCanvass(at now: Instant) {
+    ///
+    /// - Parameter transferTime: How long an answer may wait behind a decree on a narrow link.
+    mutating func answeredCanvass(transferTime: Span, at now: Instant) {
         guard let canvass = wanted.first(where: { $0.kind == .canvass }),
             now - canvass.since <= .milliseconds(5000)
         else { return }
-        roundTrip.sample(min(now - canvass.since, RoundTrip.longest))
+        roundTrip.sample(min(now - canvass.since, max(RoundTrip.longest, transferTime)))
     }
 
     /// The node may have just started, and then it has not received the earlier copies.

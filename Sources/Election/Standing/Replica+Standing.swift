@@ -88,8 +88,12 @@ extension Replica {
     mutating func handleCanvassReply(_ reply: CanvassReply, from node: NodeID, at now: Instant) {
         let newest = learner.slot
         let isDeparting = phase == .departing
+        let length = learner.decided?.bytes.count ?? founding.expectedLength
         withPeer(node) { peer in
-            peer.requests.answeredCanvass(at: now)
+            peer.requests.answeredCanvass(
+                transferTime: Decree.transferTime(length: length),
+                at: now
+            )
             // A departing host asks until the node holds the decree (R22), any other host only
             // until it is answered.
             if !isDeparting || reply.durableSlot >= newest { peer.requests.stopResending(.canvass) }
