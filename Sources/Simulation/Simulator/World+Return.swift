@@ -49,9 +49,16 @@ extension World {
         }
         let (others, isMistaken) = (members.filter { $0 != survivor }, faultDice.one(in: 2))
         // The seed decides this without dice, so that the other worlds stay as they were.
-        if [1, 2].contains(plan.seed % 5) {
-            return freeze(others, beside: survivor, newest, stopsClocks: plan.seed % 5 == 2)
+        if plan.seed % 5 == 1, let leader {
+            // Only a survivor that has led leaves heartbeats in the sockets of the others.
+            return freeze(
+                members.filter { $0 != leader },
+                beside: leader,
+                newest,
+                stopsClocks: false
+            )
         }
+        if plan.seed % 5 == 2 { return freeze(others, beside: survivor, newest, stopsClocks: true) }
         for host in others where !isMistaken {
             crash(host, power: true)
             hosts[host].staysDown = true
@@ -87,7 +94,11 @@ extension World {
         case 0:
             beginCluster(on: freeze.survivor)
             isOver = histories.count == 1
-            queue.plan(.returnRound, at: now + bound + plan.lease * 3)
+            boot(freeze.survivor)
+            // A survivor that has run for long reveals the freeze. Hosts whose clocks ran must notice it
+            // without that help, so they continue at once.
+            let wait = freeze.stopsClocks ? bound + plan.lease * 3 : plan.lease / 2
+            queue.plan(.returnRound, at: now + wait)
         case 1:
             for host in trial.others where freeze.stopsClocks {
                 hosts[host].clock.stoodStill(from: freeze.since, until: now)
