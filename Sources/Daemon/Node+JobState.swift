@@ -59,7 +59,8 @@ extension Node {
         facts.isOff = !replica.runsJobs
         facts.take(jobs, handsOver: replica.handsOver)
         facts.slowHolders = nameSlowHolders(at: now)
-        if !leads || jobs.readiness.reasons.isEmpty { jobReporter.abortedHandOver = nil }
+        let triesAgain = !jobs.readiness.reasons.isEmpty || replica.isInTransition
+        if !leads || !triesAgain { jobReporter.abortedHandOver = nil }
         facts.abortedHandOver = jobReporter.abortedHandOver
         // The same report can mean another state later.
         guard facts != jobReporter.facts || companion.readAt.report != jobReporter.readAt else {

@@ -373,6 +373,7 @@ struct CachedReplica: ~Copyable {
     var renewedAt: Instant { replica.renewedAt }
     var heartbeats: Bool { replica.heartbeats }
     var handsOver: Bool { replica.handsOver }
+    var isInTransition: Bool { replica.isInTransition }
     var runsJobs: Bool { replica.runsJobs }
     var unreadyReason: String? { replica.unreadyReason }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }

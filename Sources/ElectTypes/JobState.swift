@@ -14,8 +14,8 @@ public struct JobState: Hashable, Sendable {
     /// The reason of a failure that no hand-over can cure.
     public static let cannotEnd = "it cannot be ended"
 
-    /// How the reason begins while an unready leader waits to try an aborted hand-over again. The
-    /// kind stays as it is, so that hosts of older releases still know whether the job runs.
+    /// How the reason begins while a leader waits to try an aborted hand-over again. The kind
+    /// stays as it is, so that hosts of older releases still know whether the job runs.
     package static let abortedHandOver = "a hand-over was aborted: "
 
     public var kind: Kind

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What every host says about the job, and hosts that lack it."""
 
+import contextlib
 import time
 
 from fleet import expect, fleet, page, status
@@ -80,12 +81,12 @@ def host_without_the_job():
         everywhere("systemctl enable --now job")
 
 
-# Takes a hold, waits for `held`, and then never reads again.
+# Takes a hold, waits for `held`, and then never reads again. Its name has bytes that must not reach a terminal.
 DEAF_HOLDER = r"""use IO::Socket::UNIX;
 my $electd = IO::Socket::UNIX->new("/run/electd/electd.sock") or die;
 print $electd qq({"method":"io.electd.Hold","more":true}\0);
 sysread($electd, my $reply, 1000);
-$0 = "deaf-holder";
+$0 = "deaf\e\xff\t-holder";
 sleep;
 """
 
@@ -96,7 +97,7 @@ def blocking_program_is_named():
     leader.write("/usr/local/lib/deaf-holder", DEAF_HOLDER)
     everywhere("systemd-run -u deaf --uid=nobody --gid=electd perl /usr/local/lib/deaf-holder", [leader])
     try:
-        pid = eventually("it holds", lambda: leader.run("pgrep", "-x", "deaf-holder").stdout.strip())
+        pid = eventually("it holds", lambda: leader.run("pgrep", "-u", "nobody", "^deaf").stdout.strip())
         name = f"process {pid} (deaf-holder)"
         transfer = leader.start("electctl", "transfer", "--timeout", "60s")
         eventually("the journal names it", lambda: name in leader.journal("-u", "electd", "-n", "20"))
@@ -109,31 +110,72 @@ def blocking_program_is_named():
     expect(transfer.returncode == 0, f"the transfer fails: {said}")
 
 
-def aborted_hand_over_stays_visible():
-    """while a failing stop command keeps an unready leader in place, all hosts say so between the attempts"""
+@contextlib.contextmanager
+def stubborn_unit(leader):
+    """A leader unit whose stop command fails while /run/broken exists."""
     unit = "/etc/systemd/system/stubborn.service"
     text = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=test ! -e /run/broken\n"
+    try:
+        for machine in fleet.machines:
+            machine.write(unit, f"{text}[Install]\n{WANTED}\n")
+        everywhere("systemctl enable --now stubborn")
+        eventually("the unit is known", lambda: "stubborn" in leader.run("cat", "/run/electd-switch/units").stdout)
+        everywhere("touch /run/broken", [leader])
+        yield
+    finally:
+        everywhere(f"rm -f /run/broken; systemctl disable --now stubborn; rm {unit}; systemctl daemon-reload")
 
+
+def abort_is_reported(machines):
     def reports_it(machine):
         done = machine.run("electctl", "doctor", "--json")
         job = status(machine)["job"]
         said = job["state"] == "running" and "aborted: the stop command of stubborn.service failed" in job["text"]
         return said and '"job-cannot-move"' in done.stdout and done.returncode == 1
 
-    with configured("[Ready]\nCommand=test ! -e /run/broken\n") as leader:
-        try:
-            for machine in fleet.machines:
-                machine.write(unit, f"{text}[Install]\n{WANTED}\n")
-            everywhere("systemctl enable --now stubborn")
-            eventually("the unit is known", lambda: "stubborn" in leader.run("cat", "/run/electd-switch/units").stdout)
-            everywhere("touch /run/broken", [leader])
-            for machine in fleet.machines:
-                eventually(f"{machine.name} reports the aborted hand-over", lambda m=machine: reports_it(m), within=40)
-            everywhere("rm /run/broken", [leader])
-            for machine in fleet.machines:
-                eventually("the report ends", lambda m=machine: "aborted" not in status(m)["job"]["text"], within=30)
-        finally:
-            everywhere(f"rm -f /run/broken; systemctl disable --now stubborn; rm {unit}; systemctl daemon-reload")
+    for machine in machines:
+        eventually(f"{machine.name} reports the aborted hand-over", lambda m=machine: reports_it(m), within=40)
 
 
-CASES = [followers_know_the_job, host_without_the_job, blocking_program_is_named, aborted_hand_over_stays_visible]
+def report_ends():
+    for machine in fleet.machines:
+        eventually("the report ends", lambda m=machine: "aborted" not in status(m)["job"]["text"], within=30)
+
+
+def aborted_hand_over_stays_visible():
+    """while a failing stop command keeps an unready leader in place, all hosts say so between the attempts"""
+    with configured("[Ready]\nCommand=test ! -e /run/broken\n") as leader, stubborn_unit(leader):
+        abort_is_reported(fleet.machines)
+        everywhere("rm /run/broken", [leader])
+        report_ends()
+
+
+def aborted_change_of_voters_stays_visible():
+    """the same holds on a ready leader that must end its job because a new voter does not reply"""
+    leader = fleet.ready()
+    silent, other = fleet.others(leader)
+    try:
+        for machine in (silent, other):
+            leader.run("electctl", "set", machine.name, "role=observer", "--force", "--yes", check=True)
+        with stubborn_unit(leader):
+            route = f"blackhole {silent.address}"
+            try:
+                # The leader has just heard the host, so it accepts the command.
+                leader.run("sh", "-c", f"ip route add {route}; electctl set {silent.name} role=voter --timeout 2s")
+                abort_is_reported([leader, other])
+            finally:
+                everywhere(f"ip route del {route}", [leader])
+            report_ends()
+    finally:
+        for machine in (silent, other):
+            words = ("electctl", "set", machine.name, "role=voter")
+            eventually(f"{machine.name} votes again", lambda w=words: leader.run(*w).returncode == 0)
+
+
+CASES = [
+    followers_know_the_job,
+    host_without_the_job,
+    blocking_program_is_named,
+    aborted_hand_over_stays_visible,
+    aborted_change_of_voters_stays_visible,
+]

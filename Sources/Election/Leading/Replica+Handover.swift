@@ -20,6 +20,10 @@ extension Replica {
         return maintenance.waitsForHolders || queue.waiting.contains(where: \.waitsForHolders)
     }
 
+    /// Whether a chosen decree has not taken effect yet. It cannot be refused, so a hand-over that
+    /// it needs is tried again after each abort, even if this host is ready.
+    package var isInTransition: Bool { leader.transition != nil }
+
     /// Returns whether a command that names another leader must wait for programs of this host.
     mutating func waitForHolders(_ order: Order, at now: Instant) -> Bool {
         if leader.isHeld { queue.waitForHolders(order, thenUntil: now + orderPatience) }

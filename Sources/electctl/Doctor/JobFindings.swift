@@ -18,7 +18,7 @@ struct JobFinding: Finding, Equatable {
         guard let host = job.host else { return nil }
         if job.cannotMove {
             (word, isFault, sentence) = ("job-cannot-move", true, job.sentence(at: now))
-            step = "remove that obstacle, or make \(host) ready again; see 'electctl status' there"
+            step = "remove that obstacle on \(host), which then tries the hand-over again"
             return
         }
         switch job.kind {
