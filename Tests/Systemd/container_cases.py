@@ -111,4 +111,19 @@ def plain_podman_is_a_fault():
         eventually("the old container still works", lambda: ticks.runs([old], since))
 
 
-CASES = [container_as_the_job, quadlet_as_the_job, plain_podman_is_a_fault]
+def podman_start_is_a_fault():
+    """a container that is created beforehand, as for `podman generate systemd`, leaves its unit too"""
+
+    def started(recipe):
+        create = "ExecStartPre=podman create"
+        recipe = nested(recipe).replace("ExecStart=podman run --cgroups=split", create)
+        return recipe.replace("Delegate=yes", "ExecStart=podman start --attach app")
+
+    with container("A container as the job", started):
+        leader = works_on(fleet.agreed())
+        group = leader.run("sh", "-c", "cat /proc/$(podman inspect -f {{.State.Pid}} app)/cgroup", check=True).stdout
+        expect("app.service" not in group, f"the container has stayed in its unit: {group}")
+        eventually("a finding", lambda: "(podman start)" in leader.run("electctl", "doctor").stdout)
+
+
+CASES = [container_as_the_job, quadlet_as_the_job, plain_podman_is_a_fault, podman_start_is_a_fault]

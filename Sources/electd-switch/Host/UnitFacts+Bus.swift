@@ -87,7 +87,11 @@ extension UnitFacts {
         if ["su", "docker", "docker-compose", "podman-compose"].contains(program) {
             return program
         }
-        guard program == "podman", command.contains("run") else { return nil }
+        let verbs = ["run", "start", "compose", "kube"]
+        guard program == "podman", let verb = command.first(where: verbs.contains) else {
+            return nil
+        }
+        guard verb == "run" else { return "podman \(verb)" }
         // In its other modes, Podman moves the container into a scope of its own.
         let words = command.flatMap { $0.split(separator: "=") }
         let mode = words.drop { $0 != "--cgroups" }.dropFirst().first
