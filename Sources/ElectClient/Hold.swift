@@ -57,7 +57,7 @@ public struct Hold: ~Copyable {
         case stopping
     }
 
-    private var words: Subscription
+    private var words: HoldSubscription
     private let loss: Loss
     private var readiness: ReadyReporter?
     private var phase = Phase.waiting
@@ -77,7 +77,7 @@ public struct Hold: ~Copyable {
     ///   - program: a name that `Program=` in electd.conf lists.
     ///   - socket: the path of electd's socket, or nil for ``Electd/socket``.
     public init(program: String, socket: String? = nil) {
-        words = Subscription(.hold, socket: socket)
+        words = HoldSubscription(Subscription(.hold, socket: socket))
         loss = .early
         readiness = ReadyReporter(socket: words.socket)
         readiness?.state([SetReady(name: program, isReady: true)])
@@ -96,13 +96,13 @@ public struct Hold: ~Copyable {
     }
 
     package init(socket: String?, timeout: Duration = .seconds(5), loss: Loss) throws(ClientError) {
-        words = try Subscription(.hold, socket: socket, timeout: timeout)
+        words = HoldSubscription(try Subscription(.hold, socket: socket, timeout: timeout))
         self.loss = loss
     }
 
     /// Readable when a notice has arrived; nil without a connection. It can change with each
     /// `next`.
-    package var descriptor: FileDescriptor? { mutating get { words.descriptor } }
+    package var descriptor: FileDescriptor? { words.descriptor }
 
     /// Returns the next notice, or nil after `timeout`. Waits forever if `timeout` is nil.
     ///
@@ -119,12 +119,16 @@ public struct Hold: ~Copyable {
             let notice = try receive(until: min(nextPoll, readiness?.due ?? .never, end))
             switch notice {
             case .held(let reply):
+                words.endKeeping()
                 if take(reply) { return notice }
                 if let held { return lose(held) }
                 // The reply was outdated. Without a pause, a wrong page would cause a busy loop.
                 letGo()
                 sleep(for: .milliseconds(1))
-            case .letGo, .lost, .gap: return notice
+            case .letGo(let reply):
+                protectJob(until: Instant(reply.letGoBy ?? reply.validUntil))
+                return notice
+            case .lost, .gap: return notice
             case nil:
                 guard let held else { continue }
                 guard let current = renewed(held) else { return lose(held) }
@@ -179,7 +183,14 @@ public struct Hold: ~Copyable {
 
     private mutating func lose(_ held: HoldReply) -> HoldNotice {
         phase = .stopping
+        protectJob(until: Instant(held.validUntil))
         return .lost(HoldReply(.lost, epoch: held.epoch, bootID: held.bootID, validUntil: 0))
+    }
+
+    /// Keeps the hold through a restart of electd until `end`, by when the job must have stopped.
+    private mutating func protectJob(until end: Instant) {
+        // The other callers keep asking for notices while their jobs stop.
+        if loss == .early { words.keepOpen(until: end) }
     }
 
     private mutating func receive(until end: Instant) throws(ClientError) -> HoldNotice? {

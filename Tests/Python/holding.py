@@ -92,6 +92,20 @@ def a_child_neither_keeps_nor_ends_a_hold():
             hand_over(host)
 
 
+def a_dropped_hold_lets_go():
+    """a program that forgets its hold after `let_go` delays no hand-over, and no thread stays behind"""
+    with leading() as (_, host):
+        hold = electd.Hold()
+        expect(hold.next(PATIENCE).state == "held", "not held")
+        operator = threading.Thread(target=hand_over, args=(host,))
+        operator.start()
+        expect(hold.next(PATIENCE).state == "let_go", "not asked")
+        del hold
+        eventually("the hand-over", lambda: electd.leader().role == "follower")
+        operator.join()
+        eventually("the end of the thread", lambda: all(one.name != "electd-hold" for one in threading.enumerate()))
+
+
 def closing_ends_the_loop_of_a_thread():
     """leaving `with` ends a thread that iterates, on the leader and on a follower, and frees the hold"""
     with leading() as (cluster, host):
@@ -246,6 +260,7 @@ CASES = [
     a_hung_daemon_is_noticed,
     a_crash_is_a_loss_at_once,
     a_child_neither_keeps_nor_ends_a_hold,
+    a_dropped_hold_lets_go,
     closing_ends_the_loop_of_a_thread,
     values_and_errors_cross_processes,
     works_with_asyncio,

@@ -22,7 +22,7 @@ from dataclasses import dataclass
 from typing import Any, Dict, Iterator, NoReturn, Optional, Tuple, Union
 
 from . import _page
-from ._calls import PAUSE, Call, Error, Steps, Unreachable, ask, deadline, is_temporary, pause, run
+from ._calls import PAUSE, Call, Error, Keeper, Steps, Unreachable, ask, deadline, is_temporary, pause, run
 from ._page import now
 
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
@@ -242,6 +242,7 @@ class _Claim:
         self._path = path
         self._page = page
         self._call: Optional[Call] = None
+        self._keeper: Optional[Keeper] = None
         self._told: Optional[Notice] = None
         self._answer: Optional[_page.Answer] = None
         # Whether electd has replied on the present connection.
@@ -259,8 +260,23 @@ class _Claim:
 
     def end(self) -> None:
         self.is_over = True
+        self._end_keeping()
         if call := self._call:
             call.end()
+
+    def __del__(self) -> None:
+        # A program may also let go by dropping its hold.
+        self._end_keeping()
+
+    def _end_keeping(self) -> None:
+        keeper, self._keeper = self._keeper, None
+        if keeper:
+            keeper.end()
+
+    def _keep_while_stopping(self, notice: Notice) -> None:
+        """The job must end by `let_go_by`, or else with the lease."""
+        end = notice.let_go_by or (self._answer.valid_until if self._answer else 0)
+        self._keeper = self._keeper or Keeper(self._path, self._call, deadline((end - now()) / 1e9))
 
     def next(self, end: float) -> Steps[Optional[Notice]]:
         """Waits for news, at most until the time `end`. Returns None if there is none for the program."""
@@ -274,6 +290,7 @@ class _Claim:
             return None
         if told and (self._time_left(told) <= 0 or (notice and notice.state == "lost")):
             self.is_over = True
+            self._keep_while_stopping(told)
             return Notice("lost", told.epoch, 0, None)
         if notice is None or (told and told.state == notice.state):
             return None
@@ -285,6 +302,10 @@ class _Claim:
         if self._answer is None:
             _warn(self._page, "the hold will not notice if electd hangs")
         self._told = notice
+        if notice.state == "held":
+            self._end_keeping()
+        else:
+            self._keep_while_stopping(notice)
         return notice
 
     def _receive(self, end: float) -> Steps[Optional[Notice]]:

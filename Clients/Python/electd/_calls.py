@@ -13,6 +13,7 @@ import json
 import math
 import os
 import socket
+import threading
 import time
 import weakref
 from typing import Any, Generator, Optional, TypeVar
@@ -87,6 +88,14 @@ class Call:
         with contextlib.suppress(OSError):
             self.socket.shutdown(socket.SHUT_RDWR)
 
+    def is_open(self) -> bool:
+        """Whether both sides still have the connection. It reads nothing, so any thread may ask."""
+        try:
+            self.socket.send(b"", socket.MSG_NOSIGNAL)
+        except OSError as error:
+            return isinstance(error, BlockingIOError)
+        return True
+
     def wait(self, seconds: float) -> None:
         """Blocks this thread until the connection is readable, at most for this long.
 
@@ -130,6 +139,35 @@ class Call:
             raise Unreachable("Unreachable", f"electd at {self._path} has closed the connection")
         *self._messages, self._rest = (self._rest + data).split(b"\0")
         return True
+
+
+class Keeper:
+    """Keeps a hold through a restart of electd while the program stops its job.
+
+    The program asks for no notice in that time, so a thread must connect again. Otherwise a hand-over could
+    overtake the job. The thread ends at the time `end`, by when the job must have stopped.
+    """
+
+    def __init__(self, path: str, first: Call | None, end: float):
+        self._end = end
+        self._call: Call | None = None
+        # If no thread can be started, the program must still get its notice.
+        with contextlib.suppress(RuntimeError):
+            threading.Thread(target=self._keep, args=(path, first), name="electd-hold", daemon=True).start()
+
+    def _keep(self, path: str, call: Call | None) -> None:
+        while time.monotonic() < self._end:
+            if not (call and call.is_open()):
+                with contextlib.suppress(Unreachable):
+                    call = self._call = Call(path, "Hold", more=True)
+            if not self._end:
+                self.end()  # also a connection that was made while the program let go
+            time.sleep(PAUSE)
+
+    def end(self) -> None:
+        self._end = 0
+        if call := self._call:
+            call.end()
 
 
 _open_calls: weakref.WeakSet[Call] = weakref.WeakSet()

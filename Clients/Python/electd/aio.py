@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The calls of `electd` for asyncio. They use no threads, and each wait can be cancelled.
+"""The calls of `electd` for asyncio. They never block the loop, and each wait can be cancelled.
 
 `electd.Lease` does not wait, so a coroutine uses it as it is.
 """

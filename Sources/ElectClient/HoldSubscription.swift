@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Linux
+import Synchronization
+import SystemPackage
+
+/// The subscription of a `Hold`, which a thread can keep open while the program stops its job.
+///
+/// The program asks for no notice in that time. Without the thread, a restart of electd would end
+/// the hold, and a hand-over could overtake the job.
+struct HoldSubscription: ~Copyable {
+    let socket: String
+    private let shared: Shared
+    private var keeper: Worker?
+
+    /// Well below the second that electd gives its holders to return.
+    private static let pollInterval = Span.milliseconds(50)
+
+    init(_ words: consuming sending Subscription) {
+        socket = words.socket
+        shared = Shared(State(words: words))
+    }
+
+    deinit { shared.state.withLock { $0.close() } }
+
+    var descriptor: FileDescriptor? { shared.state.withLock { $0.words.descriptor } }
+
+    func next(until end: Instant) throws(ClientError) -> [UInt8]? {
+        try shared.state.withLock { (state) throws(ClientError) in
+            state.unread.isEmpty ? try state.words.next(until: end) : state.unread.removeFirst()
+        }
+    }
+
+    func callAgain(until end: Instant) throws(ClientError) {
+        try shared.state.withLock { (state) throws(ClientError) in
+            try state.words.callAgain(until: end)
+        }
+    }
+
+    /// Connects again after each restart of electd, until `end` or `close`.
+    mutating func keepOpen(until end: Instant) {
+        shared.state.withLock { $0.keepUntil = end }
+        // If no thread can be started, the program must still get its notice.
+        keeper = try? Worker()
+        keeper?.submit(id: 0) { [shared] in
+            while shared.state.withLock({ $0.keepOpen() }) { sleep(for: Self.pollInterval) }
+        }
+    }
+
+    /// Leaves connecting to `next` again.
+    mutating func endKeeping() {
+        shared.state.withLock { $0.keepUntil = .zero }
+        keeper = nil
+    }
+
+    /// Closes the connection. `next` opens another.
+    mutating func close() {
+        shared.state.withLock { $0.close() }
+        keeper = nil
+    }
+
+    private struct State: ~Copyable {
+        var words: Subscription
+        /// Messages that the thread has received for `next`.
+        var unread: [[UInt8]] = []
+        var keepUntil = Instant.zero
+
+        /// Returns whether to continue.
+        mutating func keepOpen() -> Bool {
+            guard .now() < keepUntil else { return false }
+            while let message = try? words.next(until: .now()) { unread.append(message) }
+            return true
+        }
+
+        mutating func close() {
+            words.close()
+            unread = []
+            keepUntil = .zero
+        }
+    }
+
+    private final class Shared: Sendable {
+        let state: Mutex<State>
+
+        init(_ state: consuming sending State) { self.state = Mutex(state) }
+    }
+}
