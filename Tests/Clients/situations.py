@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The columns of the table. Each begins with a job that works on `trial.leader`, apart from the first."""
 
+import contextlib
 import signal
+import threading
 import time
 
+import electd
 from trial import LEASE, expect
 
 
@@ -73,6 +76,39 @@ def restarted_daemons(trial):
     expect(not (has_stopped and trial.row.outlasts_a_restart), "the job was stopped")
 
 
+def slow_restart_and_transfer(trial):
+    """A transfer must not overtake a job that was told to stop while electd was away."""
+    trial.leader.send(signal.SIGUSR1)
+    trial.leader.ended()
+    trial.wait_for_job("stops")
+    trial.leader.start()
+    move_on(trial)
+
+
+def restart_in_a_transfer(trial):
+    """The restart closes the connection of a program that is busy with stopping its job."""
+    operator = threading.Thread(target=trial.leader.electctl, args=("transfer",))
+    operator.start()
+    trial.wait_for_job("stops")
+    trial.leader.send(signal.SIGUSR1)
+    trial.leader.ended()
+    trial.leader.start()
+    move_on(trial)
+    operator.join()
+
+
+def move_on(trial):
+    """Asks for a transfer as early as possible, unless the leadership has already left."""
+
+    def has_moved():
+        with contextlib.suppress(electd.Unreachable):
+            role = electd.leader(socket=trial.leader.socket).role
+            return role == "follower" or (role == "leader" and trial.leader.electctl("transfer")[0] == 0)
+
+    trial.wait("a transfer", has_moved)
+    trial.wait_for_job("works", above=trial.epoch)
+
+
 def killed_program(trial):
     trial.kill_program(trial.leader)
     trial.wait_for_job("works", above=trial.epoch)
@@ -93,6 +129,8 @@ ALL = {
     "cut": (cut, LEASE / 2 + SLACK),
     "short cut": (short_cut, SLACK),
     "cut, transfer": (cut_and_transfer, SLACK),
+    "restart in transfer": (restart_in_a_transfer, LEASE / 2 + SLACK),
+    "slow restart, transfer": (slow_restart_and_transfer, LEASE / 2 + SLACK),
     "hung daemon": (hung_daemon, LEASE / 2 + SLACK),
     "killed daemon": (killed_daemon, LEASE + SLACK),
     "killed program": (killed_program, SLACK),
