@@ -138,6 +138,20 @@ static inline int electd_same_clock_(const struct electd_lease *lease)
     return theirs == lease->time_namespace;
 }
 
+/* Whether a link at `path` may be followed. The user electd can replace the page with a link to any
+ * file, so root follows no link named "lease" in the directory of another user. */
+static inline int electd_may_follow_(const char *path)
+{
+    char directory[4096];
+    struct stat found;
+    const char *slash = strrchr(path, '/');
+    int length = slash ? (int)(slash - path) + 1 : 0;
+    if (geteuid() != 0 || strcmp(path + length, "lease") != 0)
+        return 1;
+    return snprintf(directory, sizeof directory, "%.*s.", length, path) < (int)sizeof directory &&
+           stat(directory, &found) == 0 && found.st_uid == 0;
+}
+
 static inline int electd_open_page_(const char *path)
 {
     char beside[128]; /* the path of a socket has 107 bytes at most */
@@ -149,7 +163,10 @@ static inline int electd_open_page_(const char *path)
             return -1;
         path = beside;
     }
-    return open(path ? path : ELECTD_LEASE_PATH, O_RDONLY | O_CLOEXEC);
+    if (!path)
+        path = ELECTD_LEASE_PATH;
+    /* Without O_NONBLOCK, a FIFO in place of the page would block forever. */
+    return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | (electd_may_follow_(path) ? 0 : O_NOFOLLOW));
 }
 
 /* Maps the file again. Leaves `page` null if there is no valid one. */

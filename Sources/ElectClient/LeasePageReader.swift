@@ -138,11 +138,19 @@ public struct LeasePageReader: ~Copyable {
         page = mapped
     }
 
+    /// The user electd can replace the page with a link to any file. Root therefore opens it through
+    /// its `Directory`, which follows no link if it belongs to another user.
+    private static func openFile(_ path: String) throws(SystemError) -> File {
+        guard geteuid() == 0, path == self.path(beside: path) else { return try File.open(path) }
+        let directory = try Directory.open("\(path.dropLast("lease".count)).")
+        return try directory.open("lease")
+    }
+
     private static func map(
         _ path: String,
         isInMemory: inout Bool
     ) throws(SystemError) -> SharedMapping {
-        let file = try File.open(path)
+        let file = try openFile(path)
         let page = try SharedMapping(file, count: LeasePageLayout.size, writable: false)
         guard page.load64(at: LeasePageLayout.magicOffset, .relaxed) == LeasePageLayout.magic else {
             throw SystemError("map", path, .badMessage)

@@ -163,6 +163,18 @@ struct LeasePageReaderTests {
         }
     }
 
+    @Test("root follows no link in place of another user's page", .enabled(if: geteuid() == 0))
+    func link() throws {
+        try directory.replace("real", with: fields(.leader).page(sequence: 2))
+        let (lease, own) = (directory.path + "/lease", directory.path + "/own")
+        #expect(unsafe symlink("real", lease) == 0)
+        #expect(unsafe symlink("real", own) == 0)
+        _ = try LeasePageReader(path: lease)
+        #expect(unsafe chown(directory.path, 65534, 65534) == 0)
+        #expect(throws: ClientError.self) { _ = try LeasePageReader(path: lease) }
+        _ = try LeasePageReader(path: own)
+    }
+
     @Test("another time namespace counts if its clock shows the same time", arguments: [0, 1, -1])
     func shifted(by difference: Int64) throws {
         var other = try fields(.leader)

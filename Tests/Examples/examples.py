@@ -161,7 +161,7 @@ def readme_asks_electd():
 
 def readme_notices_an_expired_file():
     """after the leader's daemon was killed, README's jq names no leader on its host"""
-    [line] = re.findall(r"(?m)^\$ (jq .*)", text("README.md", "$ "))
+    [line] = re.findall(r"(?m)^\$ (.* jq .*)", text("README.md", "$ "))
     hosts[0].stop()
     try:
         hosts[1].does("electctl wait-leader --timeout 20s --after $(jq .epoch /run/electd/status.json)")
@@ -277,7 +277,8 @@ def status_file_is_only_data():
 def no_example_trusts_the_daemons_files():
     """no example or unit runs, copies or takes its environment from a file that the user electd can replace"""
     units = [(file.name, file.read_text()) for file in ROOT.glob("Packaging/systemd/*.*")]
-    use = r"(?m)(?:(?:^|[\s;'])(?:\.|source|sh|cp|cat)\s+|EnvironmentFile=-?|^\w+=(?=\S+ \w+=))(?:/run|/var/lib)/electd/.*"
+    command = r"(?:^|[\s;'])(?:\.|source|sh|cp|cat|jq\s.*)\s+"
+    use = rf"(?m)(?:{command}|EnvironmentFile=-?|^\w+=(?=\S+ \w+=))(?:/run|/var/lib)/electd/.*"
     found = [(page, line) for page, example in pages.examples() + units for line in re.findall(use, example)]
     expect(not found, f"{found}")
 

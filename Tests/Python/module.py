@@ -108,6 +108,33 @@ def reads_a_page_in_a_container():
         expect(epoch == wanted, f"the epoch of the page in {directory} is {epoch}")
 
 
+def distrusts_the_directory():
+    """in Python and in C, a FIFO does not block, and root follows no link in place of another user's page"""
+    directory = pathlib.Path(tempfile.mkdtemp(dir=cluster.directory))
+    page = bytearray((leader.runtime / "lease").read_bytes())
+    struct.pack_into("<II", page, 8, 2, lease_page.LEADER)
+    struct.pack_into("<QQQ", page, 32, 7, 7, electd.now() + 3600 * 10**9)
+    (directory / "real").write_bytes(page)
+    os.mkfifo(directory / "fifo")
+    for name in ("lease", "own"):
+        (directory / name).symlink_to("real")
+    in_c = [directory / "reader"]
+    subprocess.run(["cc", "-I", ROOT / "Packaging/dev", "-o", *in_c, ROOT / "Tests/Outside/reader.c"], check=True)
+    in_python = [sys.executable, "-Bc", "import electd, sys; print(int(bool(electd.Lease(sys.argv[1]).epoch())))"]
+
+    def check(name, wanted):
+        options = {"cwd": ROOT / "Clients/Python", "input": "\n", "text": True, "timeout": PATIENCE}
+        said = [subprocess.check_output([*reader, directory / name], **options) for reader in (in_c, in_python)]
+        expect(said == [f"{wanted}\n"] * 2, f"for {name}, C and Python say {said}")
+
+    check("lease", 1)
+    if os.geteuid() == 0:
+        os.chown(directory, 65534, 65534)
+        check("lease", 0)
+    check("own", 1)
+    check("fifo", 0)
+
+
 def watches_and_holds():
     """a holder is asked before a transfer, and a watcher sees the next leader"""
     global leader
@@ -184,6 +211,7 @@ if __name__ == "__main__":
                 an_impossible_validity_is_refused,
                 reads_the_lease_page,
                 reads_a_page_in_a_container,
+                distrusts_the_directory,
                 watches_and_holds,
                 the_example_fences,
                 installs_with_pip,

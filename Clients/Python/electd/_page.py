@@ -75,7 +75,7 @@ class _OtherClock(Exception):
 
 class _Mapping:
     def __init__(self, path: str):
-        with open(path, "rb") as file:
+        with open(path, "rb", opener=_open_page) as file:
             page = memoryview(mmap.mmap(file.fileno(), 4096, prot=mmap.PROT_READ))
             # Such a page is from this boot, even if a container shows another boot id.
             self._is_in_memory = _file_system(file.fileno()) in _IN_MEMORY
@@ -110,6 +110,17 @@ class _Mapping:
         if offset != self._offset if knows_offsets else namespace != self._namespace:
             raise _OtherClock
         return Answer(role, epoch, valid_until, written_at, restarted_at)
+
+
+def _open_page(path: str, flags: int) -> int:
+    """Opens the page without trusting the user electd, who can replace it with a FIFO or a link to any file."""
+    directory, name = os.path.split(os.fsdecode(path))
+    try:
+        if os.geteuid() == 0 and name == "lease" and os.stat(directory or ".").st_uid != 0:
+            flags |= os.O_NOFOLLOW
+    except FileNotFoundError:
+        flags |= os.O_NOFOLLOW  # electd may be creating its directory just now
+    return os.open(path, flags | os.O_NONBLOCK)
 
 
 def _fence() -> None:
