@@ -128,6 +128,16 @@ import Testing
         #expect(leaders.count == 2 && stopped.isEmpty)
     }
 
+    @Test("a recovered copy at another address stops no host, even if the original has just died")
+    func recoveredCopyOfDeadHost() throws {
+        stage.run("founded n1 n2 n3 lease=400ms", "copy n3 c3", "partition c3 | n1 n2 n3")
+        try recover("c3")
+        stage.run("advance 12s", "crash n3", "heal")
+        stage.run("located n1 n3 10.0.0.9:7377", "located n2 n3 10.0.0.9:7377")
+        stage.run("regreet c3", "advance 20s")
+        #expect(leaders.count == 2 && stopped == ["n3"])
+    }
+
     @Test("a mistaken recovery stops no majority, even if each host restarts", arguments: 1...3)
     func mistaken(_ number: Int) throws {
         stage.run("founded n1 n2 n3 lease=400ms")

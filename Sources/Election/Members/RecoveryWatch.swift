@@ -124,6 +124,8 @@ extension Replica {
             !recovery.isAdrift(at: now), let seen = peer(node)?.seenInClusterAt,
             hello.apart > (now - seen) * 5 / 4 + settings.lease
         else { return }
+        // A recovered copy of a disk, as from a drill, has also run apart, but on another host.
+        if let decided = learner.decided, newAddress(of: node, by: decided) != nil { return }
         recovery.thawed(doubtingUntil: now + RecoveryWatch.longTime(lease: settings.lease), at: now)
     }
 
