@@ -68,6 +68,12 @@ public enum ControlError: Error, Hashable, Sendable {
     }
 }
 
+extension ControlError {
+    /// Ends the message of every error after which a change may still take effect.
+    package static let unknownOutcome =
+        "the change may or may not have been made; when there is a leader, 'electctl history' shows it"
+}
+
 extension ControlError: CustomStringConvertible {
     public var description: String {
         switch self {

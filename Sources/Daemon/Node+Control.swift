@@ -95,5 +95,5 @@ extension Node: ControlHost {
 
     func warn(_ text: String) { say(.warning, text) }
 
-    func ask(_ ask: Ask) { step(.asked(.command(ask)), at: .now()) }
+    func ask(_ request: Election.Request) { step(.asked(request), at: .now()) }
 }

@@ -134,6 +134,17 @@ extension Node {
         }
     }
 
+    /// Stores that this host has asked for its own removal, so that a later run does not rejoin.
+    func storeLeaveRequest() {
+        let hasAsked = replica.hasAskedToLeave
+        guard hasAsked != state.hasAskedToLeave else { return }
+        state.hasAskedToLeave = hasAsked
+        let (path, me) = (state.directory.path, me)
+        writer.doAside { () throws(SystemError) in
+            try LeaveRequest.write(hasAsked, by: me, in: Directory.open(path))
+        }
+    }
+
     /// Renames the files and ends: they are an older image of this host's disk (R23, copies and old
     /// images). The next run gets a new identity.
     func setAsideState() {

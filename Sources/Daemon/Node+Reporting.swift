@@ -112,6 +112,7 @@ extension Node {
         reportIgnoredLines()
         reportJobState()
         storeOutlived()
+        storeLeaveRequest()
         let now = Instant.now()
         if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
         for notice in network.dueNotices(at: now) { warn(notice) }

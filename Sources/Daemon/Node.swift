@@ -158,6 +158,8 @@ final class Node {
                 }
             case .lost(let error) where error.subject.contains(OutlivedSurvivors.file):
                 warn("\(error): if all hosts restart together, they give way to the recovered host")
+            case .lost(let error) where error.subject.contains(LeaveRequest.file):
+                warn("\(error): if electd restarts before it learns of its removal, it may rejoin")
             case .lost(let error):
                 if reporter.history.lose() {
                     warn("\(error): cannot write the history; everything else keeps running")
@@ -380,6 +382,7 @@ struct CachedReplica: ~Copyable {
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
     var jobExists: Bool { replica.jobExists }
     var outlived: [NodeID] { replica.outlived }
+    var hasAskedToLeave: Bool { replica.hasAskedToLeave }
     func isPaused(at now: Instant) -> Bool { replica.isPaused(at: now) }
     func jobState(at now: Instant) -> JobState? { replica.jobState(at: now) }
     func view(at now: Instant) -> View { replica.view(at: now) }

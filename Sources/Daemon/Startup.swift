@@ -216,6 +216,7 @@ struct Startup {
         var recovered = recovered(record, inherited, run: random.next())
         recovered.wantedCluster = node.state.wantedCluster
         recovered.outlived = node.state.outlived
+        recovered.hasAskedToLeave = node.state.hasAskedToLeave
         node.begin(recovered)
         return server
     }

@@ -139,7 +139,9 @@ extension WaitingRun: ControlHost {
     func warn(_ text: String) {}
     func makeRequestID() -> RequestID { RequestID(0) }
 
-    func ask(_ ask: Ask) { control?.answered(ask.id, .noLeader) }
+    func ask(_ request: Election.Request) {
+        if case .command(let ask, _) = request { control?.answered(ask.id, .noLeader) }
+    }
 }
 
 /// A prerequisite of a start that may appear late in a boot.

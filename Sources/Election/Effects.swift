@@ -39,6 +39,8 @@ public struct Recovered: Sendable {
     public var wantedCluster: ClusterID?
     /// `Replica.outlived` of the last run in the cluster of the record.
     public var outlived: [NodeID] = []
+    /// `Replica.hasAskedToLeave` of the last run.
+    public var hasAskedToLeave = false
     public var versions = ProtocolVersion.supported
     /// A simulator changes this to run older releases.
     package var clocks = ClockBound.slewed
@@ -62,7 +64,11 @@ public struct Recovered: Sendable {
 }
 
 public enum Request: Hashable, Sendable {
-    case command(Ask)
+    /// An operator's command. It gets exactly one `Event.answered`, and waits for a leader until then.
+    /// With `isPatient` it also waits while the leader refuses it for now.
+    case command(Ask, isPatient: Bool = false)
+    /// The caller of this command waits no longer, so the answer comes at once.
+    case abandon(RequestID)
     /// A whole list of members, checked by the same rules. Only the explorer and
     /// the simulator use it.
     case members([Member], id: RequestID)

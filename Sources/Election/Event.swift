@@ -129,6 +129,7 @@ extension Outcome {
         case .done(let slot): "done: slot=\(slot)"
         case .refused(let why), .postponed(let why): "refused: \(why)"
         case .noLeader: "not done: no leader is known"
+        case .unknown: "outcome unknown: no leader has confirmed or refused the command"
         }
     }
 }

@@ -28,7 +28,7 @@ extension Replica {
 
     /// Whether a command of an operator still waits for its answer here.
     package var hasOpenCommands: Bool {
-        queue.isForwarding || queue.inHand != nil || !queue.waiting.isEmpty
+        !commands.isEmpty || queue.inHand != nil || !queue.waiting.isEmpty
     }
 
     /// The ballots that this run holds, oldest first.

@@ -28,6 +28,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var joining = Joining()
     var recovery = RecoveryWatch()
     var queue = CommandQueue()
+    var commands = OpenCommands()
+    var commandLog = CommandLog()
     var isLeaving = false
     var isReady = true
     var job = OwnJob()
@@ -114,7 +116,12 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             return tell(.superseded(by: survivor))
         }
         resend(at: now)
-        expireForwarded(at: now)
+        advanceCommands(at: now)
+        if commands.delaysExit, !owesResults(at: now) {
+            commands.delaysExit = false
+            finishLeaving(at: now)
+        }
+        guard !isHalted else { return }
         if let end = leader.releaseUntil, end <= now { endRelease(at: now) }
         advanceTransition(at: now)
         switch phase {
@@ -138,7 +145,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     private var soonest: Instant? {
         // A halted run waits for nothing. Without this, something would be due forever.
         guard !isHalted else { return nil }
-        var next = min(publishing.deadline, queue.deadline, recovery.deadline)
+        var next = min(publishing.deadline, commands.deadline, recovery.deadline)
         next = min(next, min(phaseDue ?? .never, leader.releaseUntil ?? .never))
         // Each peer is read in place, because it is large.
         for at in peers.indices { next = min(next, peers[at].requests.deadline) }
@@ -209,6 +216,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         let record = recovered.record
         own = OwnHost(recovered)
         learner = Learner(decided: record.decided)
+        if let decided = record.decided { commandLog.note(decided, after: nil) }
+        commands.mayHaveLeft = recovered.hasAskedToLeave
         founding = Founding(record, Hash.self)
         recovery = RecoveryWatch(outlived: recovered.outlived)
         if record.decided?.state.isRecovered ?? false {
@@ -290,7 +299,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         for at in peers.indices { peers[at].requests.stopAll() }
         turnAwayCommands()
         // This run will not learn another decree.
-        for answer in queue.settleForwarded(by: nil) { tell(.answered(answer.id, answer.outcome)) }
+        closeAllCommands()
     }
 
     public var isHalted: Bool {
@@ -362,6 +371,7 @@ struct HeardLeader: Hashable, Sendable {
     let leader: NodeID
     let slot: Slot
     let until: Instant
+    let ticket: Ticket
     var applicants: [String] = []
     var job: HeardJob?
 }

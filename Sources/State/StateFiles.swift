@@ -130,3 +130,22 @@ public enum OutlivedSurvivors {
         try directory.replace(file, with: bytes, mode: 0o600, durable: true)
     }
 }
+
+/// The file `leaving`: this host has asked for its own removal. An ephemeral member that finds itself
+/// removed would otherwise assume that it was forgotten during an absence, and join again.
+public enum LeaveRequest {
+    public static let file = "leaving"
+
+    /// The file holds the host's public key, so it does not count for a later identity.
+    public static func exists(by node: NodeID, in directory: borrowing Directory) -> Bool {
+        (try? directory.contents(file, limit: PublicKey.length)) == node.key.bytes
+    }
+
+    public static func write(
+        _ exists: Bool,
+        by node: NodeID,
+        in directory: borrowing Directory
+    ) throws(SystemError) {
+        try directory.replace(file, with: exists ? node.key.bytes : [], mode: 0o600, durable: true)
+    }
+}

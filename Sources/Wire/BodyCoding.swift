@@ -351,6 +351,7 @@ extension CanvassReply {
             row.put(Tag.member) { blank.member.encode(into: &$0) }
             for name in blank.names { row.put(Tag.listed, name) }
         }
+        if let endedPause { row.put(Tag.endedPause, number: endedPause) }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -371,7 +372,10 @@ extension CanvassReply {
             promised: promised,
             freeIn: freeIn,
             serves: serves,
-            blank: blank
+            blank: blank,
+            endedPause: try row.field(ifAny: Tag.endedPause)?.reading { field throws(FieldError) in
+                try field.boundedNumber()
+            }
         )
     }
 }

@@ -46,6 +46,11 @@ extension Ask {
         if case .set(_, let change) = command {
             for key in change.labelKeys { row.put(Tag.labelKey, key) }
         }
+        if let attempt {
+            attempt.ticket.encode(into: &row)
+            row.put(Tag.since, number: attempt.since)
+            if attempt.mayBeProposed { row.put(Tag.mayBeProposed, true) }
+        }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -68,6 +73,20 @@ extension Ask {
             command = .set(name: name, change)
         }
         self.init(id: id, command: command, force: force ?? false)
+        attempt = try row.ticket().map { ticket throws(WireError) in
+            Attempt(
+                ticket: ticket,
+                since: try row.number(Tag.since),
+                mayBeProposed: try row.isSet(Tag.mayBeProposed)
+            )
+        }
+    }
+}
+
+extension Ticket {
+    fileprivate func encode(into row: inout FieldWriter) {
+        row.put(Tag.ticketBallot, ballot)
+        row.put(Tag.ticketTime, sentAt)
     }
 }
 
@@ -146,10 +165,11 @@ extension AskAnswer {
             row.put(Tag.sentence, sentence)
             // An older release skips this field, and treats the answer as a refusal.
             if case .postponed = outcome { row.put(Tag.postponed, true) }
-        case .noLeader:
+        case .noLeader, .unknown:
             row.put(Tag.request, id.number)
             row.put(Tag.outcome, OutcomeKind.noLeader.rawValue)
         }
+        ticket?.encode(into: &row)
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -174,10 +194,19 @@ extension AskAnswer {
         case .noLeader:
             self.init(id: id, outcome: .noLeader)
         }
+        ticket = try row.ticket()
     }
 }
 
 extension FieldCursor {
+    fileprivate mutating func ticket() throws(WireError) -> Ticket? {
+        let ballot = try field(ifAny: Tag.ticketBallot)?.reading { field throws(FieldError) in
+            try field.ballotOrZero()
+        }
+        guard let ballot else { return nil }
+        return Ticket(ballot: ballot, sentAt: try instant(Tag.ticketTime))
+    }
+
     fileprivate mutating func request() throws(WireError) -> RequestID {
         let number = try field(Tag.request).reading { field throws(FieldError) in
             try field.number(UInt64.self)

@@ -208,6 +208,8 @@ enum Tag {
     static let ready: UInt8 = 60, unready: UInt8 = 61, stopping: UInt8 = 62
     static let labelKey: UInt8 = 63, padding: UInt8 = 70, generation: UInt8 = 71, apart: UInt8 = 75
     static let units: UInt8 = 64, outlived: UInt8 = 65, job: UInt8 = 66, resignation: UInt8 = 67
+    static let ticketBallot: UInt8 = 80, ticketTime: UInt8 = 81, since: UInt8 = 82
+    static let mayBeProposed: UInt8 = 83, endedPause: UInt8 = 84
 }
 
 /// The versions of the protocol that this host understands.

@@ -190,7 +190,8 @@ extension KeyCommand {
             do throws(ClientError) {
                 return try electd.rotateKey(RotateKey(key: key.bytes, force: force))
             } catch {
-                throw Failure(error)
+                let doubt = "the change may or may not have been made; it is safe to repeat it"
+                throw Failure(changing: error, doubt: doubt)
             }
         }
 

@@ -81,6 +81,17 @@ extension Failure {
         self.init(error.exitCode, error.description)
     }
 
+    /// The failure of a call that changes the cluster. If electd has not replied, it may still have
+    /// carried out the call.
+    init(changing error: ClientError, doubt: String = ControlError.unknownOutcome) {
+        switch error {
+        case .disconnected(let socket):
+            self.init(error.exitCode, "electd at \(socket) closed the connection; \(doubt)")
+        case .silent: self.init(error.exitCode, "\(error); \(doubt)")
+        case .unreachable, .answered: self.init(error)
+        }
+    }
+
     static func olderDaemon(cannot action: String) -> Failure {
         Failure(
             .failure,
@@ -146,7 +157,7 @@ struct ChangeOptions: ParsableArguments {
             if error == .answered(.invalidParameter(Setting.jobs.key)) {
                 throw Failure.olderDaemon(cannot: "set jobs=")
             }
-            throw Failure(error)
+            throw Failure(changing: error)
         }
         if json {
             standardOutput(reply.json)

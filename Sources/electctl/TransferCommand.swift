@@ -52,7 +52,7 @@ struct TransferCommand: ParsableCommand {
         do {
             return try electd.transfer(to: to, timeout: patience.limit(at: path))
         } catch {
-            throw Failure(error)
+            throw Failure(changing: error)
         }
     }
 

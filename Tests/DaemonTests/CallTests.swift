@@ -38,77 +38,57 @@ struct ChangeTests {
         #expect(reply.contains("there is no member db9"))
     }
 
-    @Test("during an election a command waits, and is repeated under the same ID")
+    @Test("during an election a command waits, and a transfer names the leader that carried it out")
     func noLeader() throws {
         let server = try SocketUnderTest()
         let caller = try server.connect()
         try caller.send(Call(.transfer(Transfer(to: "db2"))))
-        let id = server.lastID
         server.answer = FakeElectd.Samples.answer(.unsure)
-        server.control?.answered(id, .noLeader)
         server.control?.answerChanged()
-        #expect(try caller.replies().isEmpty && server.commands.count == 1)
         server.answer = FakeElectd.Samples.answer(leader: "db1", epoch: 419)
         server.control?.answerChanged()
-        server.control?.answerChanged()
-        #expect(server.commands == [.transfer(to: "db2"), .transfer(to: "db2")])
-        #expect(server.lastID == id)
+        #expect(try caller.replies().isEmpty && server.commands.count == 1)
         server.answer = FakeElectd.Samples.answer(leader: "db2", epoch: 420)
-        server.control?.answered(id, .done(slot: 9))
+        server.control?.answered(server.lastID, .done(slot: 9))
         let reply = try caller.replies().first ?? ""
         #expect(reply.contains(#""from":"db1","to":"db2","epoch":420"#), "\(reply)")
     }
 
-    @Test("a command that finds no leader in time says so, or names the obstacle")
-    func noLeaderInTime() throws {
+    @Test(
+        "a command that finds no leader in time names the obstacle, and says if its outcome is unknown",
+        arguments: [Outcome.noLeader, .unknown]
+    )
+    func noLeaderInTime(outcome: Outcome) throws {
         let server = try SocketUnderTest()
+        (server.answer, server.outcomeSoFar) = (FakeElectd.Samples.answer(.unsure), outcome)
         for (reason, error) in [
             ("electing", "io.electd.TimedOut"), ("genesis", "io.electd.Unsure"),
         ] {
             let caller = try server.connect()
-            try caller.send(Call(.transfer(Transfer(to: "db3", timeoutMilliseconds: 1))))
-            server.answer = FakeElectd.Samples.answer(.unsure)
-            server.control?.answered(server.lastID, .noLeader)
             server.reason = (reason, "waiting for db2")
-            server.control?.expire(at: .now() + .milliseconds(1))
-            #expect(try caller.replies().first?.contains(error) == true)
-            server.reason = nil
+            try caller.send(Call(.transfer(Transfer(to: "db3", timeoutMilliseconds: 60_000))))
+            server.control?.expire(at: .now() + .seconds(61))
+            let reply = try caller.replies().first ?? ""
+            #expect(reply.contains(error), "\(reply)")
+            #expect(reply.contains("may or may not have been made") == (outcome == .unknown))
         }
     }
 
-    @Test(
-        "a command that the leader refuses for now is repeated while the caller waits"
-    )
+    @Test("only a caller with a time limit waits while the leader refuses for now")
     func refusedForNow() throws {
         let server = try SocketUnderTest()
         let caller = try server.connect()
-        try caller.send(Call(.transfer(Transfer(to: "db3", timeoutMilliseconds: 60_000))))
-        let first = server.lastID
-        server.control?.answered(first, .postponed("db3 lags"))
-        #expect(server.commands.count == 1)
-        server.control?.answerChanged()
-        #expect(
-            server.commands.count == 2 && server.lastID != first,
-            "the leader has replied to the first ID"
-        )
-        server.control?.answered(server.lastID, .postponed("db3 lags yet"))
-        server.control?.expire(at: .now() + .milliseconds(60_001))
-        let refused = ControlError.refused("db3 lags yet").reply()
-        #expect(
-            try caller.replies().map { $0 + "\0" } == [String(decoding: refused, as: UTF8.self)]
-        )
-    }
-
-    @Test("without a limit, a refusal for now ends the command")
-    func refusedForNowWithoutLimit() throws {
-        let server = try SocketUnderTest()
-        let caller = try server.connect()
+        let refused = String(decoding: ControlError.refused("db3 lags").reply(), as: UTF8.self)
         try caller.send(Call(.transfer(Transfer(to: "db3"))))
+        #expect(!server.wasPatient)
         server.control?.answered(server.lastID, .postponed("db3 lags"))
-        let refused = ControlError.refused("db3 lags").reply()
-        #expect(
-            try caller.replies().map { $0 + "\0" } == [String(decoding: refused, as: UTF8.self)]
-        )
+        #expect(try caller.replies().map { $0 + "\0" } == [refused])
+        try caller.send(Call(.transfer(Transfer(to: "db3", timeoutMilliseconds: 60_000))))
+        #expect(server.wasPatient)
+        server.outcomeSoFar = .refused("db3 lags")
+        server.control?.expire(at: .now() + .seconds(61))
+        #expect(try caller.replies().map { $0 + "\0" } == [refused])
+        #expect(server.abandoned == [server.lastID])
     }
 
     @Test(
@@ -118,10 +98,10 @@ struct ChangeTests {
         let server = try SocketUnderTest()
         let text =
             "paused for another 56 s: only db1, which led last, may lead; next: start it, or run 'electctl resume'"
-        server.reason = ("paused", text)
+        (server.answer, server.reason) = (FakeElectd.Samples.answer(.unsure), ("paused", text))
         let caller = try server.connect()
         try caller.send(Call(.transfer(Transfer(to: "db3"))))
-        server.control?.answered(server.lastID, .noLeader)
+        for seconds in 1...2 { server.control?.expire(at: .now() + .seconds(seconds)) }
         let paused = ControlError.unsure(text).reply()
         #expect(try caller.replies().map { $0 + "\0" } == [String(decoding: paused, as: UTF8.self)])
     }

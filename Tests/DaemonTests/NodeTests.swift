@@ -217,7 +217,7 @@ struct NodeTests {
         while host.node.leader(at: .now()).role != .leader { try host.turn() }
         host.disk.state.withLock { $0.failure = SystemError("sync", "record", .ioError) }
         // Both copies of the last record may be written already.
-        host.node.ask(Ask(id: RequestID(1), command: .pause(milliseconds: 60_000)))
+        host.node.ask(.command(Ask(id: RequestID(1), command: .pause(milliseconds: 60_000))))
         while host.node.lifetime.exit == nil { try host.turn() }
         #expect(host.node.lifetime.exit == .failure)
         #expect(host.node.leader(at: .now()).role == .unsure)

@@ -7,6 +7,7 @@ import Glibc
 import Jobs
 import Linux
 import SystemPackage
+import Testing
 
 @testable import Daemon
 
@@ -22,6 +23,10 @@ final class SocketUnderTest: ControlHost {
     /// The commands that were forwarded.
     private(set) var commands: [Command] = []
     private(set) var lastForce = false
+    private(set) var wasPatient = false
+    private(set) var abandoned: [RequestID] = []
+    /// The replica's answer to a command that is abandoned.
+    var outcomeSoFar = Outcome.noLeader
     private(set) var lastID = RequestID(0)
     var sequence: UInt64 = 12
     /// Whether this host is about to give up leadership.
@@ -126,9 +131,16 @@ final class SocketUnderTest: ControlHost {
         return lastID
     }
 
-    func ask(_ ask: Ask) {
-        commands.append(ask.command)
-        lastForce = ask.force
+    func ask(_ request: Election.Request) {
+        switch request {
+        case .command(let ask, let isPatient):
+            commands.append(ask.command)
+            (lastForce, wasPatient) = (ask.force, isPatient)
+        case .abandon(let id):
+            abandoned.append(id)
+            control?.answered(id, outcomeSoFar)
+        default: Issue.record("the socket asks for \(request)")
+        }
     }
 
     func warn(_ text: String) { remarks.append(text) }

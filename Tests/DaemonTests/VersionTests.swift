@@ -85,7 +85,7 @@ struct VersionTests {
     @Test("a release without the agreed version is refused, and can read the reason")
     func behind() throws {
         let (cluster, joiner) = try hosts(1...2, 1...1)
-        cluster.node.ask(Ask(id: RequestID(1), command: .settings([.protocolVersion: 2])))
+        cluster.node.ask(.command(Ask(id: RequestID(1), command: .settings([.protocolVersion: 2]))))
         // A host that asks before this is decided would join, without a vote.
         func isRaised() -> Bool {
             let decree = cluster.node.replica.view(at: .now()).decree

@@ -24,15 +24,6 @@ import Testing
 
     private mutating func add(_ number: UInt64) -> Bool { queue.add(order(number), until: .never) }
 
-    private mutating func forward(_ number: UInt64) {
-        queue.forward(
-            order(number).ask,
-            to: ThreeVoters.n1,
-            patience: .milliseconds(100),
-            at: .zero
-        )
-    }
-
     /// Begins the next command.
     private mutating func begin() throws -> Order {
         let next = queue.next()
@@ -65,32 +56,25 @@ import Testing
         #expect(!isAdded && queue.waiting.count == 16)
     }
 
-    @Test("a copy of a command is known while the command waits, and after it was answered")
+    @Test("a copy of a command is known while the command waits or is in hand")
     mutating func copies() throws {
         _ = add(1)
-        #expect(queue.contains(RequestID(1)))
+        var known = [queue.update(order(1).ask)]
         _ = try begin()
-        #expect(queue.contains(RequestID(1)))
+        known.append(queue.update(order(1).ask))
         _ = queue.settle(by: decree(1))
-        #expect(!queue.contains(RequestID(1)) && queue.answer(to: RequestID(1)) == nil)
-        queue.remember(AskAnswer(id: RequestID(1), outcome: .done(slot: 6)))
-        for number in 2...64 {
-            queue.remember(AskAnswer(id: RequestID(UInt64(number)), outcome: .noLeader))
-        }
-        #expect(queue.answer(to: RequestID(1))?.outcome == .done(slot: 6))
-        queue.remember(AskAnswer(id: RequestID(65), outcome: .noLeader))
-        #expect(queue.answer(to: RequestID(1)) == nil, "64 answers are remembered")
+        known.append(queue.update(order(1).ask))
+        #expect(known == [true, true, false])
     }
 
-    @Test("a forwarded command in doubt is not sent again")
-    mutating func inDoubt() {
-        for number: UInt64 in 1...3 { forward(number) }
-        let isOver = queue.settle(
-            by: AskAnswer(id: RequestID(1), outcome: .noLeader),
-            until: at(100)
-        )
-        #expect(!isOver)
-        #expect(queue.next(for: ThreeVoters.n1, after: RequestID(2))?.id == RequestID(3))
+    @Test("the queue remembers 64 verdicts, and the time of the last one that it has forgotten")
+    mutating func verdicts() {
+        for number in 1...64 {
+            queue.remember(.refused("no"), of: RequestID(UInt64(number)), at: at(number))
+        }
+        #expect(queue.verdict(on: RequestID(1)) == .refused("no") && queue.forgottenUntil == nil)
+        queue.remember(.refused("no"), of: RequestID(65), at: at(65))
+        #expect(queue.verdict(on: RequestID(1)) == nil && queue.forgottenUntil == at(1))
     }
 
     @Test("commands that wait for programs are called off, except a stop")
@@ -102,42 +86,5 @@ import Testing
         let calledOff = queue.callOff()
         #expect(calledOff.map(\.id.number) == [1])
         #expect(queue.waiting.map(\.id.number) == [2, 3])
-    }
-
-    @Test(
-        "the next decree shows the result of a former leader's command",
-        arguments: [true, false]
-    )
-    mutating func doubt(isDone: Bool) {
-        forward(1)
-        let answer = AskAnswer(id: RequestID(1), outcome: .noLeader)
-        let isOver = queue.settle(by: answer, until: at(500))
-        #expect(!isOver && queue.deadline == at(500))
-        let answers = queue.settleForwarded(by: decree(isDone ? 1 : 2))
-        #expect(answers.map(\.outcome) == [isDone ? .done(slot: 5) : .noLeader])
-        #expect(!queue.isForwarding)
-    }
-
-    @Test("a decree settles the command that it has carried out, and no other")
-    mutating func carriedOut() {
-        for id in [UInt64(1), 2] { forward(id) }
-        #expect(queue.settleForwarded(by: decree(2)).map(\.outcome) == [.done(slot: 5)])
-        #expect(queue.next(for: ThreeVoters.n1, after: RequestID(0))?.id == RequestID(1))
-        #expect(queue.next(for: ThreeVoters.n1, after: RequestID(1)) == nil)
-    }
-
-    private func heard(until: Int) -> HeardLeader {
-        HeardLeader(leader: ThreeVoters.n1, slot: 5, until: at(until))
-    }
-
-    @Test("a forwarded command has time while the leader is heard, but not forever")
-    mutating func patience() {
-        forward(1)
-        let early = queue.expire(at: at(100), leader: heard(until: 200))
-        #expect(early.isEmpty && queue.deadline == at(200))
-        let later = queue.expire(at: at(200), leader: heard(until: 9_000_000))
-        #expect(later.isEmpty && queue.deadline == at(3_605_000))
-        let end = queue.expire(at: at(3_605_000), leader: heard(until: 9_000_000))
-        #expect(end == [RequestID(1)] && !queue.isForwarding)
     }
 }

@@ -24,6 +24,25 @@ import Testing
         #expect(stage.newest?.pause == nil && stage.decrees[3]?.state.askedBy == "n3")
     }
 
+    @Test(
+        "a resume that has succeeded ends the pause, even if only the dead leader knew its decree",
+        arguments: ["n1 n2 n3", "n1 n2:witness n3"]
+    )
+    func leaderDiesAfterSuccess(hosts: String) {
+        pause(hosts)
+        stage.run("cut n1>n3", "cut n1>n2 decided", "ask n1 resume", "advance 10ms")
+        #expect(stage.tells("n1 done: slot=3"))
+        stage.run("crash n1", "advance 3s")
+        #expect(stage.leader != nil && stage.newest?.pause == nil)
+    }
+
+    @Test("a resume that was sent to a leader which then dies ends the pause by an election")
+    func leaderDiesMeanwhile() {
+        pause()
+        stage.run("cut n1>*", "ask n3 resume", "advance 10ms", "crash n1", "advance 3s")
+        #expect(stage.tells("n3 done: slot=3") && stage.newest?.pause == nil)
+    }
+
     @Test("a host that may not lead names those that may")
     func witness() {
         pause("n1 n2 n3:witness")
@@ -42,7 +61,7 @@ import Testing
     @Test("a command that has failed on a host that was cut off leaves the pause in force")
     func cutOff() {
         pause()
-        stage.run("partition n3 | n1 n2", "advance 2s", "ask n3 resume", "advance 3s")
+        stage.run("partition n3 | n1 n2", "advance 2s", "ask n3 resume", "advance 3s", "giveup n3")
         #expect(stage.tells("n3 not done"))
         stage.run("heal", "advance 2s")
         #expect(stage.leader == "n1" && stage.newest?.epoch == 1)

@@ -98,6 +98,9 @@ extension Layout {
         75: Line("apart, ms", .number),
         60: Line("ready", .number), 61: Line("unready", .opaque),
         64: Line("units", .opaque), 66: Line("job", .row(job)), 67: Line("resignation", .number),
+        80: Line("ticket ballot", .numbered), 81: Line("ticket time, ns", .number),
+        82: Line("since", .number), 83: Line("may be proposed", .number),
+        84: Line("ended pause", .number),
     ])
 
     private static let job = Layout([

@@ -411,7 +411,41 @@ struct MessageSample: CustomTestStringConvertible {
         ),
     ]
 
+    private static let ticket = Ticket(
+        ballot: Ballot(round: 2, owner: Sample.db1),
+        sentAt: .zero + .milliseconds(1500)
+    )
+
+    private static var repeated: Ask {
+        var ask = Ask(id: RequestID(0x7E57), command: .drain(name: "db2"))
+        ask.attempt = Attempt(ticket: ticket, since: 1, mayBeProposed: true)
+        return ask
+    }
+
     private static let asking = [
+        MessageSample(
+            "ask-repeated",
+            "A command is repeated for a leader that has restarted.",
+            .ask(repeated)
+        ),
+        MessageSample(
+            "answer-ticket",
+            "An answer returns the ticket of the copy that it is for.",
+            .answer(AskAnswer(id: RequestID(0x7E57), outcome: .noLeader, ticket: ticket))
+        ),
+        MessageSample(
+            "canvass-reply-resumed",
+            "A voter has accepted a decree that ends the pause of slot 1.",
+            .canvassReply(
+                CanvassReply(
+                    durableSlot: 1,
+                    promised: ticket.ballot,
+                    freeIn: .zero,
+                    serves: true,
+                    endedPause: 1
+                )
+            )
+        ),
         MessageSample(
             "ask-transfer",
             "An operator on db2 asks for a transfer to db2.",

@@ -28,6 +28,7 @@ struct OpenedState: ~Copyable {
     let wantedCluster: ClusterID?
     /// As they were last read or written.
     var outlived: [NodeID]
+    var hasAskedToLeave: Bool
 
     /// Creates what is missing, and writes the record again.
     ///
@@ -77,6 +78,7 @@ struct OpenedState: ~Copyable {
         }
         wantedCluster = WantedCluster.read(in: directory)
         outlived = OutlivedSurvivors.read(in: directory, for: record.decided)
+        hasAskedToLeave = LeaveRequest.exists(by: record.node, in: directory)
         self.directory = directory
         self.record = record
         self.key = key

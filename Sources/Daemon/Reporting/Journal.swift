@@ -156,7 +156,7 @@ extension Event {
         case .decided(let decree): decree.state.cause.description
         case .ceased(_, let why): why.word
         case .answered(_, .refused): "refused"
-        case .answered(_, .noLeader): "no_leader"
+        case .answered(_, .noLeader), .answered(_, .unknown): "no_leader"
         case .answered, .started, .canvassing, .standing, .leads, .follows, .unsure, .stopped,
             .listsDiffer, .foundedBefore, .notBlank, .olderImage, .olderImageOf, .copied, .removed,
             .superseded, .storageFailed,

@@ -8,23 +8,6 @@ internal import Jobs
 internal import Linux
 internal import Paxos
 
-/// A command from the socket that has no reply yet.
-struct PendingCommand {
-    enum Stage {
-        case asked
-        /// Waits for a leader that can execute it. `refusal` is the reason if one refused it for now.
-        case postponed(refusal: String?)
-        /// The leader has executed it. The reply waits until this host has the decree too.
-        case decided(Slot)
-    }
-
-    var ask: Ask
-    let until: Instant?
-    var stage = Stage.asked
-    /// The leader that was asked last.
-    var leader = ""
-}
-
 extension ControlServer {
     private static let keyTrial = Span.seconds(1)
 
@@ -37,7 +20,7 @@ extension ControlServer {
         case .getStatus:
             say(StatusReply(status: host.status(at: now)).reply(), to: connection)
         case .waitLeader(let wait):
-            let until = deadline(wait.timeoutMilliseconds, from: now)
+            let until = timeLimit(wait.timeoutMilliseconds, from: now)
             if let reply = reply(to: wait, at: now) {
                 say(reply, to: connection)
             } else {
@@ -115,92 +98,16 @@ extension ControlServer {
         return error == nil
     }
 
-    private func begin(
-        _ command: Command,
-        force: Bool = false,
-        timeout: UInt64?,
-        of connection: Connection
-    ) {
-        let ask = Ask(id: host.makeRequestID(), command: command, force: force)
-        submit(PendingCommand(ask: ask, until: deadline(timeout, from: .now())), of: connection)
-    }
-
-    /// A repeat has the same ID, so a leader that has executed the command replies with the result.
-    private func submit(_ command: PendingCommand, of connection: Connection) {
-        var command = command
-        (command.stage, command.leader) = (.asked, host.leader(at: .now()).leader ?? "")
-        connection.waitsFor = .command(command)
-        host.ask(command.ask)
-    }
-
-    /// The reason why there will be no leader until an operator does something; nil if an election
-    /// is possible.
-    func lastingObstacle() -> ControlError? {
-        let status = host.status(at: .now())
-        // In these states the number of reachable voters does not matter.
-        if ["paused", "genesis", "no_decree", "not_member", "other_cluster"].contains(status.cause)
-        {
-            return .unsure(status.text)
-        }
-        let quorum = status.quorum
-        if quorum.reachable >= quorum.needed { return nil }
-        return .noQuorum(
-            "quorum lost: \(quorum.reachable) of \(quorum.voters) voters answer, \(quorum.needed) "
-                + "are needed; start the others or repair the network",
-            needed: quorum.needed,
-            reachable: quorum.reachable
-        )
-    }
-
     func answerChanged() {
         for connection in connections {
-            if case .command(let command) = connection.waitsFor {
-                finishIfDecided(command, of: connection)
-                if case .postponed = command.stage, host.leader(at: .now()).role != .unsure {
-                    submit(command, of: connection)
-                }
-            }
+            followCommand(of: connection)
             guard case .leader(let wait, _) = connection.waitsFor else { continue }
             if let reply = reply(to: wait, at: .now()) { finish(connection, reply) }
         }
     }
 
-    func answered(_ id: RequestID, _ outcome: Outcome) {
-        for connection in connections {
-            guard case .command(var command) = connection.waitsFor, case .asked = command.stage,
-                command.ask.id == id
-            else { continue }
-            switch outcome {
-            case .done(let slot): command.stage = .decided(slot)
-            case .postponed(let why) where command.until != nil:
-                // Use a new ID: the leader replies to the old one as it did before.
-                (command.ask.id, command.stage) = (host.makeRequestID(), .postponed(refusal: why))
-            case .refused(let why), .postponed(let why):
-                return finish(connection, ControlError.refused(why).reply())
-            case .noLeader:
-                if let obstacle = lastingObstacle() { return finish(connection, obstacle.reply()) }
-                command.stage = .postponed(refusal: nil)
-            }
-            connection.waitsFor = .command(command)
-            finishIfDecided(command, of: connection)
-        }
-    }
-
-    private func finishIfDecided(_ command: PendingCommand, of connection: Connection) {
-        guard case .decided(let slot) = command.stage else { return }
-        let status = host.status(at: .now())
-        let epoch = status.answer.epoch
-        guard status.answer.decree >= slot else { return }
-        if case .transfer = command.ask.command {
-            let to = status.members.first { $0.leader }?.name ?? ""
-            finish(connection, TransferReply(from: command.leader, to: to, epoch: epoch).reply())
-        } else {
-            finish(connection, ChangeReply(decree: slot, epoch: epoch).reply())
-        }
-    }
-
     /// A call without a timeout, or with 0, waits forever.
-    private func deadline(_ milliseconds: UInt64?, from now: Instant) -> Instant? {
+    func timeLimit(_ milliseconds: UInt64?, from now: Instant) -> Instant? {
         milliseconds.flatMap { $0 > 0 ? now + .milliseconds($0) : nil }
     }
 }

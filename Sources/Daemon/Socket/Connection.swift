@@ -74,7 +74,7 @@ final class Connection {
         case .none: isEnding ? unread : earlier(unread, incompleteUntil)
         case .events, .hold, .holdNews: unread
         case .leader(_, let until): earlier(unread, until)
-        case .command(let command): earlier(unread, command.until)
+        case .command(let command): earlier(unread, command.deadline)
         case .findings(let until, _): earlier(unread, until)
         }
     }

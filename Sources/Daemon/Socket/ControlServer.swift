@@ -20,6 +20,8 @@ final class ControlServer {
     private var buffer = [UInt8](repeating: 0, count: 16 << 10)
     private var unfinished: [UInt64] = []
     private var unsent: [UInt64] = []
+    /// The commands whose connection is closed, and when to give them up.
+    private var orphans: [(id: RequestID, until: Instant)] = []
     private var callsLeft = callsPerTurn.all
     private var turnEnds = Instant.never
     /// When to accept connections again, if none is closed before; nil if they are accepted now.
@@ -27,6 +29,8 @@ final class ControlServer {
     /// When the warning about a lack of descriptors may be repeated.
     var quietUntil = Instant.zero
 
+    /// How long a command is still delivered after its one-way caller has left.
+    static let onewayTime = Span.seconds(5)
     static let callsPerTurn = (each: 16, all: 64)
     /// After this time no call is started in a turn, because heartbeats wait. A status with many
     /// members costs as much as a hundred small replies.
@@ -128,6 +132,9 @@ final class ControlServer {
 
     func expire(at now: Instant) {
         if let acceptAgainAt, acceptAgainAt <= now { resumeAccepting() }
+        while let at = orphans.firstIndex(where: { $0.until <= now }) {
+            host.ask(.abandon(orphans.remove(at: at).id))
+        }
         for connection in connections {
             guard let deadline = connection.deadline, deadline <= now else { continue }
             if let unread = connection.unreadSince, unread + Connection.patience <= now {
@@ -140,16 +147,13 @@ final class ControlServer {
                 (connection.isEnding, connection.isOneway) = (true, false)
                 say(connection.incompleteCall.reply(), to: connection)
             case .findings(_, let reply): finish(connection, reply())
-            case .command(let command):
-                guard case .postponed(let refusal) = command.stage else { fallthrough }
-                let error = lastingObstacle() ?? refusal.map { .refused($0) }
-                finish(connection, (error ?? .timedOut(Self.timedOutText)).reply())
+            case .command(let command): checkCommand(command, of: connection, at: now)
             default: finish(connection, ControlError.timedOut(Self.timedOutText).reply())
             }
         }
     }
 
-    private static let timedOutText = """
+    static let timedOutText = """
         timed out: see 'electctl status', or use a longer timeout
         """
 
@@ -183,6 +187,9 @@ final class ControlServer {
         guard !connection.isClosed else { return }
         connection.isClosed = true
         host.jobs.close(connection.token)
+        if case .command(let command) = connection.waitsFor {
+            orphans.append((command.id, .now() + (connection.isOneway ? Self.onewayTime : .zero)))
+        }
         try? loop.remove(connection.stream.descriptor)
         connections.removeAll { $0 === connection }
         unfinished.removeAll { $0 == connection.token }
@@ -299,8 +306,8 @@ protocol ControlHost: AnyObject {
 
     func makeRequestID() -> RequestID
 
-    /// The result arrives later, or before this returns.
-    func ask(_ ask: Ask)
+    /// The result of a command arrives later, or before this returns.
+    func ask(_ request: Election.Request)
 }
 
 extension ControlServer {

@@ -89,13 +89,19 @@ public struct MemberChange: Hashable, Sendable {
     }
 }
 
+/// The result of a command (R26, commands).
 public enum Outcome: Hashable, Sendable {
+    /// The change was made once, or was already in force. The decree of this slot includes it.
     case done(slot: Slot)
-    /// The sentence says why, and what to do.
+    /// The command will never take effect. The sentence says why, and what to do.
     case refused(String)
-    /// The same command may succeed in a moment.
+    /// A refusal, but the same command may succeed in a moment.
     case postponed(String)
+    /// To a caller: no leader has got the command, so it will never take effect. Between hosts:
+    /// the sender cannot give a result now.
     case noLeader
+    /// A leader may have got the command. It takes effect once or never.
+    case unknown
 }
 
 extension Command: CustomStringConvertible {
@@ -119,7 +125,8 @@ extension Command: CustomStringConvertible {
 extension Request: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .command(let ask): "\(ask.command)" + (ask.force ? " --force" : "")
+        case .command(let ask, _): "\(ask.command)" + (ask.force ? " --force" : "")
+        case .abandon: "the caller of a command gives up"
         case .members(let members, _):
             "members "
                 + members.map { "\($0.id)=\($0.role)/\($0.priority)" }.joined(separator: " ")

@@ -32,7 +32,7 @@ extension Replica {
 
     mutating func callOffHandover(_ why: String, at now: Instant) {
         leader.callOffTransition(at: now)
-        for order in queue.callOff() { reply(to: order, .refused(why)) }
+        for order in queue.callOff() { refuse(order, .refused(why)) }
         maintenance.callOff(at: now)
     }
 
@@ -177,6 +177,8 @@ extension Replica {
     mutating func stop(at now: Instant) {
         guard !isLeaving else { return }
         isLeaving = true
+        // Only a leader waits for its commands. A follower that lingers could be named as successor.
+        commands.finish(by: carriesOut(at: now) ? now + settings.lease : now)
         if isHalted { return tell(.stopped) }
         // The daemon stops a leader that is still held only when it has given up waiting.
         if carriesOut(at: now), !leader.isHeld {
@@ -211,6 +213,12 @@ extension Replica {
         // A removed voter ends by itself when the new voters hold the decree (R22).
         guard isLeaving, !isHalted, phase != .departing else { return }
         if leaseEnd(at: now) != nil { release(to: nil, at: now) }
+        // Commands that were given here get their result from the next leader first.
+        commands.delaysExit = owesResults(at: now)
+        if commands.delaysExit {
+            commands.takesMore = false
+            return commands.finish(by: now + stopPatience)
+        }
         if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
     }
 

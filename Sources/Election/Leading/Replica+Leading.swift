@@ -70,10 +70,12 @@ extension Replica {
     private mutating func nextDecree(at now: Instant) -> Decree? {
         guard let at = leader.ballots.indices.last else { return nil }
         let pending = leader.ballots[at].proposer.pending(for: voter.slot, by: phaseOneQuorum)
+        queue.proposesPendingValue = pending != nil
         if let pending { return pending.value }
         guard let decided = learner.decided else { return foundingDecree() }
         if decided.leader == me {
             return nextOrder(at: now) ?? nextMaintenance(after: decided, at: now)
+                ?? emptyDecree(after: decided)
         }
         var state = nextState(after: decided)
         let isGone = decided.leader == candidate.departedLeader && candidate.successor == nil
@@ -91,9 +93,7 @@ extension Replica {
         if let own = state.members.firstIndex(where: { $0.id == me }) {
             state.members[own].isUp = true
         }
-        if state.pause != nil, let id = candidate.resumedBy {
-            (state.askedBy, state.lastRequest) = (state.reason == nil ? me.name : state.askedBy, id)
-        }
+        resumeByElection(&state)
         if pauseEnd(at: now) == nil { state.pause = nil }
         return Decree(ifAny: state, digest: Hash.self)
     }
@@ -288,6 +288,8 @@ extension Replica {
     // A restart.
 
     mutating func prepareRestart(grace: Span, at now: Instant) {
+        commands.takesMore = false
+        commands.finish(by: now + settings.lease)
         let grace = min(grace, LeaseDemand.longest)
         guard !isLeaving, grace > usualLease, carriesOut(at: now) else { return }
         leader.beginRestart(grace: grace, until: now + settings.lease, at: now)
@@ -302,10 +304,10 @@ extension Replica {
         return own.clocks.grant(counting: restarting.grace)
     }
 
-    /// Whether the process may end for a restart now. No write may be under way. A leader's grace
-    /// must also be granted and sent to the members, unless this has taken too long.
+    /// Whether the process may end for a restart now. No write may be under way. Unless it takes
+    /// too long, open commands get their results, and a leader's grace is granted and passed on.
     public func mayRestart(at now: Instant) -> Bool {
-        if recordState.writing != nil, !isHalted { return false }
+        if recordState.writing != nil || !commands.isEmpty, !isHalted { return false }
         guard let restarting = leader.restarting, leaseEnd(at: now) != nil else { return true }
         return restarting.isTold || restarting.until <= now
     }

@@ -4,7 +4,7 @@ import Paxos
 
 /// A command that this leader must carry out.
 struct Order: Hashable, Sendable {
-    let ask: Ask
+    fileprivate(set) var ask: Ask
     let from: NodeID
     /// Until then, the command waits for a condition that may come true, such as a late
     /// report of a voter.
@@ -19,42 +19,35 @@ struct Order: Hashable, Sendable {
     var id: RequestID { ask.id }
 }
 
-private struct Forwarded: Hashable, Sendable {
-    let ask: Ask
-    let leader: NodeID
-    /// When to give up. A leader that is still heard gets more time, because it is still
-    /// working on the command.
-    var until: Instant
-    /// When to give up in any case.
-    let latest: Instant
-    /// The leader has answered that it no longer leads. Its last decree may still be chosen and
-    /// carry out the command. The next decree shows that.
-    var isInDoubt = false
-
-    /// The longest time that a leader may take. Its programs may need an
-    /// hour to end (`HoldLimit=`).
-    static let longest = Span.milliseconds(3_605_000)
-}
-
-/// The commands of operators. A leader carries them out one after another, and any
-/// other host forwards them.
+/// The commands that a leader carries out, one after another.
 ///
-///     follower   forwarded ── ask ──┐                                ┌─▶ answered
-///     leader                        └─▶ waiting ─▶ in hand ─▶ decree ─┘
-///
-/// Each command has a number. Copies of it may arrive late, but it is carried out only once.
+///     ask ─▶ waiting ─▶ in hand ─▶ decree ─▶ answer
+///               └── refused, or already in force ──┘
 struct CommandQueue: Hashable, Sendable {
+    /// The result of a command that needed no decree, so that no decree remembers it.
+    private struct Verdict: Hashable, Sendable {
+        let id: RequestID
+        let outcome: Outcome
+        var time: Instant
+    }
+
     private(set) var waiting: [Order] = []
     private(set) var inHand: Order?
-    private var answers: [AskAnswer] = []
-    private var forwarded: [Forwarded] = []
-
-    var isForwarding: Bool { !forwarded.isEmpty }
+    private var verdicts: [Verdict] = []
+    /// The time of the newest verdict that was dropped. A command with a ticket from before then may
+    /// be a late copy of the one that got it.
+    private(set) var forgottenUntil: Instant?
+    /// Whether this host has got a decree of its own chosen since it last gave up its ballots. Until
+    /// then, a proposal of an earlier ballot may still be chosen in the open slot.
+    private(set) var hasChosen = false
+    /// Whether the present proposal is that of an earlier ballot (R13). It does not count for
+    /// `hasChosen`, because that ballot may have gone on to the next slot.
+    var proposesPendingValue = false
+    /// Whether a refusal waits for `hasChosen`.
+    var needsDecree = false
 
     private static let waitingLimit = 16
-    private static let answersLimit = 64
-
-    // The leader.
+    private static let verdictsLimit = 64
 
     mutating func add(_ order: Order, until end: Instant) -> Bool {
         guard waiting.count < Self.waitingLimit else { return false }
@@ -63,16 +56,30 @@ struct CommandQueue: Hashable, Sendable {
         return true
     }
 
-    func contains(_ id: RequestID) -> Bool {
-        inHand?.id == id || waiting.contains { $0.id == id }
+    /// Returns whether the command is here already. Its answer then returns the newest ticket.
+    mutating func update(_ ask: Ask) -> Bool {
+        func update(_ order: inout Order) {
+            guard let new = ask.attempt, let old = order.ask.attempt, new.ticket > old.ticket else {
+                return
+            }
+            order.ask.attempt = new
+        }
+        if var order = inHand, order.id == ask.id {
+            update(&order)
+            inHand = order
+            return true
+        }
+        guard let at = waiting.firstIndex(where: { $0.id == ask.id }) else { return false }
+        update(&waiting[at])
+        return true
     }
 
-    func answer(to id: RequestID) -> AskAnswer? { answers.last { $0.id == id } }
+    func verdict(on id: RequestID) -> Outcome? { verdicts.last { $0.id == id }?.outcome }
 
-    mutating func remember(_ answer: AskAnswer) {
-        answers.removeAll { $0.id == answer.id }
-        answers.append(answer)
-        if answers.count > Self.answersLimit { answers.removeFirst() }
+    mutating func remember(_ outcome: Outcome, of id: RequestID, at now: Instant) {
+        verdicts.removeAll { $0.id == id }
+        verdicts.append(Verdict(id: id, outcome: outcome, time: now))
+        if verdicts.count > Self.verdictsLimit { forgottenUntil = verdicts.removeFirst().time }
     }
 
     mutating func next() -> Order? {
@@ -92,6 +99,7 @@ struct CommandQueue: Hashable, Sendable {
     /// Returns the command in hand if this decree has carried it out. Otherwise another proposer's
     /// value was chosen first, and the command waits again.
     mutating func settle(by decree: Decree) -> Order? {
+        if !proposesPendingValue { (hasChosen, needsDecree) = (true, false) }
         guard let order = inHand else { return nil }
         inHand = nil
         if decree.state.lastRequest == order.id { return order }
@@ -105,11 +113,13 @@ struct CommandQueue: Hashable, Sendable {
 
     mutating func forgetIncidentals() {
         for at in waiting.indices { waiting[at].patience = .zero }
+        for at in verdicts.indices { verdicts[at].time = .zero }
     }
 
-    mutating func removeAll() -> (waiting: [Order], inHand: Order?) {
-        defer { (waiting, inHand) = ([], nil) }
-        return (waiting, inHand)
+    /// This host has given up its ballots.
+    mutating func removeAll() -> [Order] {
+        defer { (waiting, inHand, hasChosen, needsDecree) = ([], nil, false, false) }
+        return waiting + (inHand.map { [$0] } ?? [])
     }
 
     /// Removes the commands that wait for programs of this host. A stop stays.
@@ -117,55 +127,4 @@ struct CommandQueue: Hashable, Sendable {
         defer { waiting.removeAll { $0.waitsForHolders && !$0.isStop } }
         return waiting.filter { $0.waitsForHolders && !$0.isStop }
     }
-
-    // Any other host.
-
-    mutating func forward(_ ask: Ask, to leader: NodeID, patience: Span, at now: Instant) {
-        let latest = now + Forwarded.longest
-        forwarded.append(Forwarded(ask: ask, leader: leader, until: now + patience, latest: latest))
-    }
-
-    /// This host does not lead, and waits for a decree that may carry out its own command.
-    mutating func doubt(_ ask: Ask, of me: NodeID, until end: Instant) {
-        forwarded.append(Forwarded(ask: ask, leader: me, until: end, latest: end, isInDoubt: true))
-    }
-
-    func next(for leader: NodeID, after id: RequestID) -> Ask? {
-        forwarded.first { !$0.isInDoubt && $0.leader == leader && $0.ask.id != id }?.ask
-    }
-
-    /// Returns whether the answer ends a command. One in doubt waits for the next decree, at
-    /// most until `until`.
-    mutating func settle(by answer: AskAnswer, until: Instant) -> Bool {
-        guard let at = forwarded.firstIndex(where: { $0.ask.id == answer.id }) else { return false }
-        if answer.outcome == .noLeader {
-            (forwarded[at].isInDoubt, forwarded[at].until) = (true, until)
-            return false
-        }
-        forwarded.remove(at: at)
-        return true
-    }
-
-    /// Returns answers for the command that this decree has carried out, and for those in doubt.
-    /// Their result is unknown otherwise: `noLeader`.
-    mutating func settleForwarded(by decree: Decree?) -> [AskAnswer] {
-        let done = decree?.state.lastRequest
-        defer { forwarded.removeAll { $0.isInDoubt || $0.ask.id == done } }
-        return forwarded.filter { $0.isInDoubt || $0.ask.id == done }.map { command in
-            let slot = command.ask.id == done ? decree?.slot : nil
-            return AskAnswer(id: command.ask.id, outcome: slot.map { .done(slot: $0) } ?? .noLeader)
-        }
-    }
-
-    mutating func expire(at now: Instant, leader: HeardLeader?) -> [RequestID] {
-        for at in forwarded.indices where forwarded[at].until <= now && !forwarded[at].isInDoubt {
-            guard let leader, leader.leader == forwarded[at].leader else { continue }
-            let latest = min(leader.until, forwarded[at].latest)
-            forwarded[at].until = max(forwarded[at].until, latest)
-        }
-        defer { forwarded.removeAll { $0.until <= now } }
-        return forwarded.filter { $0.until <= now }.map(\.ask.id)
-    }
-
-    var deadline: Instant { forwarded.reduce(.never) { min($0, $1.until) } }
 }

@@ -129,6 +129,7 @@ extension Replica {
     /// Whether this decree shows that this passing host was removed in its absence. Then it asks to
     /// join again, with the same identity and all its promises.
     func isForgotten(by decree: Decree) -> Bool {
+        guard !hasAskedToLeave else { return false }
         // A founder may have missed even the first decree.
         let entry = learner.decided.map { $0.state.member(me) } ?? own.member
         guard decree.state.member(me) == nil, entry?.isPassing ?? false else { return false }

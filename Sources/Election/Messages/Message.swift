@@ -147,19 +147,23 @@ public struct CanvassReply: Hashable, Sendable {
     public var serves: Bool
     /// Only from a founder, before the first decree (R10).
     public var blank: Blank?
+    /// The slot in which a pause began, if the sender has accepted a decree that ends it.
+    public var endedPause: Slot?
 
     public init(
         durableSlot: Slot,
         promised: Ballot,
         freeIn: Span,
         serves: Bool,
-        blank: Blank? = nil
+        blank: Blank? = nil,
+        endedPause: Slot? = nil
     ) {
         self.durableSlot = durableSlot
         self.promised = promised
         self.freeIn = freeIn
         self.serves = serves
         self.blank = blank
+        self.endedPause = endedPause
     }
 }
 
@@ -410,6 +414,8 @@ public struct Ask: Hashable, Sendable {
     /// Allows a change that leaves no voter to spare, or only one that can lead. A change
     /// to voters without a live majority is always refused (hazard 7).
     public var force: Bool
+    /// Set by the replica that sends the command; nil from release 0.3.0 and older.
+    public var attempt: Attempt?
 
     public init(id: RequestID, command: Command, force: Bool = false) {
         self.id = id
@@ -418,13 +424,45 @@ public struct Ask: Hashable, Sendable {
     }
 }
 
+/// Names a heartbeat that the asker has heard. A command is valid only under that ballot, and only
+/// while the leader remembers all its answers since that time, so a late copy has no effect (R26).
+public struct Ticket: Hashable, Comparable, Sendable {
+    public var ballot: Ballot
+    public var sentAt: Instant
+
+    public init(ballot: Ballot, sentAt: Instant) {
+        self.ballot = ballot
+        self.sentAt = sentAt
+    }
+
+    public static func < (a: Self, b: Self) -> Bool { (a.ballot, a.sentAt) < (b.ballot, b.sentAt) }
+}
+
+/// What the asker knows about the earlier copies of a command (R26, commands).
+public struct Attempt: Hashable, Sendable {
+    public var ticket: Ticket
+    /// No decree up to this slot has carried out the command.
+    public var since: Slot
+    /// Whether the same leader may have proposed the command under an earlier ballot.
+    public var mayBeProposed: Bool
+
+    public init(ticket: Ticket, since: Slot, mayBeProposed: Bool = false) {
+        self.ticket = ticket
+        self.since = since
+        self.mayBeProposed = mayBeProposed
+    }
+}
+
 public struct AskAnswer: Hashable, Sendable {
     public var id: RequestID
     public var outcome: Outcome
+    /// That of the copy which is answered; nil if either host has release 0.3.0 or older.
+    public var ticket: Ticket?
 
-    public init(id: RequestID, outcome: Outcome) {
+    public init(id: RequestID, outcome: Outcome, ticket: Ticket? = nil) {
         self.id = id
         self.outcome = outcome
+        self.ticket = ticket
     }
 }
 

@@ -96,17 +96,11 @@ struct Candidate: Hashable, Sendable {
     }
 
     func end(of agreed: Pause?, at now: Instant) -> Instant? {
-        guard agreed?.since == pause.since, pause.resumedBy == nil else { return nil }
+        guard agreed?.since == pause.since else { return nil }
         return pause.until > now ? pause.until : nil
     }
 
     mutating func endPause() { pause.until = .zero }
-
-    /// The command for which this host ignores the pause, until it hears a leader.
-    var resumedBy: RequestID? {
-        get { pause.resumedBy }
-        set { pause.resumedBy = newValue }
-    }
 
     /// The longest wait before a bound voter is asked again. It is limited because the leader may
     /// release the voter early. If the leader has done so, the voter has only missed the Release,
@@ -135,7 +129,6 @@ struct Candidate: Hashable, Sendable {
 struct PauseSeen: Hashable, Sendable {
     var since: Slot = 0
     var until = Instant.zero
-    var resumedBy: RequestID?
 }
 
 /// The state of canvassing while this host may not become a candidate.

@@ -68,7 +68,21 @@ extension Replica {
     }
 
     func pauseEnd(at now: Instant) -> Instant? {
-        candidate.end(of: learner.decided?.state.pause, at: now)
+        guard let decided = learner.decided,
+            let end = candidate.end(of: decided.state.pause, at: now)
+        else { return nil }
+        let isResuming = resumingCommand != nil && decided.leader != me && mayStand(by: decided)
+        return isResuming || acceptedEndOfPause != nil ? nil : end
+    }
+
+    /// The slot in which the present pause began, if this voter has accepted a decree without it.
+    /// The leader may have reported that decree as chosen just before it died, and only a new
+    /// candidate can find out.
+    var acceptedEndOfPause: Slot? {
+        guard let pause = learner.decided?.state.pause, let accepted = voter.acceptor.accepted,
+            accepted.value.state.pause == nil
+        else { return nil }
+        return pause.since
     }
 
     /// While elections are paused, only the leader may become a candidate again.
@@ -102,6 +116,9 @@ extension Replica {
         if isDeparting { return countDeparture(at: now) }
         guard isElector(node) else { return }
         candidate.note(reply.promised)
+        if let since = reply.endedPause, since == learner.decided?.state.pause?.since {
+            candidate.endPause()
+        }
         if reply.freeIn > .zero { passOnRelease(to: node, boundBy: reply.promised) }
         guard case .canvassing(var canvassing) = phase, canvassing.slot == voter.slot else {
             return
@@ -316,8 +333,6 @@ extension Replica {
 
     /// No node need be asked until a lease after `end`.
     mutating func noteLeader(until end: Instant) {
-        // Only this leader can end the pause now. A `resume` may still be on its way there.
-        if !queue.isForwarding { candidate.resumedBy = nil }
         let next = end + settings.lease
         guard candidate.contactRetry.leaderHeard(next: next, isResting: phase == .resting) else {
             return

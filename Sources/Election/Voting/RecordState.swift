@@ -95,6 +95,11 @@ struct RecordState: Hashable, Sendable {
 
     var holdsEvents: Bool { !events.isEmpty }
 
+    /// Whether the result of a command waits for a write.
+    var holdsAnswer: Bool {
+        events.contains { if case .answered = $0.what { true } else { false } }
+    }
+
     mutating func release(_ id: RecordID) -> (messages: [Envelope], events: [Event]) {
         guard !messages.isEmpty || !events.isEmpty else { return ([], []) }
         let ready = (

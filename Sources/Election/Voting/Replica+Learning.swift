@@ -86,7 +86,9 @@ extension Replica {
         }
         if learner.decided?.leader == me, decree.leader != me { publishing.mayCease(.succeeded) }
         let (before, isForgotten) = (learner.decided?.state, isForgotten(by: decree))
+        let newest = learner.decided
         guard learner.learn(decree) else { return }
+        commandLog.note(decree, after: newest)
         if isForgotten { joining = Joining() }
         noteLease(decree.state.settings, after: before?.settings)
         if let before { leader.joins.note(decree.state, after: before, at: now) }
@@ -111,7 +113,7 @@ extension Replica {
         }
         outgoing.decided(decree)
         tell(.decided(decree), after: recordState.after(.decided))
-        settleForwarded(by: decree)
+        settleCommands(by: decree)
     }
 
     // Leaving (R22).

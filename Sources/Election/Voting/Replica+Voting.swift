@@ -148,6 +148,7 @@ extension Replica {
                 leader: node,
                 slot: heartbeat.slot,
                 until: now + heartbeat.leaseLeft,
+                ticket: Ticket(ballot: heartbeat.ballot, sentAt: heartbeat.sentAt),
                 applicants: heartbeat.applicants,
                 job: HeardJob(heartbeat, after: heardLeader?.job, at: now)
             )
@@ -190,7 +191,8 @@ extension Replica {
             promised: voter.promised,
             freeIn: wait,
             serves: serves,
-            blank: blank
+            blank: blank,
+            endedPause: acceptedEndOfPause
         )
         send(to: node, .canvassReply(reply))
     }

@@ -23,6 +23,8 @@ final class Host {
     var run: UInt64 = 0
     /// The file beside the record, and the cluster for which it counts.
     var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
+    /// The file `leaving`, which names an identity.
+    var leaving: NodeID?
     var writing: Record?
     var writeDue = Instant.never
     var disk = Disk.good

@@ -61,6 +61,10 @@ extension Stage {
             try named(first).isRestarting = true
             step(try named(first), .asked(.restart(grace: try span(second))))
         case "ask": try ask(named(first), Array(rest.dropFirst()))
+        case "giveup":
+            for number in 0..<requests {
+                step(try named(first), .asked(.abandon(RequestID(number + 1))))
+            }
         case "disk":
             let host = try named(first)
             guard let disk = Host.Disk(rawValue: second) else {
@@ -221,9 +225,9 @@ extension Stage {
             let members = words.dropFirst().map { entry($0).member }
             return step(host, .asked(.members(members, id: id)))
         }
-        let force = words.last == "--force"
-        let command = try command(words.dropLast(force ? 1 : 0))
-        step(host, .asked(.command(Ask(id: id, command: command, force: force))))
+        let command = try command(words.filter { !$0.hasPrefix("--") })
+        let ask = Ask(id: id, command: command, force: words.contains("--force"))
+        step(host, .asked(.command(ask, isPatient: words.contains("--patient"))))
     }
 
     /// `transfer n2`, `add n4 witness`, `remove n3`, `replace n3 n4`, `set n3 role=observer`, `set

@@ -102,6 +102,7 @@ final class Stage {
         if host.outlived.cluster == host.record.cluster {
             recovered.outlived = host.outlived.survivors
         }
+        recovered.hasAskedToLeave = host.leaving == host.member.id
         host.job = nil
         step(host, .started(recovered))
         if let hasUnits = host.hasUnits { step(host, .asked(.units(hasUnits))) }
@@ -126,6 +127,7 @@ final class Stage {
     func step(_ host: Host, _ input: Input) {
         guard let effects = host.replica?.step(input, at: host.clock(now)) else { return }
         host.outlived = (host.record.cluster, host.replica?.outlived ?? [])
+        host.leaving = host.replica?.hasAskedToLeave == true ? host.member.id : nil
         for effect in effects { carryOut(host, effect) }
         if host.isRestarting, host.replica?.mayRestart(at: host.clock(now)) ?? false {
             note(host, .crashes, "ends for a restart")

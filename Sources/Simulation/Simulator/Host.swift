@@ -54,10 +54,15 @@ struct Host {
     var isReady = true
     /// The file `outlived` of the state directory (R25, recovery).
     var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
+    /// The file `leaving`, which names an identity.
+    var leaving: NodeID?
 
     mutating func endProcess() {
         if let survivors = process?.inspect({ $0.outlived }), !survivors.isEmpty {
             outlived = (record?.cluster, survivors)
+        }
+        if let process, process.isStarted {
+            leaving = process.inspect { $0.hasAskedToLeave } ? node : nil
         }
         process = nil
     }

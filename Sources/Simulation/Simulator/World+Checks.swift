@@ -187,6 +187,7 @@ extension World {
         case .standing(let ballot): ballotsAreNew(ballot)
         case .superseded(let survivor): checkGivingWay(of: host, to: survivor)
         case .leads: checkLeader(host)
+        case .answered(let id, let outcome): resultsAreTrue(id, outcome, on: host)
         case .removed:
             goesNotTooEarly(host)
             forgottenHostsStay(host)

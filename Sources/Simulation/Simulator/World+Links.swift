@@ -89,7 +89,7 @@ extension World {
         decreeTrial = DecreeTrial(decree: decree, jobsEnded: jobsEnded)
         let ask = Ask(id: RequestID(faultDice.next()), command: .settings([.autoReplace: 0]))
         trace.note(now, leader, 17, 0, "is asked: \(ask)")
-        step(leader, .asked(.command(ask)))
+        give(.command(ask), to: leader)
         return true
     }
 

@@ -6,8 +6,6 @@ import Paxos
 // The properties of the list of members.
 
 struct MemberRecords {
-    /// The commands that were given without force.
-    var unforced: Set<RequestID> = []
     /// For each slot from 1, when a host first published it or a later one.
     var publishedAt: [Moment] = []
 }
@@ -17,10 +15,11 @@ extension World {
     mutating func checkChange(in cluster: Int) {
         guard let new = histories[cluster].newest, let old = histories[cluster].chosen(new.slot - 1)
         else { return }
+        checkCommands(old, new, in: cluster)
         if new.state.lastRequest == old.state.lastRequest {
             permanentVotesStay(old, new)
             passingHostsRaiseNoMajority(old, new)
-        } else if new.state.lastRequest.map(members.unforced.contains) ?? false {
+        } else if let id = new.state.lastRequest, commands[id]?.ask.force == false {
             majoritiesCanLead(old, new)
         }
     }
@@ -76,6 +75,7 @@ extension World {
     /// A host that the cluster has forgotten does not exit.
     mutating func forgottenHostsStay(_ host: Int) {
         let node = hosts[host].node
+        guard !commands.leavers.contains(node) else { return }
         guard let last = history.chosen.last(where: { $0.state.member(node) != nil }),
             let next = history.chosen(last.slot + 1)?.state, next.cause == .removed,
             next.askedBy.isEmpty

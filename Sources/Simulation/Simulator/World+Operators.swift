@@ -75,18 +75,7 @@ extension World {
     private mutating func requestID() -> RequestID { RequestID(faultDice.next()) }
 
     mutating func order(_ command: Command, force: Bool = false, on host: Int? = nil) {
-        let ask = Ask(id: requestID(), command: command, force: force)
-        if !force { members.unforced.insert(ask.id) }
-        order(.command(ask), on: host)
-    }
-
-    private mutating func order(_ request: Request, on host: Int? = nil) {
-        let host = host ?? victim()
-        guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
-            return
-        }
-        trace.note(now, host, 17, 0, "is asked: \(request)")
-        step(host, .asked(request))
+        give(.command(Ask(id: requestID(), command: command, force: force)), to: host ?? victim())
     }
 
     private mutating func changeMembers() {
@@ -112,7 +101,7 @@ extension World {
         if faultDice.one(in: 4), members.count > 2 {
             members.remove(at: faultDice.below(members.count))
         }
-        order(.members(members, id: requestID()))
+        give(.members(members, id: requestID()), to: victim())
     }
 }
 

@@ -223,6 +223,7 @@ extension World {
         if hosts[host].outlived.cluster == record.cluster {
             recovered.outlived = hosts[host].outlived.survivors
         }
+        recovered.hasAskedToLeave = hosts[host].leaving == record.node
         if hosts[host].countsByDrift {
             recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }

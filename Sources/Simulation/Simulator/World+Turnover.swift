@@ -97,7 +97,10 @@ extension World {
         switch faultDice.below(8) {
         case 0, 1: if isKnown { order(.drain(name: name), on: leader) }
         case 2: order(.undrain(name: name), on: leader)
-        case 3: if isKnown { order(.remove(name: name), on: leader) }
+        case 3:
+            // Half of the members are removed by `electctl leave` on their own host.
+            let own = steps.isMultiple(of: 2) ? hosts.firstIndex { $0.node == member.id } : nil
+            if isKnown { order(.remove(name: name), on: own ?? leader) }
         case 4: order(.pause(milliseconds: UInt64(plan.lease * 2 / 1_000_000)), on: leader)
         default: fill(state, by: member, on: leader)
         }

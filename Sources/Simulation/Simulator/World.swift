@@ -40,6 +40,7 @@ struct World {
     /// The founded cluster, then those that recoveries began.
     var histories = [GlobalHistory()]
     var members = MemberRecords()
+    var commands = CommandRecords()
     var violation: Violation?
     var situations: Set<Situation> = []
     /// Whether a disk was copied or restored. Then only the properties in `CopyChecks` hold.
@@ -96,6 +97,7 @@ struct World {
         case watchJob
         case control(ControlStep)
         case request(ClientRequest)
+        case caller(CallerStep)
         case fault(Fault)
         case mend(Int)
         case endHoldups(host: Int)
@@ -223,6 +225,7 @@ struct World {
         case .control(let step): giveBackControl(step)
         case .request(let request): arrive(request)
         case .fault(let fault): if calmSince == nil { strike(fault) }
+        case .caller(let step): call(step)
         case .mend(let at): mend(mendings[at])
         case .slew(let host, let ppm): if calmSince == nil { slew(host, ppm) }
         case .turn(let host, let away): turn(host, away: away)

@@ -43,7 +43,7 @@ struct LeaveCommand: ParsableCommand {
         let service = Service(reading: file)
         if let state, state.member != nil, let cluster = state.cluster {
             if cluster.members.count > 1 {
-                isRemoved = try remove(state, at: files.configuration.socket)
+                isRemoved = try remove(state, in: files.configuration)
                 isCounted = !isRemoved && !state.isOnlyVoter
             } else if service != nil, files.isInUse, !yes {
                 try ask(
@@ -70,7 +70,9 @@ struct LeaveCommand: ParsableCommand {
     }
 
     /// Returns false if the cluster could not be asked, which needs `--force`.
-    private func remove(_ state: HostState, at socket: String) throws(Failure) -> Bool {
+    private func remove(_ state: HostState, in configuration: Configuration) throws(Failure) -> Bool
+    {
+        let socket = configuration.socket
         let alone = "\(state.name) is the only voter, so its cluster ends without it"
         if force, !yes {
             let risk = state.isOnlyVoter ? "\(alone)." : riskOfVoters("Removing \(state.name)")
@@ -87,12 +89,17 @@ struct LeaveCommand: ParsableCommand {
             _ = try electd.make(change, force: force, timeout: patience.limit(at: socket))
             return true
         } catch {
+            // The daemon exits when it learns of its removal, perhaps before it has replied.
+            if (try? configuration.hostState(evenIfRemoved: true))?.isRemoved ?? false {
+                return true
+            }
+            let failure = Failure(changing: error)
             // After a refusal, the others would lose their majority or the job if this host left.
-            guard [.unknown, .unreachable].contains(error.exitCode) else { throw Failure(error) }
+            guard [.unknown, .unreachable].contains(error.exitCode) else { throw failure }
             if force { return false }
             throw Failure(
                 error.exitCode,
-                "cannot remove \(state.name): \(error); to leave without the cluster, use --force"
+                "cannot remove \(state.name): \(failure.message); to leave without the cluster, use --force"
             )
         }
     }

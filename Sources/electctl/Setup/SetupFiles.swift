@@ -25,7 +25,7 @@ struct SetupFiles {
     /// The tombstone comes after the identity, which must not run without it.
     private static let stateFiles = [
         "identity", "record", Tombstone.name, "founders", "joins", HomeMachine.file, "history",
-        "cluster.keys", "addresses", OutlivedSurvivors.file,
+        "cluster.keys", "addresses", OutlivedSurvivors.file, LeaveRequest.file,
     ]
 
     /// - Parameter cluster: the name to assume if the configuration has none.

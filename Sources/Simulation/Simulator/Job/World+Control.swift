@@ -48,17 +48,7 @@ extension World {
         }
     }
 
-    /// A leader may have died with a `resume` that is chosen, but that no host has learned. The
-    /// command has failed then, and the operator repeats it.
-    private var isPaused: Bool {
-        if history.newest?.state.pause != nil { return true }
-        let known = hosts.map { $0.process?.inspect { $0.voterState.newest?.slot } ?? 0 }
-        if known.max() == history.newest?.slot { return false }
-        return hosts.indices.contains { host in
-            let clock = local(host)
-            return hosts[host].process?.inspect { $0.isPaused(at: clock) } == true
-        }
-    }
+    private var isPaused: Bool { history.newest?.state.pause != nil }
 
     private mutating func lookAtControl() {
         // A command from the time of the faults can wait behind a hand-over.

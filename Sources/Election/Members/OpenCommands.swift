@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// A command that was given on this host and has no result yet.
+///
+///                 ┌──────── another leader or ballot is heard ────────┐
+///                 ▼                                                   │
+///     given ─▶ waiting ── a leader is heard ─▶ sent ──────────────────┤
+///                 ▲                             │                     └─▶ done, refused, unknown
+///                 └──── resting ◀── "not now" ──┘
+struct OpenCommand: Hashable, Sendable {
+    enum Stage: Hashable, Sendable {
+        case waiting
+        case sent
+        /// The leader has turned the command down for now, and is not asked again before then.
+        case resting(until: Instant)
+    }
+
+    /// What a leader may have received. While there is such a copy, the command is in doubt.
+    struct Copy: Hashable, Sendable {
+        let leader: NodeID
+        let epoch: UInt64
+        let ticket: Ticket
+        let mayBeProposed: Bool
+    }
+
+    /// The number under which the caller gets the result.
+    let id: RequestID
+    /// The number in here changes after each temporary refusal, because a leader repeats its answer
+    /// to a number that it knows.
+    private(set) var ask: Ask
+    /// A whole list of members, in place of the command.
+    let members: [Member]?
+    /// Whether the caller wants to wait while the leader refuses the command for now.
+    let isPatient: Bool
+    /// Whether the command removes this host from the cluster.
+    let isLeave: Bool
+    private(set) var stage = Stage.waiting
+    private(set) var copy: Copy?
+    /// No decree up to this slot has carried out the command.
+    var clearedThrough: Slot
+    /// The sentence of the last temporary refusal.
+    private var postponement: String?
+
+    init(_ ask: Ask, members: [Member]?, isPatient: Bool, isLeave: Bool, in slot: Slot) {
+        (id, self.ask, self.members) = (ask.id, ask, members)
+        (self.isPatient, self.isLeave, clearedThrough) = (isPatient, isLeave, slot)
+    }
+
+    /// The result if the command ends now, without a word from a leader.
+    var outcomeSoFar: Outcome {
+        copy != nil ? .unknown : postponement.map { .refused($0) } ?? .noLeader
+    }
+
+    /// The message for the leader of `copy`.
+    var message: Ask {
+        var message = ask
+        message.attempt = copy.map {
+            Attempt(ticket: $0.ticket, since: clearedThrough, mayBeProposed: $0.mayBeProposed)
+        }
+        return message
+    }
+
+    func isDue(under ballot: Ballot) -> Bool {
+        stage == .waiting || copy.map { ballot > $0.ticket.ballot } ?? false
+    }
+
+    mutating func send(_ command: Command, to leader: NodeID, epoch: UInt64, with ticket: Ticket) {
+        // A new epoch needs a decree, which ends all earlier proposals. A new ballot does not.
+        let mayBeProposed = copy.map {
+            $0.epoch == epoch && ($0.mayBeProposed || $0.ticket.ballot != ticket.ballot)
+        }
+        copy = Copy(
+            leader: leader,
+            epoch: epoch,
+            ticket: ticket,
+            mayBeProposed: mayBeProposed ?? false
+        )
+        (ask.command, stage) = (command, .sent)
+    }
+
+    mutating func rest(until end: Instant) { stage = .resting(until: end) }
+
+    mutating func wake(at now: Instant) {
+        if case .resting(let end) = stage, end <= now { stage = .waiting }
+    }
+
+    /// A refusal is final for its number, so the command is no longer in doubt.
+    mutating func postpone(because why: String, in slot: Slot, until end: Instant) {
+        (ask.id, copy, clearedThrough, postponement) = (ask.id.nextAttempt, nil, slot, why)
+        rest(until: end)
+    }
+}
+
+/// The commands that were given on this host. `Replica+Asking.swift` has their rules.
+struct OpenCommands: Hashable, Sendable {
+    var all: [OpenCommand] = []
+    /// When a process that stops or restarts gives up on its commands.
+    private(set) var end = Instant.never
+    /// False once the process only waits for the open commands before it ends.
+    var takesMore = true
+    /// Whether the process stops as soon as the last command has ended.
+    var delaysExit = false
+    /// Whether a command to remove this host has ended, and may have taken effect.
+    var mayHaveLeft = false
+
+    var isEmpty: Bool { all.isEmpty }
+
+    var deadline: Instant {
+        all.reduce(delaysExit ? end : .never) { soonest, command in
+            guard case .resting(let until) = command.stage else { return min(soonest, end) }
+            return min(soonest, end, until)
+        }
+    }
+
+    mutating func finish(by limit: Instant) { end = min(end, limit) }
+}
+
+extension RequestID {
+    /// All attempts of a command share the lower half of their number.
+    fileprivate var nextAttempt: RequestID { RequestID(number &+ (1 << 32)) }
+}

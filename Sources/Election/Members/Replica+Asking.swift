@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+// The host on which a command was given follows it until it has a result, through any number of
+// leaders and restarts (R26, commands). The leader's own commands take the same path.
+
+extension Replica {
+    /// Whether this host has asked for its own removal. Such a host never joins again by itself, so
+    /// the shell must keep this across restarts.
+    public var hasAskedToLeave: Bool {
+        commands.mayHaveLeft || commands.all.contains(where: \.isLeave)
+    }
+
+    mutating func open(
+        _ ask: Ask,
+        members: [Member]? = nil,
+        isPatient: Bool = false,
+        at now: Instant
+    ) {
+        if let objection = ask.command.objection {
+            return tell(.answered(ask.id, .refused(objection)))
+        }
+        guard !isHalted, commands.takesMore else { return tell(.answered(ask.id, .noLeader)) }
+        let isLeave = ask.command == .remove(name: me.name) && isMember(me)
+        commands.all.append(
+            OpenCommand(
+                ask,
+                members: members,
+                isPatient: isPatient,
+                isLeave: isLeave,
+                in: learner.slot
+            )
+        )
+    }
+
+    /// The caller waits no longer, and gets the result as it stands. The command is not sent again,
+    /// because it could then overtake the next command of that caller.
+    mutating func abandon(_ id: RequestID) {
+        if let at = commands.all.firstIndex(where: { $0.id == id }) { close(at) }
+    }
+
+    /// Whether a process that stops should still wait for the results of its commands.
+    func owesResults(at now: Instant) -> Bool {
+        now < commands.end && (!commands.isEmpty || recordState.holdsAnswer)
+    }
+
+    mutating func closeAllCommands() {
+        while !commands.isEmpty { close(0) }
+    }
+
+    // Sending.
+
+    /// Sends each command that waits for a leader, or that was sent to an earlier one.
+    mutating func advanceCommands(at now: Instant) {
+        // This runs at every step, and usually no command is open.
+        guard !commands.isEmpty else { return }
+        if commands.end <= now { closeAllCommands() }
+        for id in commands.all.map(\.id) {
+            guard let at = commands.all.firstIndex(where: { $0.id == id }) else { continue }
+            commands.all[at].wake(at: now)
+            do throws(Refused) {
+                try advanceCommand(at, at: now)
+            } catch {
+                close(at, commands.all[at].copy == nil ? .refused(error.sentence) : .unknown)
+            }
+        }
+    }
+
+    private mutating func advanceCommand(_ at: Int, at now: Instant) throws(Refused) {
+        let command = commands.all[at]
+        let target = commandTarget(at: now)
+        if command.ask.command == .resume { try resume(command, hasLeader: target != nil, at: now) }
+        guard let (leader, ticket) = target, let decided = learner.decided else {
+            if command.members != nil, command.copy == nil { close(at) }
+            return
+        }
+        guard command.isDue(under: ticket.ballot) else { return }
+        // A decree that this host has skipped may have carried the command out.
+        guard command.clearedThrough == decided.slot, command.members == nil || leader == me else {
+            return close(at)
+        }
+        // The leader might choose this host, which is about to exit.
+        if isLeaving, leader != me, case .transfer = command.ask.command { return close(at) }
+        let readable = try readable(command.ask.command, by: leader)
+        commands.all[at].send(readable, to: leader, epoch: decided.epoch, with: ticket)
+        let message = commands.all[at].message
+        if let former = command.copy?.leader, former != leader { stopResending(.ask, to: former) }
+        if leader == me {
+            take(Order(ask: message, from: me, members: command.members), at: now)
+        } else {
+            ask(leader, .ask, .ask(message), at: now)
+        }
+    }
+
+    /// The leader of the newest decree, if it can take commands.
+    private func commandTarget(at now: Instant) -> (leader: NodeID, ticket: Ticket)? {
+        if carriesOut(at: now), let ballot = leader.ballots.last?.ballot {
+            return (me, Ticket(ballot: ballot, sentAt: .zero))
+        }
+        guard let heard = heardLeader(at: now), heard.leader != me,
+            heard.leader == learner.decided?.leader
+        else { return nil }
+        return (heard.leader, heard.ticket)
+    }
+
+    /// A leader of an older release could not read `jobs=`, and would never reply.
+    private func readable(_ command: Command, by leader: NodeID) throws(Refused) -> Command {
+        guard case .settings(var change) = command, let jobs = change[.jobs], leader != me,
+            peer(leader)?.hasUnits == nil, settings.runsJobs
+        else { return command }
+        if jobs == 0 { throw Refused(olderHosts: [leader]) }
+        change[.jobs] = nil
+        return .settings(change)
+    }
+
+    /// Only one command at a time is retransmitted, so the oldest takes its turn.
+    private mutating func retransmitOldest() {
+        stopResending(.ask)
+        let oldest = commands.all.first { $0.stage == .sent && $0.copy?.leader != me }
+        guard !isHalted, let oldest, let leader = oldest.copy?.leader else { return }
+        ask(leader, .ask, .ask(oldest.message), at: lastStep)
+    }
+
+    // Results.
+
+    mutating func handleAnswer(_ answer: AskAnswer, from node: NodeID, at now: Instant) {
+        // A refusal of an earlier copy says nothing about the present one. An older release
+        // returns no ticket.
+        let at = commands.all.firstIndex { command in
+            command.ask.id == answer.id && command.stage == .sent && command.copy?.leader == node
+                && (answer.ticket ?? command.copy?.ticket) == command.copy?.ticket
+        }
+        guard let at else { return }
+        let later = now + settings.heartbeat
+        switch answer.outcome {
+        case .noLeader, .unknown: commands.all[at].rest(until: later)
+        case .postponed(let why) where commands.all[at].isPatient:
+            commands.all[at].postpone(because: why, in: learner.slot, until: later)
+        case .done, .refused, .postponed: return close(at, answer.outcome)
+        }
+        retransmitOldest()
+    }
+
+    /// A decree names the command that it has carried out, so a lost answer does no harm.
+    mutating func settleCommands(by decree: Decree) {
+        for (at, command) in commands.all.enumerated().reversed() {
+            if let slot = commandLog.slot(of: command.ask.id) {
+                close(at, .done(slot: slot))
+            } else if command.isLeave, !isMember(me) {
+                close(at, .done(slot: decree.slot))
+            } else if command.copy == nil || commandLog.isComplete(after: command.clearedThrough) {
+                commands.all[at].clearedThrough = decree.slot
+            }
+        }
+    }
+
+    /// Ends a command with this outcome, or else with the one that it has so far.
+    private mutating func close(_ at: Int, _ outcome: Outcome? = nil) {
+        let command = commands.all.remove(at: at)
+        let outcome = outcome ?? command.outcomeSoFar
+        var after: RecordID?
+        if case .done = outcome { after = recordState.after(.decided) }
+        if command.isLeave, outcome.mayHaveTakenEffect { commands.mayHaveLeft = true }
+        if command.stage == .sent { retransmitOldest() }
+        tell(.answered(command.id, outcome), after: after)
+    }
+
+    // The end of a pause.
+
+    /// An open `resume` lets this host become a candidate in spite of a pause, because even a leader
+    /// that is still heard may have died. No message is needed: a pause restrains only candidates,
+    /// and the voter guard (R8) protects a leader that lives.
+    var resumingCommand: Int? {
+        commands.all.firstIndex { command in
+            command.ask.command == .resume && command.members == nil
+                && command.clearedThrough == learner.slot
+        }
+    }
+
+    /// Lets the decree by which this host takes over carry out its open `resume`.
+    mutating func resumeByElection(_ state: inout ClusterState) {
+        guard state.pause != nil, let at = resumingCommand, let ballot = leader.ballots.last?.ballot
+        else { return }
+        let ticket = Ticket(ballot: ballot, sentAt: .zero)
+        commands.all[at].send(.resume, to: me, epoch: state.epoch, with: ticket)
+        retransmitOldest()
+        if state.reason == nil { state.askedBy = me.name }
+        (state.pause, state.lastRequest) = (nil, commands.all[at].ask.id)
+    }
+
+    /// Without a leader, only a host that may lead can end a pause.
+    private func resume(_ command: OpenCommand, hasLeader: Bool, at now: Instant) throws(Refused) {
+        guard !hasLeader, command.members == nil, let decided = learner.decided,
+            decided.leader != me, !mayStand(by: decided), pauseEnd(at: now) != nil
+        else { return }
+        let others = Succession.successors(of: decided).filter { $0 != me }.map(\.name)
+        guard !others.isEmpty else {
+            throw Refused("there is no leader, and only \(decided.leader) may lead; start it")
+        }
+        let names = others.joined(separator: " or ")
+        throw Refused(
+            "there is no leader, and \(me) may not lead; run 'electctl resume' on \(names)"
+        )
+    }
+}
+
+extension Outcome {
+    fileprivate var mayHaveTakenEffect: Bool {
+        switch self {
+        case .done, .unknown: true
+        case .refused, .postponed, .noLeader: false
+        }
+    }
+}

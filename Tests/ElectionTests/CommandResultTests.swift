@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+import Testing
+
+@testable import Election
+@testable import Scenarios
+
+@Suite("a command takes effect once, and its result is true (R26)") struct CommandResultTests {
+    private let stage = Stage()
+
+    private var isN3Drained: Bool? { stage.newest?.member(named: "n3")?.isDrained }
+
+    /// The drain of n2 becomes decree 2 and is undone by decree 3, while n2 receives nothing.
+    private func overtakeCommand() {
+        stage.run("founded n1 n2 n3", "cut *>n2", "ask n2 drain n3", "advance 10ms")
+        stage.run("ask n1 undrain n3", "advance 10ms")
+        #expect(stage.newest?.slot == 3)
+    }
+
+    @Test("the leader answers a repeated command from its log, even after a later command")
+    func sameLeader() {
+        overtakeCommand()
+        stage.run("heal", "advance 1s")
+        #expect(stage.tells("n2 done: slot=2") && isN3Drained == false)
+    }
+
+    @Test("a command is not repeated after a skipped decree, if the leader has restarted")
+    func restartedLeader() {
+        overtakeCommand()
+        stage.run("leave n1 1s", "advance 20ms", "start n1", "heal", "advance 2s")
+        #expect(stage.tells("n2 outcome unknown") && isN3Drained == false)
+    }
+
+    @Test("a leader that has restarted does not take a command from a host that lags")
+    func laggingAsker() {
+        overtakeCommand()
+        stage.run("crash n1", "start n1", "advance 2s", "heal", "advance 2s")
+        #expect(!stage.tells("n2 refused") && isN3Drained == false)
+    }
+
+    @Test(
+        "a command completes during a planned hand-over, restart or stop",
+        arguments: ["ask n1 transfer n3", "leave n1 1s", "stop n1"],
+        ["n1", "n2", "n3"]
+    )
+    func planned(change: String, asker: String) {
+        for delay in 0...6 {
+            let stage = Stage()
+            stage.run("founded n1 n2 n3")
+            let command = "ask \(asker) set n2 priority=7"
+            let isEnding = asker == "n1" && !change.hasPrefix("ask")
+            stage.run(
+                isEnding ? command : change,
+                "advance \(delay)ms",
+                isEnding ? change : command
+            )
+            stage.run("advance 50ms")
+            if change.hasPrefix("leave") { stage.run("start n1") }
+            stage.run("advance 200ms")
+            let results = stage.lines.count { $0.contains("done: slot") && !$0.contains("->") }
+            #expect(results == (change.hasPrefix("ask") ? 2 : 1), "after \(delay) ms")
+            #expect(stage.newest?.member(named: "n2")?.priority == 7, "after \(delay) ms")
+        }
+    }
+
+    @Test("a leader that stops gets the result of a late command from its successor")
+    func stoppingLeader() {
+        stage.run("founded n1 n2 n3", "stop n1", "ask n1 set n2 priority=7", "advance 100ms")
+        #expect(stage.tells("n1 done: slot=3") && stage.tells("n1 stopped"))
+    }
+
+    @Test("a caller that gives up learns whether a leader may have got the command")
+    func givingUp() {
+        stage.run("founded n1 n2 n3", "cut *>n2", "ask n2 drain n3", "advance 2s", "giveup n2")
+        #expect(stage.tells("n2 outcome unknown") && isN3Drained == true)
+        stage.run("ask n2 undrain n3", "giveup n2", "heal", "advance 2s")
+        #expect(stage.tells("n2 not done") && isN3Drained == true)
+    }
+
+    @Test("a command that was given up is not sent again, and does not keep another one back")
+    func givenUp() {
+        stage.run("founded n1 n2 n3", "cut n2>n1", "ask n2 set n3 priority=11", "advance 50ms")
+        stage.run("giveup n2", "ask n2 set n3 priority=22", "advance 50ms", "heal", "advance 1s")
+        #expect(stage.member("n3")?.priority == 22 && stage.newest?.slot == 2)
+
+        stage.run("cut n2>n1", "ask n2 drain n3", "ask n2 set n3 priority=33", "advance 50ms")
+        stage.step(stage.hosts[1], .asked(.abandon(RequestID(stage.requests))))
+        stage.run("heal", "advance 1s")
+        #expect(isN3Drained == true && stage.member("n3")?.priority == 22)
+    }
+
+    @Test("a follower that stops does not wait for its transfer, and so is not chosen")
+    func stoppingFollower() {
+        stage.run("founded n1 n2 n3", "held n1", "ask n2 transfer", "advance 10ms", "stop n2")
+        stage.run("advance 10ms", "letgo n1", "advance 50ms")
+        #expect(stage.tells("n2 outcome unknown") && stage.leader == "n3")
+    }
+
+    @Test("a late copy of a refused command has no effect on a leader that has restarted")
+    func lateCopy() {
+        stage.run("founded n1 n2 n3", "ask n1 drain n3", "advance 10ms")
+        stage.run("hold n2>n1 ask", "ask n2 transfer n3", "duplicate n2>n1", "advance 3ms")
+        #expect(stage.tells("n2 refused: n3 is drained"))
+        stage.run("leave n1 1s", "advance 20ms", "start n1", "advance 100ms")
+        stage.run("ask n1 undrain n3", "advance 200ms", "regreet n2", "deliver n2>n1", "advance 1s")
+        #expect(stage.leader == "n1")
+    }
+
+    @Test("a command that an earlier run may have proposed is refused only after another decree")
+    func pendingProposal() {
+        stage.run("founded n1 n2 n3 n4 n5", "disk n1 slow")
+        for host in ["n2", "n3", "n4"] { stage.run("cut n1>\(host) accept") }
+        // Only n5 accepts the transfer, and it is cut off while n1 restarts.
+        stage.run("ask n2 transfer n5", "advance 5ms", "crash n1", "heal", "disk n1 good")
+        stage.run("partition n5 | n1 n2 n3 n4", "start n1", "advance 2s")
+        #expect(stage.tells("n2 refused: n5 is not heard"))
+        #expect(stage.decrees[2]?.state.cause == .settings && stage.decrees[2]?.leader.name == "n1")
+    }
+
+    @Test("a patient command is repeated until the leader can carry it out")
+    func patient() {
+        stage.run("founded n1 n2 n3", "cut n1>n3 decided", "cut n1>n3 accept", "cut n2>n3")
+        stage.run("ask n1 set n2 priority=7", "advance 10ms", "ask n2 transfer n3 --patient")
+        stage.run("advance 600ms", "heal", "advance 1s")
+        #expect(stage.leader == "n3" && stage.tells("n2 done") && !stage.tells("n2 refused"))
+    }
+
+    @Test(
+        "an ephemeral member that leaves stays out, although it has missed its removal",
+        arguments: [false, true]
+    )
+    func leave(restarts: Bool) {
+        stage.run("founded n1 n2 n3 n4:passing", "cut *>n4", "ask n4 remove n4", "advance 10ms")
+        stage.run("ask n1 set n2 priority=7", "advance 1s")
+        if restarts { stage.run("restart n4") }
+        stage.run("heal", "advance 5s")
+        #expect(stage.tells("n4 removed") && stage.newest?.member(named: "n4") == nil)
+        #expect(restarts || stage.tells("n4 done"))
+    }
+}
