@@ -533,7 +533,8 @@ done
 
 version=$(Packaging/version.sh)
 {
-    Packaging/notes.sh >/dev/null || true
+    sed '/^## Unreleased$/d' CHANGELOG.md >"$work/released.md"
+    Packaging/notes.sh "$work/released.md" >/dev/null || true
     printf '## %s\n' "$version.1" "$version" >"$work/other.md"
     ! Packaging/notes.sh "$work/other.md" 2>/dev/null || echo "the notes of another version are accepted"
 } >"$work/said" 2>&1
