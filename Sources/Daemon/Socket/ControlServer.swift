@@ -73,7 +73,8 @@ final class ControlServer {
     }
 
     var deadline: Instant? {
-        connections.reduce(acceptAgainAt) { earlier($0, $1.deadline) }
+        let own = orphans.reduce(acceptAgainAt) { earlier($0, $1.until) }
+        return connections.reduce(own) { earlier($0, $1.deadline) }
     }
 
     func handle(_ ready: Ready) {
@@ -188,7 +189,8 @@ final class ControlServer {
         connection.isClosed = true
         host.jobs.close(connection.token)
         if case .command(let command) = connection.waitsFor {
-            orphans.append((command.id, .now() + (connection.isOneway ? Self.onewayTime : .zero)))
+            let end = Instant.now() + (connection.isOneway ? Self.onewayTime : .zero)
+            orphans.append((command.id, min(end, command.until ?? .never)))
         }
         try? loop.remove(connection.stream.descriptor)
         connections.removeAll { $0 === connection }
