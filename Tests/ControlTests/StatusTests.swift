@@ -122,7 +122,7 @@ struct StatusEnvironmentTests {
         let file = FileManager.default.temporaryDirectory.path + "/electd-\(UUID().uuidString).env"
         defer { try? FileManager.default.removeItem(atPath: file) }
         let script = example.replacing("/run/electd/status.env", with: file)
-        #expect(script.contains(". \(file)"), "\(script)")
+        #expect(script.contains("if=\(file) "), "\(script)")
         let boot = try shell("cat /proc/sys/kernel/random/boot_id").filter { $0 != "\n" }
         let now = try #require(
             UInt64(try shell("awk '{ printf \"%.0f\", $1 * 1e9 }' /proc/uptime"))
