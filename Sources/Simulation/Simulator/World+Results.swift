@@ -67,12 +67,24 @@ extension World {
         // After the faults, the checks of progress decide how long a command may take.
         if calmSince == nil { queue.plan(.caller(.giveUp(ask.id, host: host)), at: now + timeout) }
         if mayOverlap, plan.has(.membership) || plan.has(.turnover), calmSince == nil {
-            let other = CallerStep.overlap(RequestID(dice.next()), host: dice.below(plan.hosts))
-            queue.plan(.caller(other), at: now + dice.pickLog(1...plan.lease))
+            overlapCommand(of: host, &dice)
         }
         trace.note(now, host, 17, 0, "is asked: \(request)")
         let isPatient = calmSince == nil && dice.one(in: 2)
         step(host, .asked(list == nil ? .command(ask, isPatient: isPatient) : request))
+    }
+
+    /// Plans a second command. Sometimes the first asker also hears nothing until the leader has carried
+    /// out both and restarted, because random faults almost never give that sequence.
+    private mutating func overlapCommand(of asker: Int, _ dice: inout Dice) {
+        let (id, host) = (RequestID(dice.next()), dice.below(plan.hosts))
+        let delay = dice.pickLog(1...plan.lease)
+        guard let leader, leader != asker, plan.has(.cut), plan.has(.crash), dice.one(in: 2) else {
+            return queue.plan(.caller(.overlap(id, host: host)), at: now + delay)
+        }
+        cut(hosts.indices.filter { $0 != asker }.map { $0 * 256 + asker }, for: plan.lease)
+        queue.plan(.caller(.overlap(id, host: leader)), at: now + plan.lease / 4)
+        queue.plan(.turn(host: leader, away: plan.lease / 10), at: now + plan.lease / 2)
     }
 
     mutating func call(_ step: CallerStep) {
