@@ -25,7 +25,7 @@ def bench_of(mutant: Mutant) -> str:
     """The bench: "seeds" for a property of the simulator, "shell" for tests outside the core, otherwise "core"."""
     if mutant.rule.startswith("J"):
         return "shell" if " " in mutant.catcher else "seeds"
-    if mutant.rule == "R25" and " " not in mutant.catcher:
+    if mutant.rule in ("R25", "R26") and " " not in mutant.catcher:
         return "seeds"
     return "shell" if mutant.file.startswith(("Sources/Daemon/", "Sources/Session/")) else "core"
 
