@@ -118,6 +118,13 @@ import Testing
         #expect(stage.decrees[2]?.state.cause == .settings && stage.decrees[2]?.leader.name == "n1")
     }
 
+    @Test("a command that a restarted leader finds accepted is not carried out from its queue too")
+    func queuedAndPending() {
+        stage.run("founded n1 n2 n3", "cut *>n1 accepted", "ask n2 pause 10s", "advance 5ms")
+        stage.run("crash n1", "start n1", "advance 50ms", "heal", "advance 1s")
+        #expect(stage.tells("n2 done: slot=2") && stage.newest?.slot == 2)
+    }
+
     @Test("a patient command is repeated until the leader can carry it out")
     func patient() {
         stage.run("founded n1 n2 n3", "cut n1>n3 decided", "cut n1>n3 accept", "cut n2>n3")

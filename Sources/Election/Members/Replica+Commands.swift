@@ -97,6 +97,11 @@ extension Replica {
         guard !queue.waiting.isEmpty, let decided = learner.decided, leaseEnd(at: now) != nil
         else { return nil }
         while let order = queue.next() {
+            // While the command waited, a proposal of an earlier ballot may have carried it out.
+            if let slot = commandLog.slot(of: order.id) {
+                reply(to: order, .done(slot: slot))
+                continue
+            }
             do throws(Refused) {
                 var state = try change(order, from: decided, at: now)
                 // A command that changes nothing is done without a new decree.
