@@ -12,7 +12,7 @@ from commands import does, expect
 from hosts import Cluster, Failed, eventually
 from linearizability import Outcome
 from machine import Network
-from setting_up import reinstall, run, set_up
+from setting_up import own_paths, reinstall, run, set_up
 from writes import Recorder, call
 
 PROGRAMS = os.environ["ELECTD_PROGRAMS"]
@@ -149,14 +149,7 @@ def blank(host, programs=PROGRAMS):
     """Prepares a host for `create` or `join`, which then keep all files in the directory of the host."""
     reinstall(host)
     host.programs = pathlib.Path(programs)
-    host.inside = [
-        *host.inside,
-        "env",
-        f"ELECTD_CONF_CLUSTER_KEY={host.directory}/cluster.key",
-        f"ELECTD_CONF_NODE_LISTEN={host.endpoint}",
-        f"ELECTD_CONF_PATHS_STATE={host.state}",
-        f"ELECTD_CONF_PATHS_RUNTIME={host.runtime}",
-    ]
+    host.inside = [*host.inside, *own_paths(host)]
     host.configuration.write_text("[Election]\nLease=5s\nHeartbeat=200ms\n")
 
 

@@ -22,7 +22,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 from hosts import Cluster, Failed, Host, eventually, free_ports
 from membership import ask
 from readiness import expect
-from setting_up import run, start
+from setting_up import own_paths, run, start
 
 PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 JOB = 'flock -n "$0.lock" sh -c \'echo "$1" >>"$0"; exec sleep inf\' "$0" "$1" || echo twice >>"$0"'
@@ -42,13 +42,7 @@ class Turnover:
     def add(self) -> None:
         host = self.unused.pop(0)
         host.configuration.write_text("[Election]\nLease=3s\nHeartbeat=200ms\n")
-        host.inside = [
-            "env",
-            f"ELECTD_CONF_CLUSTER_KEY={host.directory}/cluster.key",
-            f"ELECTD_CONF_NODE_LISTEN={host.endpoint}",
-            f"ELECTD_CONF_PATHS_STATE={host.state}",
-            f"ELECTD_CONF_PATHS_RUNTIME={host.runtime}",
-        ]
+        host.inside = own_paths(host)
         token = run(self.leader(), "token").stdout if self.running else ""
         run(host, ("join" if token else "create group") + " --forget-after 5s", token)
         self.boot(host)

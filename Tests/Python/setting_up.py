@@ -19,19 +19,24 @@ from hosts import PATIENCE, ROOT, Cluster, eventually
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
 
 
+def own_paths(host):
+    """A command prefix with which `create` and `join` keep the files in the host's directory, and use its address."""
+    return [
+        "env",
+        f"ELECTD_CONF_CLUSTER_KEY={host.directory}/cluster.key",
+        f"ELECTD_CONF_NODE_LISTEN={host.endpoint}",
+        f"ELECTD_CONF_PATHS_STATE={host.state}",
+        f"ELECTD_CONF_PATHS_RUNTIME={host.runtime}",
+    ]
+
+
 @contextlib.contextmanager
 def new_hosts():
     """Three hosts without any file. The environment keeps each in its directory, and on loopback."""
     with Cluster(PROGRAMS) as cluster:
         for host in cluster.hosts:
             reinstall(host)
-            host.inside = [
-                "env",
-                f"ELECTD_CONF_CLUSTER_KEY={host.directory}/cluster.key",
-                f"ELECTD_CONF_NODE_LISTEN={host.endpoint}",
-                f"ELECTD_CONF_PATHS_STATE={host.state}",
-                f"ELECTD_CONF_PATHS_RUNTIME={host.runtime}",
-            ]
+            host.inside = own_paths(host)
         yield cluster.hosts
 
 
