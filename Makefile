@@ -12,6 +12,7 @@ BUILD_NEEDS = binutils binutils-gold ca-certificates g++ git libcurl4 libedit2 l
 	libsqlite3-0 libsystemd-dev libxml2 pkg-config tzdata zlib1g-dev
 TEST_NEEDS = iproute2 jq python3 python3-venv socat strace util-linux
 VENV = .venv
+PYTHON = $(VENV)/bin/python -B
 DAEMON = release-electd release-electctl
 
 .PHONY: needs $(shell sed -n 's/^\([a-z-]*\):.*#.*/\1/p' Makefile)
@@ -31,7 +32,7 @@ release-%: needs
 ##@ Every day
 
 demo: debug-electd debug-electctl ## three daemons on this machine: a job moves at a hand-over, and when its leader is killed
-	@Tests/known-environment.sh Tests/Demo/demo.sh
+	@Tests/Harness/known-environment.sh Demo/demo.sh
 
 build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release
 	@ln -sf electd .build/release/electd-switch
@@ -41,15 +42,15 @@ test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl elects
 
 lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
 	@Packaging/need.sh $(BUILD_NEEDS)
-	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests \
+	$(SWIFT) format lint --strict --recursive --parallel Package.swift Sources Tests Benchmarks \
 		HTTP/Package.swift HTTP/Sources HTTP/Tests
-	@Tests/Tidy/scripts.sh
-	@Tests/Tidy/man.sh
-	@python3 -B Tests/Tidy/modules.py
-	@python3 -B Tests/Mutants/mutants.py --list >/dev/null
+	@Tests/Lint/scripts.sh
+	@Tests/Lint/man.sh
+	@python3 -B Tests/Lint/modules.py
+	@python3 -B Tests/Search/Mutants/mutants.py --list >/dev/null
 
 format: ## format the code
-	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests \
+	$(SWIFT) format --in-place --recursive --parallel Package.swift Sources Tests Benchmarks \
 		HTTP/Package.swift HTTP/Sources HTTP/Tests
 
 clean: ## remove what was built
@@ -90,7 +91,7 @@ release: ## packages, programs, notes and checksums of a release, into dist/
 ##@ Simulation, proofs and checks of the code
 
 simulate: release-electsim ## 2,000 simulated worlds and a new one with each commit; they must reach each rare situation
-	@Tests/Seeds/seeds.sh
+	@Tests/Search/Seeds/seeds.sh
 
 explore: release-electsim ## visit every state of small worlds
 	.build/release/electsim explore
@@ -98,30 +99,30 @@ explore: release-electsim ## visit every state of small worlds
 # Debian's python3-z3 belongs to Debian's Python.
 proof: ## prove the rules for any number of hosts, and show that each one is needed
 	@Packaging/need.sh python3 python3-z3
-	@/usr/bin/python3 -B Tests/Proof/prove.py
-	@/usr/bin/python3 -B Tests/Proof/stories.py
+	@/usr/bin/python3 -B Tests/Formal/Proof/prove.py
+	@/usr/bin/python3 -B Tests/Formal/Proof/stories.py
 
 model-small: release-electsim ## search the TLA+ model in small worlds, and check runs of the simulator against it
-	@Tests/Model/check.sh small
-	@Tests/Model/check.sh mutations quick
-	@Tests/Model/check.sh traces
+	@Tests/Formal/Model/check.sh small
+	@Tests/Formal/Model/check.sh mutations quick
+	@Tests/Formal/Model/check.sh traces
 
 model: model-small ## take each rule out of the model in turn, then search those worlds with all rules (hours)
-	@EVERY=1 SEEDS=200 Tests/Model/check.sh traces
-	@Tests/Model/check.sh mutations
-	@Tests/Model/check.sh controls
+	@EVERY=1 SEEDS=200 Tests/Formal/Model/check.sh traces
+	@Tests/Formal/Model/check.sh mutations
+	@Tests/Formal/Model/check.sh controls
 
 fuzz: ## test the daemon's parsers with generated input; TIME=60 seconds in all
 	@Packaging/need.sh $(BUILD_NEEDS)
-	@TIME=$(or $(TIME),60) Tests/Fuzz/run.sh
+	@TIME=$(or $(TIME),60) Tests/Search/Fuzz/run.sh
 
 sanitize: ## run the Swift tests with the address and the thread sanitizer (an hour)
 	@Packaging/need.sh $(BUILD_NEEDS)
-	@Tests/Sanitizers/run.sh
+	@Tests/Search/Sanitizers/run.sh
 
 mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of each group
 	@Packaging/need.sh $(BUILD_NEEDS) python3
-	@python3 -B Tests/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \
+	@python3 -B Tests/Search/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \
 		$(if $(SEEDS),--seeds $(SEEDS)) $(NAMES)
 
 ##@ Tests with real daemons, services and packages
@@ -129,7 +130,7 @@ mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of eac
 # Only root can make the machines on which the package is installed, so only root needs the package.
 test-host: build release-electbench ## tests that need root or systemd; skips what this machine cannot run, and says why
 	@[ "$$(id -u)" -ne 0 ] || $(MAKE) deb rpm tar
-	Tests/Host/run.sh
+	Tests/Root/run.sh
 	Tests/Systemd/run.sh
 
 test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
@@ -138,23 +139,23 @@ test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow 
 	RECIPES=1 Tests/Systemd/run.sh
 
 test-clients: debug-electd debug-electctl ## every published client in every outage: its job must run once (two minutes)
-	Tests/Clients/run.sh
+	Tests/Interop/Clients/run.sh
 
 test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; CASES=
 	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product swift-reader
-	Tests/Outside/run.sh $(CASES)
+	Tests/Interop/run.sh $(CASES)
 
 test-packages: deb rpm tar ## check the packages with lintian, the versions of symbols, and make install
-	@Tests/Packages/symbols.sh
-	@Tests/Packages/install.sh
-	@Tests/Packages/check.sh
+	@Tests/Systemd/Packages/symbols.sh
+	@Tests/Systemd/Packages/install.sh
+	@Tests/Systemd/Packages/check.sh
 
 clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an hour); SUITES=
-	for suite in $(or $(SUITES),bookworm trixie); do Tests/Packages/clean-root.sh $$suite || exit 1; done
+	for suite in $(or $(SUITES),bookworm trixie); do Tests/Systemd/Packages/clean-root.sh $$suite || exit 1; done
 
-hung-disk: deb ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
+hung-disk: deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
 	@Packaging/need.sh e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
-	python3 -B Tests/Systemd/kernel.py $(PACKAGE)
+	$(PYTHON) Tests/Systemd/kernel.py $(PACKAGE)
 
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
@@ -165,46 +166,44 @@ test-all: lint test explore simulate proof model-small test-clients test-outside
 
 ##@ Long runs with random faults
 
-chaos: $(DAEMON) ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
+chaos: $(DAEMON) $(VENV)/ready ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/chaos.py $(or $(MINUTES),10) $(SEED)
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Root/chaos.py $(or $(MINUTES),10) $(SEED)
 
-long-run: build ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
+long-run: build $(VENV)/ready ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
 	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
-	Tests/Systemd/long_run.py
+	$(PYTHON) Tests/Systemd/long_run.py
 
-turnover: $(DAEMON) ## passing hosts join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/turnover.py $(or $(MINUTES),10) $(SEED)
+turnover: $(DAEMON) $(VENV)/ready ## passing hosts join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Root/turnover.py $(or $(MINUTES),10) $(SEED)
 
-steady: $(DAEMON) ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/steady.py $(or $(MINUTES),60)
+steady: $(DAEMON) $(VENV)/ready ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Root/steady.py $(or $(MINUTES),60)
 
 ##@ Measurements
 
 bench: $(DAEMON) release-electbench ## measure times, memory and traffic of electd on this machine
-	@Tests/Bench/bench.sh
+	@Benchmarks/bench.sh
 
-loss: $(DAEMON) ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
+loss: $(DAEMON) $(VENV)/ready ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/loss.py $(or $(MINUTES),10) $(AGAINST)
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/loss.py $(or $(MINUTES),10) $(AGAINST)
 
-outages: $(DAEMON) ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
+outages: $(DAEMON) $(VENV)/ready ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
 	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/compare.py $(AGAINST)
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/compare.py $(AGAINST)
 
-crowd: $(DAEMON) ## the failover of three voters, alone and with many observers; OBSERVERS=97
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/crowd.py $(or $(OBSERVERS),97)
+crowd: $(DAEMON) $(VENV)/ready ## the failover of three voters, alone and with many observers; OBSERVERS=97
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/crowd.py $(or $(OBSERVERS),97)
 
-news: $(DAEMON) ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
+news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
 	@Packaging/need.sh python3 serf
-	@ELECTD_PROGRAMS=$(CURDIR)/.build/release python3 -B Tests/Host/news.py $(or $(HOSTS),5 50)
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
 
-pacemaker: deb ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
+pacemaker: deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
 	@Packaging/need.sh iproute2 mmdebstrap python3 systemd-container util-linux
-	python3 -B Tests/Systemd/pacemaker.py $(or $(ROUNDS),7)
+	$(PYTHON) Benchmarks/pacemaker.py $(or $(ROUNDS),7)
 
-$(VENV)/ready:
+$(VENV)/ready: Tests/Harness/venv.sh
 	@Packaging/need.sh $(TEST_NEEDS)
-	python3 -m venv $(VENV)
-	$(VENV)/bin/pip install --quiet varlink==31.0.0 asyncvarlink==0.3.3
-	@touch $@
+	Tests/Harness/venv.sh

@@ -43,7 +43,7 @@ let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swif
 
 /// The program that reads generated input; its `main` is libFuzzer's.
 let fuzzing: [Target] = [
-    .target(name: "CLeasePage", path: "Tests/Fuzz/CLeasePage"),
+    .target(name: "CLeasePage", path: "Tests/Search/Fuzz/CLeasePage"),
     .target(
         name: "Fuzzing",
         dependencies: [
@@ -51,17 +51,30 @@ let fuzzing: [Target] = [
             "GoldenFile",
             "Linux", "Paxos", "Session", "Storage", "Wire",
         ],
-        path: "Tests/Fuzz",
+        path: "Tests/Search/Fuzz",
         exclude: ["CLeasePage", "electfuzz", "run.sh"],
         swiftSettings: strict
     ),
     .executableTarget(
         name: "electfuzz",
         dependencies: ["Fuzzing"],
-        path: "Tests/Fuzz/electfuzz",
+        path: "Tests/Search/Fuzz/electfuzz",
         linkerSettings: [.unsafeFlags([sanitized])]
     ),
 ]
+
+/// The tests of one module, in `Tests/Unit`.
+@MainActor
+func unitTests(_ name: String, dependencies: [Target.Dependency], exclude: [String] = []) -> Target
+{
+    .testTarget(
+        name: name,
+        dependencies: dependencies,
+        path: "Tests/Unit/\(name)",
+        exclude: exclude,
+        swiftSettings: strict
+    )
+}
 
 let package = Package(
     name: "electd",
@@ -212,7 +225,7 @@ let package = Package(
         .executableTarget(
             name: "electbench",
             dependencies: ["Control", "ElectClient", "Linux", system],
-            path: "Sources/Simulation/electbench",
+            path: "Benchmarks/electbench",
             swiftSettings: strict,
             linkerSettings: fullyStatic
         ),
@@ -221,108 +234,80 @@ let package = Package(
         .target(
             name: "GoldenFile",
             dependencies: ["ElectTypes", "Election", "Paxos"],
-            path: "Tests/Support/GoldenFile",
+            path: "Tests/Harness/GoldenFile",
             swiftSettings: strict
         ),
         .target(
             name: "FakeElectd",
             dependencies: ["Control", "Linux", system],
-            path: "Tests/Support/FakeElectd",
+            path: "Tests/Harness/FakeElectd",
             swiftSettings: strict
         ),
 
-        .testTarget(name: "PaxosTests", dependencies: ["Paxos"], swiftSettings: strict),
-        .testTarget(
-            name: "ElectionTests",
+        unitTests("PaxosTests", dependencies: ["Paxos"]),
+        unitTests(
+            "ElectionTests",
             dependencies: ["ElectTypes", "Paxos", "Election", "Scenarios", "GoldenFile"],
-            exclude: ["testdata"],
-            swiftSettings: strict
+            exclude: ["testdata"]
         ),
-        .testTarget(
-            name: "SimulatorTests",
-            dependencies: ["ElectTypes", "Paxos", "Election", "Simulator", "Storage", "Wire"],
-            swiftSettings: strict
+        unitTests(
+            "SimulatorTests",
+            dependencies: ["ElectTypes", "Paxos", "Election", "Simulator", "Storage", "Wire"]
         ),
-        .testTarget(
-            name: "ExplorerTests",
-            dependencies: ["Explorer", "Election", "Paxos"],
-            swiftSettings: strict
-        ),
-        .testTarget(
-            name: "ScenarioTests",
+        unitTests("ExplorerTests", dependencies: ["Explorer", "Election", "Paxos"]),
+        unitTests(
+            "ScenarioTests",
             dependencies: ["Scenarios", "GoldenFile"],
-            exclude: ["testdata"],
-            swiftSettings: strict
+            exclude: ["testdata"]
         ),
-        .testTarget(
-            name: "WireTests",
+        unitTests(
+            "WireTests",
             dependencies: ["ElectTypes", "Wire", "Election", "Paxos", "GoldenFile"],
-            exclude: ["testdata"],
-            swiftSettings: strict
+            exclude: ["testdata"]
         ),
-        .testTarget(
-            name: "StorageTests",
+        unitTests(
+            "StorageTests",
             dependencies: ["ElectTypes", "Storage", "Election", "Paxos", "GoldenFile"],
-            exclude: ["testdata"],
-            swiftSettings: strict
+            exclude: ["testdata"]
         ),
-        .testTarget(name: "LinuxTests", dependencies: ["Linux", system], swiftSettings: strict),
-        .testTarget(
-            name: "SwitchTests",
-            dependencies: ["electd-switch", "Control", "ElectTypes", "Jobs"],
-            swiftSettings: strict
+        unitTests("LinuxTests", dependencies: ["Linux", system]),
+        unitTests("SwitchTests", dependencies: ["electd-switch", "Control", "ElectTypes", "Jobs"]),
+        unitTests("ServicesTests", dependencies: ["Control", "ElectTypes", "Linux", "Services"]),
+        unitTests("SystemdTests", dependencies: ["Systemd", "Linux", system]),
+        unitTests("ConfigTests", dependencies: ["Config", "ElectTypes", system]),
+        unitTests("ControlTests", dependencies: ["Control"]),
+        unitTests(
+            "ElectClientTests",
+            dependencies: ["ElectClient", "FakeElectd", "Control", "Linux"]
         ),
-        .testTarget(
-            name: "ServicesTests",
-            dependencies: ["Control", "ElectTypes", "Linux", "Services"],
-            swiftSettings: strict
-        ),
-        .testTarget(
-            name: "SystemdTests",
-            dependencies: ["Systemd", "Linux", system],
-            swiftSettings: strict
-        ),
-        .testTarget(
-            name: "ConfigTests",
-            dependencies: ["Config", "ElectTypes", system],
-            swiftSettings: strict
-        ),
-        .testTarget(name: "ControlTests", dependencies: ["Control"], swiftSettings: strict),
-        .testTarget(
-            name: "ElectClientTests",
-            dependencies: ["ElectClient", "FakeElectd", "Control", "Linux"],
-            swiftSettings: strict
-        ),
-        .testTarget(
-            name: "ElectctlTests",
+        unitTests(
+            "ElectctlTests",
             dependencies: [
                 "electctl", "Config", "ElectClient", "ElectTypes", "FakeElectd", "Control", "Jobs",
                 "Linux",
                 arguments,
-            ],
-            swiftSettings: strict
+            ]
         ),
-        .testTarget(name: "ElectsimTests", dependencies: ["electsim"], swiftSettings: strict),
-        .testTarget(
-            name: "SessionTests",
+        unitTests("ElectsimTests", dependencies: ["electsim"]),
+        unitTests(
+            "SessionTests",
             dependencies: ["ElectTypes", "Paxos", "Session", "GoldenFile"],
-            exclude: ["testdata"],
-            swiftSettings: strict
+            exclude: ["testdata"]
         ),
-        .testTarget(
-            name: "DaemonTests",
+        unitTests(
+            "DaemonTests",
             dependencies: [
                 "Config", "Daemon", "State", "Storage", "Session", "Control", "ElectClient",
                 "FakeElectd", "GoldenFile", "ElectTypes", "Election", "Jobs", "Linux", "Paxos",
                 system,
-            ],
-            swiftSettings: strict
+            ]
         ),
         .testTarget(
             name: "ProcessTests",
             dependencies: [
                 "Control", "ElectClient", "FakeElectd", "Linux", "electd", "electctl", "electbench",
             ],
+            path: "Tests/Loopback/ProcessTests",
             swiftSettings: strict
         ),
     ] + (isFuzzed ? fuzzing : []),

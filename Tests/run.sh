@@ -18,7 +18,7 @@ trap 'rm -rf "$logs"' EXIT
 suite() { # NAME COMMAND...
     local name=$1 log=$logs/${1//\//-} began=$SECONDS
     shift
-    if Tests/known-environment.sh Tests/reap.py "$@" >"$log" 2>&1 </dev/null; then
+    if Tests/Harness/known-environment.sh Tests/Harness/reap.py "$@" >"$log" 2>&1 </dev/null; then
         printf '%s, %s s\n%s\n' "$name" $((SECONDS - began)) "$(sed -n '/^skip /{p;d};$p' "$log")"
     else
         echo "$name" >>"$logs/failed"
@@ -31,8 +31,7 @@ export logs
 side_by_side() { xargs -r -L 1 -P "$1" bash -c 'suite "$@"' -; }
 
 python_suites() {
-    echo "Examples python3 -B Tests/Examples/examples.py"
-    for file in Tests/Python/*.py; do
+    for file in Tests/Loopback/*.py; do
         if grep -q __main__ "$file"; then echo "${file#Tests/} .venv/bin/python -B $file"; fi
     done
 }

@@ -12,7 +12,7 @@ package struct VoterState {
     package var holdoffUntil: Instant
 }
 
-// The state that the invariant of `Tests/Proof` is about. The simulator checks its clauses here.
+// The state that the invariant of `Tests/Formal/Proof` is about. The simulator checks its clauses here.
 
 extension Replica {
     package var voterState: VoterState {

@@ -5,8 +5,6 @@ import pathlib
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
-
 import cases
 import effects
 from example_cases import example

@@ -8,8 +8,6 @@ import sys
 from fleet import expect, fleet
 from hosts import eventually
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Examples"))
-
 import pages
 
 

@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """A leader on a kernel of its own: after memory pressure its root disk hangs, and its cable is cut.
 
-    python3 Tests/Systemd/kernel.py [PACKAGE]      needs root; by default the package of `make deb`
+    .venv/bin/python Tests/Systemd/kernel.py [PACKAGE]      needs root; by default the package of `make deb`
 
 The first machine of the lab is set up as a container, and then its disk boots in qemu. The disk is served by a process,
 which SIGSTOP makes hang. The job ignores SIGTERM and writes to the serial port, so its end is timed outside the guest.
@@ -15,8 +14,6 @@ import subprocess
 import sys
 import threading
 import time
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
 import ticks
 from fleet import expect, fleet, page

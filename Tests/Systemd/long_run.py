@@ -1,8 +1,7 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Random faults and commands for minutes, while a client sends requests to the job. One host breaks for good.
 
-    MINUTES=10 SEED=7 BREAK=no_companion Tests/Systemd/long_run.py
+    MINUTES=10 SEED=7 BREAK=no_companion make long-run
 
 - The job may never run on two hosts at once.
 - The client gets answers again after a failover and the stop and start of the job. Once a host is broken, that time
@@ -18,8 +17,6 @@ import random
 import sys
 import threading
 import time
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
 
 import breakage
 import cases

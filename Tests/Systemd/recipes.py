@@ -14,9 +14,6 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Examples"))
-
 import cases
 import container_cases
 import failover_cases

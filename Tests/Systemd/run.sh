@@ -25,6 +25,6 @@ cases=systemd_tests
 status=0
 for suite in bookworm ${ALL:+trixie}; do
     echo "systemd tests on $suite"
-    ELECTD_LAB_SUITE=$suite python3 -B "Tests/Systemd/$cases.py" "$@" || status=1
+    ELECTD_LAB_SUITE=$suite .venv/bin/python -B "Tests/Systemd/$cases.py" "$@" || status=1
 done
 exit "$status"

@@ -6,8 +6,6 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
-
 import cases
 import effects
 import recipes

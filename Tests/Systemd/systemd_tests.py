@@ -1,12 +1,8 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Tests electd under a real systemd: installed, started, killed, disconnected, upgraded and removed."""
 
 import pathlib
 import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Python"))
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Host"))
 
 import address_cases
 import cases

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// An application of ElectClient for Tests/Outside/table.py. For each line of its input it prints 1
+// An application of ElectClient for Tests/Interop/table.py. For each line of its input it prints 1
 // if the call in its argument says that this host leads, otherwise 0.
 
 import ElectClient

@@ -7,7 +7,7 @@ import Paxos
 /// each sync half a millisecond, unless the story changes that.
 ///
 /// It is the smallest shell that a replica can have. It tells what happens in lines, as the stories
-/// in `Tests/ElectionTests/testdata` have them, and draws it if a scenario wants a diagram.
+/// in `Tests/Unit/ElectionTests/testdata` have them, and draws it if a scenario wants a diagram.
 final class Stage {
     var hosts: [Host] = []
     var now = Instant.zero

@@ -3,7 +3,7 @@
 import Election
 import Paxos
 
-/// Writes a run as a trace that the TLA+ model can check. Tests/Model/README.md has a table of the
+/// Writes a run as a trace that the TLA+ model can check. Tests/Formal/Model/README.md has a table of the
 /// actions.
 ///
 /// The writer only observes. The trace ends early if the model has no action for an event, for
@@ -293,7 +293,7 @@ extension TLATraceWriter {
 }
 
 extension TLATraceWriter {
-    /// The trace as a module for Tests/Model/Trace.tla; nil if it is empty. The file must have the
+    /// The trace as a module for Tests/Formal/Model/Trace.tla; nil if it is empty. The file must have the
     /// name of the module.
     package func module(named name: String) -> String? {
         guard !moves.isEmpty else { return nil }

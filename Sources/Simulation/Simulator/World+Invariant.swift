@@ -3,7 +3,7 @@
 import Election
 import Paxos
 
-// Clauses of `Tests/Proof/invariant.py`, checked on the real replicas under the same names. Two
+// Clauses of `Tests/Formal/Proof/invariant.py`, checked on the real replicas under the same names. Two
 // leaders need many accidents in a row, but the first accident already breaks a clause.
 
 /// A grant that a leader has counted. It outlives the leader's process, as the lease page does.

@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the table of clients and situations; see run.sh. client_rows.py has the clients, and situations.py the columns."""
+
+import concurrent.futures
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+
+import cases
+import client_rows as rows
+from hosts import Cluster, Failed
+from trial import Trial
+
+
+def play(number, row, command):
+    """Takes one client through its situations. Returns the longest gap in each, and the first failure."""
+    gaps = {}
+    with Trial(number, row, command) as trial:
+        for name, (situation, longest_gap) in row.situations.items():
+            try:
+                gaps[name] = f"{trial.judge(situation, longest_gap):.1f}"
+            except Failed as failure:
+                gaps[name] = "FAIL"
+                return gaps, f"{row.name}, {name}: {failure}\n{trial.evidence()}"
+    return gaps, None
+
+
+def run_table(chosen):
+    names = os.environ.get("ELECTD_ROWS", "").split()
+    chosen = [row for row in chosen if not names or row.name in names]
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as place:
+        # Compilers would disturb the timing, so they all end before the first cluster starts.
+        with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
+            commands = list(threads.map(lambda row: row.build(pathlib.Path(place, row.name.replace(".", "_"))), chosen))
+        with concurrent.futures.ThreadPoolExecutor(len(chosen)) as threads:
+            results = list(threads.map(play, range(len(chosen)), chosen, commands))
+    columns = chosen[0].situations
+    print(f"   {'longest gap in s':22}", *columns, sep="  ")
+    for row, (gaps, _) in zip(chosen, results):
+        print(f"   {row.name:22}", *(gaps.get(name, "-").rjust(len(name)) for name in columns), sep="  ")
+    if failures := [failure for _, failure in results if failure]:
+        raise Failed("\n".join(failures))
+
+
+def every_client_keeps_the_contract():
+    """no client's job runs on two hosts, or stays away for long, in any situation"""
+    run_table(rows.CURRENT)
+
+
+def earlier_releases_still_work():
+    """released programs work with today's libraries, and released Python modules with today's electd"""
+    run_table(rows.earlier())
+
+
+TIMEOUTS = """
+import time, electd
+hold = electd.Hold()
+calls = [hold.next, electd.leader, electd.status, electd.wait_leader, lambda **limit: electd.set_ready("app", **limit)]
+for call in calls:
+    began = time.monotonic()
+    try:
+        assert call(timeout=0.2) is None
+    except electd.Error:
+        pass
+    assert 0.2 <= time.monotonic() - began < 1, f"{call} took {time.monotonic() - began} s"
+"""
+
+
+def no_call_outlasts_its_timeout():
+    """while electd hangs, each call of Python returns in time, with threads, gevent and eventlet"""
+    with Cluster(rows.PROGRAMS, election="Lease=2s") as cluster:
+        host = cluster.start()
+        host.send(signal.SIGSTOP)
+        names = {**os.environ, "ELECTD_SOCKET": str(host.socket), "PYTHONPATH": str(rows.MODULE)}
+        for patch in ("", rows.GEVENT, rows.EVENTLET):
+            subprocess.run([rows.PYTHON, "-Bc", patch + TIMEOUTS], env=names, check=True, timeout=30)
+
+
+if __name__ == "__main__":
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    sys.exit(cases.run([no_call_outlasts_its_timeout, every_client_keeps_the_contract, earlier_releases_still_work]))

@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The responses of electd-http for each path, and what promtool says about the metrics."""
+
+import base64
+import json
+import re
+import shutil
+import socket
+import subprocess
+import tempfile
+import threading
+import time
+
+from servers import ROOT, SERVERS, Site, ask, eventually, expect
+
+PROMTOOL = SERVERS / "usr" / "bin" / "promtool"
+MONITORING = ROOT / "Packaging" / "monitoring"
+
+
+def table(name):
+    """The rows of a table in electd-http(8), each with its paths."""
+    page = (ROOT / "man" / "electd-http.8.adoc").read_text()
+    rows = re.search(rf"// begin {name}\n(.*)// end {name}", page, re.S).group(1)
+    return [(row.split("|")[1].split(), row) for row in rows.splitlines() if row.startswith("|/")]
+
+
+def every_path_answers():
+    """each path of electd-http(8) answers GET, HEAD and OPTIONS as the page says"""
+    with Site() as site:
+        follower = site.cluster.others(site.leader)[0]
+        wanted = {"primary or": (200, 200), "a replica": (503, 200), "never": (503, 503)}
+        wanted |= {"another": (503, 200), "leads": (200, 503), "knows": (200, 200), "runs": (200, 200)}
+        for paths, row in table("checks"):
+            statuses = next(value for word, value in wanted.items() if word in row)
+            for path in paths:
+                for method in ("GET", "HEAD", "OPTIONS"):
+                    seen = tuple(site.ask(host, path, method)[0] for host in (site.leader, follower))
+                    expect(seen == statuses, f"{method} {path}: {seen}")
+        expect(site.ask(site.leader, "/", "OPTIONS")[0] == 200, "OPTIONS / on the leader")
+        expect(site.ask(follower, "/", "OPTIONS")[0] == 503, "OPTIONS / on a follower")
+        for host in site.cluster.hosts:
+            status, headers, body = site.ask(host, "/", Accept="text/html,*/*")
+            expect(status == 200 and body.startswith("<!DOCTYPE html>"), f"GET /: {status}")
+        for paths, row in table("facts"):
+            for path in paths:
+                if path != "/events":
+                    status, headers, body = site.ask(follower, path)
+                    head = site.ask(follower, path, "HEAD")
+                    expect(status == head[0] == 200 and not head[2], f"{path}: {status}, {head}")
+                command = re.search(r"electctl (\w+) \\-\\-json", row)
+                if command and path.startswith("/api/"):
+                    _, told = follower.electctl(command.group(1), "--json")
+                    same = [json.loads(line).keys() for line in told.splitlines()]
+                    seen = [json.loads(line).keys() for line in body.splitlines()]
+                    expect(seen == same, f"{path} has {seen}, electctl {same}")
+        expect(site.ask(site.leader, "/primary/")[0] == 200, "a path with a slash at its end")
+        expect(site.ask(follower, "/none")[0] == 404, "a path that does not exist")
+        expect(site.ask(follower, "/leader", "POST")[0] == 405, "POST")
+
+
+def answers_without_electd():
+    """without electd each check returns 503 with a reason, and 200 when electd is back"""
+    with Site() as site:
+        host = site.leader
+        host.kill()
+        eventually("503 of the former leader", lambda: site.ask(host, "/leader")[0] == 503)
+        for path in ("/readyz", "/livez", "/api/status", "/metrics"):
+            status, _, body = site.ask(host, path)
+            expect(status == 503 and body, f"{path}: {status} {body}")
+        host.start()
+        eventually("200 again", lambda: site.ask(host, "/readyz")[0] == 200)
+
+
+def slow_clients_delay_nobody():
+    """500 clients that send half a request, or do not read, delay no other client"""
+    with Site() as site:
+        port = site.port(site.leader)
+        slow = []
+        for number in range(500):
+            one = socket.create_connection(("127.0.0.1", port))
+            one.sendall(b"GET /leader HTTP/1.1\r\n" if number % 2 else b"GET /events HTTP/1.1\r\n\r\n")
+            slow.append(one)
+        times = []
+        for _ in range(100):
+            began = time.monotonic()
+            expect(site.ask(site.leader, "/leader")[0] == 200, "/leader")
+            times.append(time.monotonic() - began)
+        print(f"   /leader beside them: median {sorted(times)[50] * 1000:.1f} ms", flush=True)
+        for one in slow:
+            one.close()
+
+
+def promtool_is_silent():
+    """promtool finds no fault in the metrics of any host"""
+    with Site() as site:
+        for host in site.cluster.hosts:
+            _, _, text = site.ask(host, "/metrics")
+            done = subprocess.run(
+                [PROMTOOL, "check", "metrics"], input=text, capture_output=True, text=True
+            )
+            expect((done.returncode, done.stdout, done.stderr) == (0, "", ""), f"{done}")
+            expect(host.electctl("metrics")[1].count("\n") == text.count("\n") - 1, "other metrics")
+
+
+def a_key_change_is_counted():
+    """a metric counts the members that lack a new key"""
+    with Site() as site:
+        expect("\nelectd_members_without_new_key 0\n" in site.ask(site.leader, "/metrics")[2], "before")
+        key = base64.b64encode(bytes(range(32))).decode()
+        with socket.socket(socket.AF_UNIX) as one:
+            one.connect(str(site.leader.socket))
+            one.sendall(json.dumps({"method": "io.electd.RotateKey", "parameters": {"key": key}}).encode() + b"\0")
+            expect(b"error" not in (reply := one.recv(4096)), reply)
+        eventually("two", lambda: "\nelectd_members_without_new_key 2\n" in site.ask(site.leader, "/metrics")[2])
+
+
+def each_alert_fires():
+    """the alert rules are valid, each alert fires on its fault, and none fires in a calm cluster"""
+    with tempfile.TemporaryDirectory() as directory:
+        for file in (MONITORING / "electd.rules.yml", ROOT / "Tests/Interop/alerts.yml"):
+            shutil.copy(file, directory)
+        for command in (["check", "rules", "electd.rules.yml"], ["test", "rules", "alerts.yml"]):
+            done = subprocess.run(
+                [PROMTOOL, *command], cwd=directory, capture_output=True, text=True
+            )
+            expect(done.returncode == 0 and "SUCCESS" in done.stdout, f"{done}")
+
+
+def many_clients_delay_no_heartbeat():
+    """1,000 watchers and 200 scrapes a second do not delay the daemon's timers"""
+    with Site(election="Lease=2s") as site:
+        host, port = site.leader, site.port(site.leader)
+
+        def lateness(during):
+            before = buckets(host)
+            during()
+            after = buckets(host)
+            counts = {bound: after[bound] - before[bound] for bound in after}
+            total = counts["+Inf"]
+            quantile = lambda part: next(b for b, count in counts.items() if count >= part * total)
+            return total, quantile(0.5), quantile(0.99)
+
+        idle = lateness(lambda: time.sleep(20))
+        watchers = []
+        for _ in range(1000):
+            one = socket.create_connection(("127.0.0.1", port))
+            one.sendall(b"GET /events HTTP/1.1\r\nHost: test\r\n\r\n")
+            watchers.append(one)
+        scrapes = []
+
+        def scrape():
+            end = time.monotonic() + 20
+            while time.monotonic() < end:
+                began = time.monotonic()
+                scrapes.append(ask(port, "/metrics")[0])
+                time.sleep(max(0, 0.02 - (time.monotonic() - began)))
+
+        def load():
+            """Four clients with fifty scrapes a second each."""
+            clients = [threading.Thread(target=scrape) for _ in range(4)]
+            for client in clients:
+                client.start()
+            for client in clients:
+                client.join()
+
+        busy = lateness(load)
+        epoch = host.page().epoch
+        heard = 0
+        for one in watchers:
+            with one:
+                one.settimeout(10)
+                heard += any(b"snapshot" in line for line in one.makefile("rb"))
+        print(f"   woke, median, 99th percentile in s: idle {idle}, busy {busy}", flush=True)
+        print(f"   {len(scrapes) / 20:.0f} scrapes a second, {heard} watchers were told", flush=True)
+        expect(set(scrapes) == {200}, f"scrapes end with {set(scrapes)}")
+        expect(heard == 1000, f"{heard} watchers were told")
+        expect(epoch == 1, f"the leader has changed: epoch {epoch}")
+        expect(float(busy[2]) <= max(0.05, 5 * float(idle[2])), "the daemon is later")
+
+
+def buckets(host):
+    text = host.electctl("metrics")[1]
+    found = re.findall(r'electd_loop_lag_seconds_bucket{le="(.*?)"} (\d+)', text)
+    return {bound: int(count) for bound, count in found}
+
+
+CASES = [
+    every_path_answers,
+    answers_without_electd,
+    slow_clients_delay_nobody,
+    promtool_is_silent,
+    a_key_change_is_counted,
+    each_alert_fires,
+    many_clients_delay_no_heartbeat,
+]

@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Tests electd with Prometheus, HAProxy, nginx, Chromium and PostgreSQL from Debian's packages. The servers are
+# unpacked, not installed, and run on loopback with their own files.
+#
+#   Tests/Interop/run.sh [CASE...]
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+
+export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/release}
+export ELECTD_HTTP=${ELECTD_HTTP:-$PWD/HTTP/.build/release/electd-http}
+export SERVERS=$PWD/.build-outside
+
+unpack() { # PROGRAM PACKAGE...: unpacks the packages, if the program is missing
+    local program=$1
+    shift
+    ls "$SERVERS"/usr/$program >/dev/null 2>&1 && return
+    mkdir -p "$SERVERS/packages"
+    echo "outside: unpacking $*"
+    (
+        cd "$SERVERS/packages"
+        apt-get download -qq "$@" 2>/dev/null || { apt-get update -qq && apt-get download -qq "$@"; }
+        for package in *.deb; do dpkg-deb -x "$package" "$SERVERS"; done
+    ) >/dev/null
+    rm -r "$SERVERS/packages"
+}
+
+wanted() { # BEGINNING...: whether a case with such a name will run
+    [ ${#cases[@]} -eq 0 ] && return
+    local case
+    for case in "$@"; do
+        [[ " ${cases[*]} " == *" $case"* ]] && return
+    done
+    return 1
+}
+
+cases=("$@")
+Packaging/need.sh python3
+unpack bin/prometheus prometheus
+if wanted haproxy_; then
+    Packaging/need.sh liblua5.3-0 libopentracing-c-wrapper0 libpcre2-posix3 libssl3
+    unpack sbin/haproxy haproxy
+fi
+if wanted the_page_ every_answer_is_true; then
+    Packaging/need.sh chromium chromium-driver gcc iproute2 nftables openssl util-linux
+    unpack sbin/nginx nginx
+fi
+if wanted a_late_reply_ every_answer_is_true; then
+    Packaging/need.sh golang-go nodejs
+fi
+if wanted a_textfile_; then
+    unpack bin/prometheus-node-exporter prometheus-node-exporter
+fi
+if wanted a_store_refuses_late_writes; then
+    Packaging/need.sh iproute2 libicu72 libldap-2.5-0 libpq5 libxslt1.1 util-linux
+    unpack "lib/postgresql/*/bin/initdb" postgresql-15 postgresql-client-15
+fi
+exec Tests/Harness/known-environment.sh Tests/Harness/reap.py .venv/bin/python -B Tests/Interop/outside.py "$@"

@@ -1,0 +1,488 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs every example of the manual pages, of README.md and of ElectClient's first page.
+
+    .venv/bin/python Tests/Loopback/examples.py [CASE...]
+
+An example is named by its page and the beginning of its first line. An example that no test runs is a
+failure, and so is a test whose example does not exist.
+"""
+
+import os
+import pathlib
+import re
+import sqlite3
+import subprocess
+import sys
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+import cases
+import pages
+import swift_program
+import world
+from hosts import Failed, eventually
+
+PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
+MACHINES = "Tests/Systemd/example_cases.py"
+CLIENTS = "Tests/Interop/Clients/client_rows.py"
+NEWCOMER = ("Tests/Systemd/setup_cases.py", "def newcomer_follows_the_readme")
+
+# Examples that another test runs, or that cannot be run. Each has the file of that test and a text in it that
+# names the example, or None if the file has the lines of the example.
+ELSEWHERE = {
+    ("electd-protocol.7", "initiator  "): "a drawing",
+    ("electd-recipes.7", ""): ("Tests/Systemd/following.py", "man/electd-recipes.7"),
+    ("electd-protocol.7", "01 08 "): ("Tests/Lint/man.sh", '"example heartbeat"'),
+    ("electd-status.5", "var page = "): ("Tests/Unit/ElectClientTests/LeasePageReaderTests.swift", None),
+    ("electd-socket.7", "printf "): ("Tests/Loopback/socket_calls.py", "pages.listings(PAGE)[0]"),
+    ("electd-socket.7", "> "): ("Tests/Loopback/socket_calls.py", "pages.exchanges(PAGE)"),
+    ("electd-socket.7", "package main"): (CLIENTS, '"package main"'),
+    ("electd-socket.7", "const net"): (CLIENTS, '"const net"'),
+    ("README.md", "import electd"): (CLIENTS, '"import electd"'),
+    ("ElectClient.md", "import ElectClient\n\n///"): (CLIENTS, r'"import ElectClient\n\n///"'),
+    ("electd-http.8", "backend leader"): ("Tests/Interop/balancing.py", '"backend leader"'),
+    ("electd-http.8", "location "): ("Tests/Interop/browsing.py", '"location "'),
+    ("electd-http.8", "scrape_configs:"): ("Tests/Interop/watching.py", '"scrape_configs:"'),
+    ("electsim.1", "$ electsim run "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("run")'),
+    ("electsim.1", "$ electsim shrink "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("shrink")'),
+    ("README.md", "make demo"): (".ci/run", "make demo"),
+    ("electd.8", "ELECTD_CONF_"): ("Tests/Root/container_recipe.py", '"ELECTD_CONF_"'),
+    ("electd.8", "install -d "): ("Tests/Root/container_recipe.py", '"install -d "'),
+    ("electd.8", "podman run "): ("Tests/Root/container_recipe.py", '"podman run "'),
+    ("electd-switch.8", "[Unit]\nCondition"): (MACHINES, r'"[Unit]\nCondition"'),
+    ("electd-switch.8", "[Unit]\nWants=isc"): ("Tests/Systemd/crashes.py", r'"[Unit]\nWants=isc'),
+    ("README.md", "db1# electctl create "): NEWCOMER,
+    ("README.md", "[Service]"): NEWCOMER,
+    ("README.md", "systemctl enable "): NEWCOMER,
+}
+# Examples that need a real systemd.
+for page, beginning in [
+    ("electd.7", "electctl drain "),
+    ("electd-address.8", "systemctl enable "),
+    ("electd-address.8", "INTERFACE="),
+    ("electd-address.8", "ip address show "),
+    ("electd-status.5", "[Service]"),
+    ("electd-switch.8", "[Service]"),
+    ("electd-switch.8", "# systemctl edit electd.service"),
+    ("electd.8", "[Install]"),
+    ("electd.8", "[Service]"),
+    ("electd.8", "systemctl enable "),
+    ("electd.8", "vrrp_script "),
+]:
+    ELSEWHERE[page, beginning] = (MACHINES, f'"{page}", "{beginning}"')
+for beginning in ("systemctl disable ", "# systemctl edit electd-leader", "# systemctl edit postgresql"):
+    ELSEWHERE["electd-switch.8", beginning] = ("Tests/Systemd/services.py", f'"electd-switch.8", "{beginning}"')
+
+used = set()
+
+
+def text(page, beginning):
+    """The example of this page that begins with this text. If there are several, they are joined."""
+    used.add((page, beginning))
+    found = [t for p, t in pages.examples() if p == page and t.startswith(beginning)]
+    if not found:
+        raise Failed(f"{page} has no example that begins with '{beginning}'")
+    return "\n".join(found)
+
+
+def expect(condition, sentence):
+    if not condition:
+        raise Failed(sentence)
+
+
+def expect_fit(example, output):
+    expect(pages.fits(example, output), f"the page shows\n{example}\nbut the output is\n{output}")
+
+
+# Files.
+
+
+def configuration_files():
+    """each configuration in electd.conf(5) passes --check-config"""
+    host = hosts[0]
+    found = [t for p, t in pages.examples() if p == "electd.conf.5"]
+    text("electd.conf.5", "[")
+    expect(len(found) == 4, f"electd.conf(5) has {len(found)} examples")
+    for example in found:
+        # A part of a file is used as a drop-in of the first example.
+        whole = example if "[Cluster]" in example else found[0] + example
+        (host.directory / "etc/example.conf").write_text(whole)
+        host.does("electd --check-config --config /etc/electd/example.conf")
+
+
+# A cluster, from the beginning.
+
+
+def founds_a_cluster():
+    """the same command on three hosts founds a cluster, after the key is copied; a second time it does nothing"""
+    script = text("electctl.1", "electctl init ")
+    for host in hosts:
+        expect("created " in host.does(script), f"init on {host.name} creates nothing")
+        for other in hosts:
+            key = other.directory / "etc/cluster.key"
+            if not key.exists():
+                key.write_bytes((host.directory / "etc/cluster.key").read_bytes())
+                key.chmod(0o600)
+    expect("nothing was changed" in hosts[0].does(script), "a second init creates something")
+    # The last line of this example starts electd.
+    for host in hosts:
+        host.start(text("electd.8", "electctl init "))
+    hosts[0].does("electctl wait-leader --timeout 20s")
+    hosts[0].leads()
+
+
+def begins_a_job():
+    """a job starts on the leader and on no other host"""
+    world_.program("the-one-job", "echo it runs")
+    loop = text("README.md", "while :; ")
+    expect(text("electctl.1", "while :; ") == loop, "electctl(1) has another loop than the one that Tests/Interop/Clients runs")
+    script = loop.split("; ")[1].removeprefix("do ")
+    expect(hosts[0].does(script) == "it runs\n", "the job does not run")
+    status, said = hosts[1].run('timeout 1 sh -c "$1"', script)
+    expect(status == 124 and not said, f"on a follower it ends with {status}: {said}")
+
+
+def readme_asks_electd():
+    """the status, the socket, the file and the shell of README.md show the leader"""
+    job = world.begin(hosts[0].words("electctl", "run", "--", "sleep", "60"))
+    try:
+        for step in re.split(r"(?m)^\$ ", text("README.md", "$ "))[1:]:
+            command, shown = step.split("\n", 1)
+            eventually(f"'{command}' of README.md", lambda: pages.fits(shown, hosts[0].run(command)[1]))
+    finally:
+        job.terminate()
+        job.wait()
+    questions = text("README.md", "electctl leader ")
+    expect([host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong")
+
+
+def readme_notices_an_expired_file():
+    """after the leader's daemon was killed, README's jq names no leader on its host"""
+    [line] = re.findall(r"(?m)^\$ (.* jq .*)", text("README.md", "$ "))
+    hosts[0].stop()
+    try:
+        hosts[1].does("electctl wait-leader --timeout 20s --after $(jq .epoch /run/electd/status.json)")
+        expect(hosts[0].does("jq -r .leader /run/electd/status.json") == "db1\n", "the file is not outdated")
+        expect(hosts[0].does(line) == "", "jq names the dead leader")
+    finally:
+        hosts[0].start()
+        hosts[0].leads()
+
+
+def keeps_its_epoch(*command):
+    """Gives a batch job one order, lets the leadership leave and return, and gives it another one."""
+    hosts[0].leads()
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    job = world.begin(hosts[0].words("timeout", "60", *command), **pipes)
+    try:
+        print("first", file=job.stdin, flush=True)
+        said = job.stdout.readline()
+        expect(said == f"first, epoch {hosts[0].does('electctl leader --json | jq .epoch')}", f"it says {said}")
+        hosts[1].leads()
+        hosts[0].leads()
+        said = job.communicate("second\n")[0]
+        expect(said == "the leadership has ended\n", f"after another leader it says {said}")
+    finally:
+        world.end(job)
+
+
+def batch_job_in_python():
+    """README's batch job writes nothing more after another host has led, although its own host leads again"""
+    script = text("README.md", "import sys, electd")
+    keeps_its_epoch("env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
+
+
+def runs_by_cron():
+    """the line of a crontab runs its command on the leader, and prints nothing on other hosts"""
+    # The second one is a line of /etc/cron.d, which also names a user.
+    report = text("electctl.1", "* * * * *").split(maxsplit=5)[5]
+    backup = text("README.md", "0 3 * * *").split(maxsplit=6)[6].replace("/usr/local/bin/", "")
+    for line in (report, backup):
+        world_.program(line.split()[-1], "echo $ELECTD_LEADER")
+        expect(hosts[0].run(line) == (0, "db1\n"), f"on the leader: {line}")
+        expect(hosts[1].run(line) == (3, ""), f"on a follower: {line}")
+
+
+def repeated_and_lost_ticks():
+    """the daily job makes up for a failed run and ignores a repeated one, and flock keeps two runs apart"""
+    reports = pathlib.Path("/srv/reports")
+    reports.mkdir()
+    world_.program("daily", text("electctl.1", "#!/bin/sh\n# One report"))
+    for script in ("echo half; exit 1", "echo first", "echo second"):
+        world_.program("make-the-report", script)
+        hosts[0].run("electctl run --no-wait -- daily")
+    expect(min(reports.iterdir()).read_text() == "first\n", "the report is not that of the first good run")
+    line = text("electctl.1", "electctl run --no-wait -- flock ").strip()
+    world_.program("make-the-report", f'[ "$INNER" ] || INNER=1 {line} || echo locked')
+    expect(hosts[0].does(line) == "locked\n", "a second run starts beside the first")
+
+
+def three_answers():
+    """is-leader has three different answers"""
+    script = text("electctl.1", "electctl is-leader ")
+    expect(hosts[0].does(script) == "this host leads\n", "on the leader")
+    expect(hosts[1].does(script) == "another host leads\n", "on a follower")
+    expect("unknown" in hosts[1].does(f"ELECTD_SOCKET=/none; export ELECTD_SOCKET; {script}"), "without")
+
+
+def each_change_of_leader():
+    """a loop of wait-leader prints each change of the leader once"""
+    script = text("electctl.1", "epoch=0")
+    process = world.begin(hosts[2].words("timeout", "60", "sh", "-c", script), stdout=subprocess.PIPE)
+    try:
+        first = process.stdout.readline()
+        hosts[1].leads()
+        second = process.stdout.readline()
+        hosts[0].leads()
+        third = process.stdout.readline()
+    finally:
+        world.end(process)
+    found = [re.fullmatch(r"epoch (\d+): (db\d)\n", line) for line in (first, second, third)]
+    expect(all(found), f"it says {first}{second}{third}")
+    expect([f[2] for f in found] == ["db1", "db2", "db1"], f"it says {first}{second}{third}")
+
+
+# The status file and the lease page.
+
+
+def status_file_in_a_shell():
+    """a script that reads only status.env always knows whether this host leads"""
+    script = text("electd-status.5", "#!/bin/sh")
+    look = f"for i in $(seq 100); do sh -c \"$1\" || exit 1; done"
+    status, said = hosts[0].run(look, script)
+    expect(status == 0, f"on the leader it exits with {status}: {said}")
+    expect(hosts[1].run(script)[0] != 0, "a follower leads")
+
+
+def status_file_is_only_data():
+    """that script notices an expired answer, runs nothing from the file, and follows no link"""
+    script = text("electd-status.5", "#!/bin/sh").replace("/run/electd", "/srv/copy")
+    file = pathlib.Path("/srv/copy/status.env")
+    file.parent.mkdir()
+    real = hosts[0].does("cat /run/electd/status.env")
+    # Nothing renews a copy, just as after a crash of electd.
+    file.write_text(real)
+    eventually("the copy has expired", lambda: hosts[0].run(script)[0] == 1)
+    lasting = re.sub(r"(VALID_UNTIL_BOOTTIME_NS=)\d+", rf"\g<1>{2**62}", real)
+    file.write_text(lasting + "touch /srv/copy/ran\n")
+    expect(hosts[0].run(script)[0] == 0, "a valid answer is not accepted")
+    expect(not (file.parent / "ran").exists(), "the script runs the file")
+    file.symlink_to(file.rename(file.parent / "other"))
+    expect(hosts[0].run(script)[0] != 0, "the script follows a link")
+
+
+def no_example_trusts_the_daemons_files():
+    """no example or unit runs, copies or takes its environment from a file that the user electd can replace"""
+    units = [(file.name, file.read_text()) for file in ROOT.glob("Packaging/systemd/*.*")]
+    command = r"(?:^|[\s;'])(?:\.|source|sh|cp|cat|jq\s.*)\s+"
+    use = rf"(?m)(?:{command}|EnvironmentFile=-?|^\w+=(?=\S+ \w+=))(?:/run|/var/lib)/electd/.*"
+    found = [(page, line) for page, example in pages.examples() + units for line in re.findall(use, example)]
+    expect(not found, f"{found}")
+
+
+def lease_page_in_c():
+    """the program in C prints the epoch in which this host leads"""
+    source = world_.directory / "lease.c"
+    source.write_text(text("electd-status.5", "#include "))
+    program = str(world_.directory / "lease")
+    (world_.directory / "c").mkdir()
+    (world_.directory / "c/electd").symlink_to(ROOT / "Packaging/dev")
+    compiles("cc", "-O1", "-I", str(world_.directory / "c"), "-o", program, str(source))
+    expect(hosts[0].does(program).startswith("leads under epoch "), "on the leader")
+    expect(hosts[1].run(program) == (3, ""), "on a follower")
+
+
+# The client libraries.
+
+
+def leads_in_c():
+    """the program in C on ElectClient's first page needs only the header"""
+    include = world_.directory / "include/electd"
+    include.mkdir(parents=True)
+    (include / "lease.h").symlink_to(ROOT / "Packaging/dev/lease.h")
+    source = world_.directory / "leads.c"
+    source.write_text(text("ElectClient.md", "#include "))
+    program = str(world_.directory / "leads-c")
+    compiles("cc", "-std=c99", "-Wall", "-Werror", "-I", str(include.parent), "-o", program, str(source))
+    expect(re.fullmatch(r"order, epoch \d+\n", hosts[0].does(program)), "on the leader")
+    expect(hosts[1].run(program) == (3, ""), "on a follower")
+
+
+def batch_job_in_swift():
+    """the batch job on ElectClient's first page writes nothing more after another host has led"""
+    source = text("ElectClient.md", "import ElectClient\n\nlet epoch")
+    keeps_its_epoch("stdbuf", "-oL", str(swift_program.build(source, world_.directory / "batch", PROGRAMS)))
+
+
+def leads_in_a_shell():
+    """the script on ElectClient's first page runs its command on the leader"""
+    world_.program("leads", text("ElectClient.md", "#!/bin/sh"))
+    hosts[0].leads()
+    said = hosts[0].does("timeout 20 leads")
+    found = re.fullmatch(r"leader\nthis host leads under epoch (\d+)\norder, epoch (\d+)\n", said)
+    expect(found and found[1] == found[2], f"it says {said}")
+
+
+def links_are_whole():
+    """the documentation of ElectClient builds without a warning"""
+    compiles(str(ROOT / "Packaging/docs.sh"), str(world_.directory / "docs"))
+
+
+def compiles(*words):
+    built = subprocess.run(words, capture_output=True, text=True)
+    expect(built.returncode == 0, built.stderr)
+
+
+# Fencing.
+
+
+def fence_in_a_database():
+    """the database accepts newer epochs and rejects older ones"""
+    statements = text("electd.7", "-- one row").split(";")
+    for page, beginning in (("electd.7", "-- one row"), ("README.md", "UPDATE ")):
+        database = sqlite3.connect(":memory:")
+        for statement in statements[:2]:
+            database.execute(statement)
+        update = next(s for s in text(page, beginning).split(";") if "UPDATE" in s)
+        update = update[update.index("UPDATE"):]
+        rows = [database.execute(update, {"epoch": epoch}).rowcount for epoch in (7, 8, 7, 8)]
+        expect(rows == [1, 1, 0, 1], f"{page}: epochs 7, 8, 7, 8 change {rows} rows")
+
+
+def fence_in_a_shell():
+    """a job writes with the epoch in which it began, and a job with an older epoch writes nothing"""
+    world_.program("fenced", text("electd.7", "#!/bin/sh"))
+    world_.program("write-the-result", "echo written")
+    shared = pathlib.Path("/srv/shared")
+    shared.mkdir()
+    (shared / "fence").write_text("0\n")
+    said = hosts[0].does(text("electd.7", "reply="))
+    expect(said == "written\n", f"it says {said}")
+    epoch = int((shared / "fence").read_text())
+    expect(epoch > 0, "the fence has no epoch")
+    expect(hosts[0].run(f"fenced {epoch - 1} write-the-result")[0] == 5, "an old epoch writes")
+
+
+# The output of commands.
+
+
+def watched_events():
+    """watch prints the events of a transfer as on the page"""
+    example = text("electctl.1", "7 snapshot: ")
+    process = world.begin(hosts[0].words("timeout", "60", "electctl", "watch"), stdout=subprocess.PIPE)
+    lines = [process.stdout.readline()]
+    hosts[1].leads()
+    while lines[-1] and " follows: " not in lines[-1]:
+        lines.append(process.stdout.readline())
+    world.end(process)
+    expect_fit(example, "".join(lines))
+    hosts[0].leads()
+
+
+def members_and_status():
+    """members, status, timing and doctor print the lines of the pages, with other numbers"""
+    db1, db2, db3 = hosts
+    expect_fit(text("electctl.1", "Settings "), db1.does("electctl timing"))
+    db1.does("electctl drain db2 && electctl add db4 --role observer")
+    db3.stop()
+    eventually("db3 is down", lambda: "down" in db1.run("electctl members")[1])
+    expect_fit(text("electctl.1", "  MEMBER "), db1.does("electctl members"))
+    db1.does("electctl undrain db2 && electctl remove db4")
+    # On the page, the newest decree is the one that says that db3 is down.
+    db3.start()
+    eventually("db3 is up", lambda: "down" not in db1.run("electctl members")[1])
+    db3.stop()
+    eventually("db3 is down", lambda: "down" in db1.run("electctl members")[1])
+    expect_fit(text("electctl.1", "there is no job "), db1.does("electctl status"))
+    clock = pathlib.Path("/sys/devices/system/clocksource/clocksource0/current_clocksource").read_text()
+    example = text("electctl.1", "ways ").replace("tsc", clock.strip())
+    expect_fit(example, db1.run("electctl doctor")[1])
+
+
+def metrics_in_a_file():
+    """the file for node_exporter has all metrics, and no other file is left"""
+    script = text("electctl.1", "electctl metrics ")
+    said = hosts[0].does(f'cd "$(mktemp -d)"\n{script}\nls\ncat electd.prom')
+    expect(said.startswith("electd.prom\n# HELP "), f"it leaves {said[:100]}")
+    expect("\nelectd_clock_seconds " in said, "some are missing")
+
+
+def replaces_a_lost_host():
+    """a new host joins with Join= and the key, and replaces a lost one"""
+    new = world_.host(6, "[Cluster]\nName=prod-db\nJoin=10.0.0.1\n[Node]\nName=db6\n")
+    key = new.directory / "etc/cluster.key"
+    key.write_bytes((hosts[0].directory / "etc/cluster.key").read_bytes())
+    key.chmod(0o600)
+    new.start()
+    eventually("db6 has joined", lambda: "db6" in hosts[0].run("electctl members")[1])
+    script = text("electctl.1", "electctl replace ")
+    eventually("db6 is up to date", lambda: hosts[0].run(script)[0] == 0)
+    expect("db3" not in hosts[0].does("electctl members"), "db3 is a member")
+
+
+# The simulator.
+
+
+def simulator():
+    """electsim runs seed after seed, and draws a paused leader"""
+    script = text("electsim.1", "first=")
+    process = world.begin(["sh", "-c", script], stdout=subprocess.DEVNULL, cwd=world_.directory)
+    time.sleep(2)
+    expect(process.poll() is None, "it ends at once")
+    world.end(process)
+    script = text("electsim.1", "electsim scenario ")
+    subprocess.run(["sh", "-c", script], check=True, capture_output=True, cwd=world_.directory)
+    expect((world_.directory / "paused.svg").read_text().count("<svg") == 1, "there is no drawing")
+
+
+def none_is_forgotten():
+    """every example of every page is run by a test"""
+    for example, where in ELSEWHERE.items():
+        lines = text(*example).split("\n")
+        if where != "a drawing":
+            file, name = where
+            code = (ROOT / file).read_text()
+            # Without a name, the file has the lines themselves.
+            runs = name in code if name else all(line.strip() in code for line in lines)
+            expect(runs, f"{file} does not run {example}")
+    for page, example in pages.examples():
+        if not any(page == p and example.startswith(beginning) for p, beginning in used):
+            raise Failed(f"{page}: no test runs this example:\n{example}")
+
+
+CASES = [
+    founds_a_cluster,
+    configuration_files,
+    begins_a_job,
+    readme_asks_electd,
+    readme_notices_an_expired_file,
+    runs_by_cron,
+    repeated_and_lost_ticks,
+    three_answers,
+    each_change_of_leader,
+    status_file_in_a_shell,
+    status_file_is_only_data,
+    no_example_trusts_the_daemons_files,
+    lease_page_in_c,
+    leads_in_c,
+    batch_job_in_python,
+    batch_job_in_swift,
+    leads_in_a_shell,
+    links_are_whole,
+    fence_in_a_database,
+    fence_in_a_shell,
+    watched_events,
+    members_and_status,
+    metrics_in_a_file,
+    replaces_a_lost_host,
+    simulator,
+]
+
+if __name__ == "__main__":
+    world.enter()
+    with world.World(PROGRAMS) as world_:
+        small = "[Cluster]\nName=prod-db\n\n[Node]\nName=db{}\n"
+        hosts = [world_.host(number, small.format(number)) for number in (1, 2, 3)]
+        # The last case can run only after all others.
+        sys.exit(cases.run(CASES if sys.argv[1:] else [*CASES, none_is_forgotten]))

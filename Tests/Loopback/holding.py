@@ -1,0 +1,273 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The module `electd` for Python in an outage, and with fork, threads, pickle, asyncio and containers.
+
+python3 Tests/Loopback/holding.py [CASE...]
+"""
+
+import asyncio
+import contextlib
+import mmap
+import multiprocessing
+import os
+import pathlib
+import pickle
+import queue
+import re
+import resource
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import threading
+import time
+import unittest
+import unittest.mock
+
+import cases
+from hosts import PATIENCE, ROOT, Cluster, eventually
+from module import PROGRAMS, electd, expect
+
+from electd import aio
+
+raises = unittest.TestCase().assertRaises
+forks = multiprocessing.get_context("fork")
+
+
+@contextlib.contextmanager
+def leading():
+    """A new cluster and its leader, which `ELECTD_SOCKET` names."""
+    with Cluster(PROGRAMS, election="Lease=2s\nRestartGrace=30s") as cluster:
+        host = cluster.start()
+        with unittest.mock.patch.dict(os.environ, ELECTD_SOCKET=str(host.socket)):
+            yield cluster, host
+
+
+def hand_over(host):
+    """Fails if a hold is left, because `HoldLimit=` is longer than the patience of a test."""
+    eventually("a transfer", lambda: host.electctl("transfer")[0] == 0)
+
+
+def a_hung_daemon_is_noticed():
+    """while electd hangs, a hold is lost, a queued `held` is dropped, and a watch becomes unsure"""
+    with leading() as (_, host), electd.Hold() as slow, electd.Hold() as hold:
+        held, events = hold.next(PATIENCE), electd.watch()
+        expect(next(events).status["role"] == "leader", "no snapshot")
+        host.send(signal.SIGSTOP)
+        expect(hold.next(PATIENCE) == electd.Notice("lost", held.epoch, 0, None), "the hold is not lost")
+        expect(slow.next(0.2) is None, "an expired notice is delivered")
+        event = next(event for event in events if event.status["role"] != "leader")
+        expect((event.cause, event.status["leader"]) == ("no_answer", None), f"{event}")
+        host.send(signal.SIGCONT)
+        expect(any(event.status["role"] != "unsure" for event in events), "the watch has ended")
+
+
+def a_crash_is_a_loss_at_once():
+    """a job has the whole rest of the lease to stop after a crash, even if a planned restart came before"""
+    with leading() as (_, host), electd.Hold() as hold:
+        expect(hold.next(PATIENCE).state == "held", "not held")
+        host.send(signal.SIGUSR1)
+        host.ended()
+        began = electd.now()
+        host.start()
+        eventually("the next run", lambda: (page := host.page()) and page.written_at > began)
+        expect(hold.next(1.5) is None, "a notice after the restart")
+        host.kill()
+        # Most of the 30 s of the grace are left, so a hold that waits for their end is too late here.
+        notice = hold.next(5)
+        expect(notice and notice.state == "lost", f"{notice}")
+
+
+def a_child_neither_keeps_nor_ends_a_hold():
+    """a child's `close` leaves its parent's hold, and a pool does not delay a hand-over"""
+    with leading() as (_, host), electd.Hold() as hold:
+        expect(hold.next(PATIENCE).state == "held", "not held")
+        child = forks.Process(target=hold.close)
+        child.start()
+        child.join()
+        expect("\nelectd_job_running 1" in host.electctl("metrics")[1], "the child has ended the hold")
+        with forks.Pool(1):
+            hold.let_go()
+            hand_over(host)
+
+
+def a_dropped_hold_lets_go():
+    """a program that forgets its hold after `let_go` delays no hand-over, and no thread stays behind"""
+    with leading() as (_, host):
+        hold = electd.Hold()
+        expect(hold.next(PATIENCE).state == "held", "not held")
+        operator = threading.Thread(target=hand_over, args=(host,))
+        operator.start()
+        expect(hold.next(PATIENCE).state == "let_go", "not asked")
+        del hold
+        eventually("the hand-over", lambda: electd.leader().role == "follower")
+        operator.join()
+        eventually("the end of the thread", lambda: all(one.name != "electd-hold" for one in threading.enumerate()))
+
+
+def closing_ends_the_loop_of_a_thread():
+    """leaving `with` ends a thread that iterates, on the leader and on a follower, and frees the hold"""
+    with leading() as (cluster, host):
+        notices = queue.Queue()
+        with electd.Hold(socket=cluster.others(host)[0].socket) as waiting, electd.Hold() as hold:
+            loops = [map(notices.put, one) for one in (waiting, hold)]
+            threads = [threading.Thread(target=list, args=(loop,), daemon=True) for loop in loops]
+            for thread in threads:
+                thread.start()
+            expect(notices.get(timeout=PATIENCE).state == "held", "not held")
+        eventually("the end of the threads", lambda: not any(thread.is_alive() for thread in threads))
+        hand_over(host)
+
+
+def values_and_errors_cross_processes():
+    """answers, errors and a lease can be pickled; a user without permission is told at once"""
+    with leading() as (cluster, host), forks.Pool(1) as pool:
+
+        def there(function, *arguments, **named):
+            return pool.apply_async(function, arguments, named).get(PATIENCE)
+
+        expect(there(electd.Lease().epoch) == there(electd.leader).epoch == host.page().epoch, "other epochs")
+        with raises(electd.Unreachable) as caught:
+            there(electd.leader, socket=cluster.directory / "none")
+        expect(caught.exception.name == "Unreachable" and "none" in str(caught.exception), f"{caught.exception}")
+        with electd.Hold() as hold, raises(TypeError):
+            pickle.dumps(hold)
+        host.socket.chmod(0)
+        if os.geteuid() == 0:
+            there(os.setuid, 65534)
+        with raises(electd.Unreachable) as caught:
+            there(electd.wait_leader)
+        expect("Permission denied" in str(caught.exception), f"{caught.exception}")
+
+
+def works_with_asyncio():
+    """cancelled waits leave nothing behind, and the task of the README lets go when it fails or at a hand-over"""
+    example = {}
+    exec(re.findall(r"```python\n(.*?)```", (ROOT / "Clients/Python/README.md").read_text(), re.S)[2], example)
+
+    async def main(host):
+        before = len(os.listdir("/proc/self/fd")), threading.active_count()
+        for _ in range(10):
+            with raises(asyncio.TimeoutError):
+                await asyncio.wait_for(aio.wait_leader("not_self"), 0.01)
+        expect(len(os.listdir("/proc/self/fd")) <= before[0] and threading.active_count() <= before[1], "a leak")
+
+        async def fail(_):
+            raise KeyError
+
+        with raises(KeyError):
+            await example["lead"](fail)
+        eventually("the end of the hold", lambda: "\nelectd_job_running 0" in host.electctl("metrics")[1])
+        seen = asyncio.Queue()
+
+        async def work(epoch):
+            try:
+                seen.put_nowait(epoch)
+                await asyncio.Event().wait()
+            finally:
+                await asyncio.sleep(0.2)
+                seen.put_nowait(electd.Lease().epoch())
+
+        job = asyncio.create_task(example["lead"](work))
+        epoch = await seen.get()
+        operator = asyncio.create_task(asyncio.to_thread(hand_over, host))
+        async for event in aio.watch():
+            if event.status["role"] == "follower":
+                break
+        expect(seen.get_nowait() == epoch, "the hand-over did not wait")
+        expect((await aio.leader()).epoch > epoch, "no new epoch")
+        job.cancel()
+        await asyncio.wait([job, operator])
+        expect(job.cancelled(), f"{job}")
+
+    with leading() as (_, host):
+        asyncio.run(asyncio.wait_for(main(host), PATIENCE))
+
+
+def a_burst_is_served():
+    """1,000 calls that arrive while electd cannot accept them are all answered"""
+
+    async def burst(host):
+        host.send(signal.SIGSTOP)
+        calls = asyncio.gather(*(aio.leader(timeout=PATIENCE) for _ in range(1000)))
+        await asyncio.sleep(0)
+        # Python tries again if the backlog is full, but clients in other languages do not.
+        if int(pathlib.Path("/proc/sys/net/core/somaxconn").read_text()) > 1000:
+            with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as other:
+                expect(other.connect_ex(str(host.socket)) == 0, "the backlog is full")
+        host.send(signal.SIGCONT)
+        expect(len(await calls) == 1000, "answers are missing")
+
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with leading() as (_, host):
+        asyncio.run(burst(host))
+
+
+def only_a_named_hold_waits_for_electd():
+    """without electd, the released constructors raise `Unreachable`, and a named hold has no notice"""
+    for kind in (electd.Hold, aio.Hold):
+        with raises(electd.Unreachable):
+            kind(socket="/nonexistent/socket")
+    with electd.Hold(program="app", socket="/nonexistent/socket") as hold:
+        expect(hold.next(0.1) is None, "a notice")
+
+
+def compares_clocks_by_their_offsets():
+    """the page counts in another time namespace, unless its clock differs: then there is a warning"""
+    unshare = ["unshare", *(["-r"] if os.geteuid() else []), "--time", "--fork"]
+    if subprocess.run([*unshare, "true"], capture_output=True).returncode:
+        raise cases.Skipped("no time namespaces here")
+    with leading() as (_, host):
+        for offset, wanted in ((0, host.page().epoch), (-1, None)):
+            script = "import electd; print(electd.Lease().epoch())"
+            command = [*unshare, f"--boottime={offset}", sys.executable, "-Bc", script]
+            done = subprocess.run(command, cwd=ROOT / "Clients/Python", capture_output=True, text=True)
+            expect(done.stdout == f"{wanted}\n" and ("another clock" in done.stderr) == (wanted is None), f"{done}")
+
+
+def never_mixes_two_answers():
+    """a page that changes all the time gives only whole answers, also on a kernel without time namespaces"""
+    with open(os.memfd_create("lease"), "r+b", buffering=0) as file:
+        file.write(b"ELECTLP1".ljust(4096, b"\0"))
+        page = mmap.mmap(file.fileno(), 4096)
+        struct.pack_into("<Q", page, 48, 2**62)
+        halves = memoryview(page).cast("I")
+
+        def write():
+            while True:
+                halves[2] += 1
+                halves[3], halves[8] = 2, 13  # an epoch that is never published
+                os.sched_yield()
+                halves[8] = 7
+                halves[2] += 1
+                time.sleep(0.00001)
+
+        with unittest.mock.patch("os.stat", side_effect=FileNotFoundError):
+            lease = electd.Lease(f"/proc/self/fd/{file.fileno()}")
+            writer = forks.Process(target=write, daemon=True)
+            writer.start()
+            eventually("an answer", lease.epoch)
+            seen, end = set(), time.monotonic() + 0.5
+            while time.monotonic() < end:
+                seen.add(lease.epoch())
+            writer.kill()
+            writer.join()
+        expect(seen <= {7, None}, f"the epochs are {seen}")
+
+
+CASES = [
+    a_hung_daemon_is_noticed,
+    a_crash_is_a_loss_at_once,
+    a_child_neither_keeps_nor_ends_a_hold,
+    a_dropped_hold_lets_go,
+    closing_ends_the_loop_of_a_thread,
+    values_and_errors_cross_processes,
+    works_with_asyncio,
+    a_burst_is_served,
+    only_a_named_hold_waits_for_electd,
+    compares_clocks_by_their_offsets,
+    never_mixes_two_answers,
+]
+
+if __name__ == "__main__":
+    sys.exit(cases.run(CASES))

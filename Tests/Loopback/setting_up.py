@@ -1,0 +1,315 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`electctl create`, `join` and `token` without systemd. Tests/Systemd/setup_cases.py has them with it."""
+
+import contextlib
+import fcntl
+import itertools
+import os
+import pty
+import shutil
+import signal
+import subprocess
+import sys
+import textwrap
+
+import cases
+from hosts import PATIENCE, ROOT, Cluster, eventually
+
+PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
+
+
+def own_paths(host):
+    """A command prefix with which `create` and `join` keep the files in the host's directory, and use its address."""
+    return [
+        "env",
+        f"ELECTD_CONF_CLUSTER_KEY={host.directory}/cluster.key",
+        f"ELECTD_CONF_NODE_LISTEN={host.endpoint}",
+        f"ELECTD_CONF_PATHS_STATE={host.state}",
+        f"ELECTD_CONF_PATHS_RUNTIME={host.runtime}",
+    ]
+
+
+@contextlib.contextmanager
+def new_hosts():
+    """Three hosts without any file. The environment keeps each in its directory, and on loopback."""
+    with Cluster(PROGRAMS) as cluster:
+        for host in cluster.hosts:
+            reinstall(host)
+            host.inside = own_paths(host)
+        yield cluster.hosts
+
+
+def reinstall(host):
+    host.kill()
+    shutil.rmtree(host.directory)
+    host.directory.mkdir()
+
+
+def run(host, line, token="", status=0, under=(), listens=False, **more):
+    verb, *words = line.split()
+    name = ["--name", host.name] if verb in ("create", "join") else []
+    # Otherwise each create listens for a while.
+    words += ["--force"] if verb == "create" and not listens else []
+    command = [*host.inside, *under, host.programs / "electctl", verb, "--config", host.configuration, *name, *words]
+    done = subprocess.run(command, input=token, capture_output=True, text=True, timeout=3 * PATIENCE, **more)
+    assert status is None or done.returncode == status, done
+    assert "electd_token" not in done.stderr + host.journal, "the token was logged"
+    return done
+
+
+def start(host):
+    host.start()
+    eventually(f"{host.name} answers", lambda: host.electctl("status")[0] in (0, 4))
+
+
+def set_up(host, line, token=""):
+    run(host, line, token)
+    start(host)
+    return run(host, line, token)
+
+
+def files(host):
+    """The files that electd does not write by itself, each with its contents, mode and time."""
+    found = [*host.directory.glob("**/*.conf"), *host.directory.glob("*.key"), *host.state.glob("identity")]
+    return {file.name: (file.read_bytes(), file.stat().st_mode & 0o777, file.stat().st_mtime_ns) for file in found}
+
+
+def refused(host, line, token, sentence, status=5):
+    before = files(host)
+    said = run(host, line, token, status).stderr
+    assert sentence in said, said
+    assert files(host) == before, f"'{line}' has changed a file"
+
+
+def three_commands_make_a_cluster():
+    """each command says how many hosts may fail, changes nothing when repeated, and keeps a playbook's file"""
+    with new_hosts() as (first, second, third):
+        created = set_up(first, "create prod")
+        token = created.stdout
+        assert created.stderr.endswith("no host may fail yet; failover needs 2 more hosts\n"), created
+        assert "lease 2000 ms, heartbeat 200 ms" in first.electctl("timing")[1]
+        assert run(first, "token").stdout == token
+        second.configuration.write_text("[Node]\nPriority=7\n")
+        said = set_up(second, "join", token).stderr
+        assert said.endswith("n2 is an observer of prod: no host may fail yet; failover needs 1 more host\n"), said
+        assert second.configuration.read_text() == "[Node]\nPriority=7\n"
+        (third.directory / "token").write_text(run(second, "token").stdout)
+        said = set_up(third, f"join --witness --token-file {third.directory}/token").stderr
+        assert said.endswith("n3 is a witness of prod: 1 of 3 hosts may fail\n"), said
+        for host, line in ((first, "create prod"), (first, "join"), (second, "join"), (third, "join --witness")):
+            before = files(host)
+            assert run(host, line, token).stderr.endswith("1 of 3 hosts may fail\n")
+            assert files(host) == before and before["cluster.key"][1] == 0o600
+
+        # The first host is reinstalled, and its token names no other host.
+        cluster = first.status()["cluster_id"]
+        reinstall(first)
+        eventually("n2 leads", lambda: second.status()["role"] == "leader")
+        run(first, "join", token)
+        refused(first, "create prod", "", "has the key of a cluster that may still run")
+        start(first)
+        eventually("join says what to do", lambda: "replace n1" in run(first, "join --timeout 1s", token, 124).stderr)
+        assert first.status()["cluster_id"] == cluster
+        eventually("n1 is replaced", lambda: second.electctl("replace", "n1", "--by", "n1")[0] == 0)
+        assert run(first, "join", token).stderr.endswith("n1 is a voter of prod: 1 of 3 hosts may fail\n")
+
+
+def new_hosts_move_a_failing_job():
+    """create and join write MoveAfter= and say so, unless the host has that key or is already set up"""
+    with new_hosts() as (first, second, third):
+        created = run(first, "create prod")
+        third.configuration.write_text("[Switch]\nMoveAfter=0\n")
+        for host, done in ((first, created), (second, run(second, "join", created.stdout))):
+            assert "MoveAfter=30s" in done.stderr and "MoveAfter=30s" in host.configuration.read_text(), done
+        second.configuration.write_text(second.configuration.read_text().replace("MoveAfter=30s", ""))
+        for host in (second, third):
+            assert "MoveAfter" not in run(host, "join", created.stdout).stderr
+            assert not any(b"MoveAfter=30s" in text for text, *_ in files(host).values())
+
+
+def a_passing_observer_comes_and_goes():
+    """a passing observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
+    with new_hosts() as (first, second, _):
+        token = set_up(first, "create prod").stdout
+        assert "MaxVoters=5" in first.configuration.read_text()
+        run(second, "join --observer --witness", token, 2)
+        said = set_up(second, "join --observer --forget-after 1s", token).stderr
+        assert "n2 is an observer" in said, said
+        assert "waits_for" not in first.status()["members"][1]
+        refused(second, "join --forget-after 1h", token, "label=electd.forget-after=1h")
+        second.send(signal.SIGTERM)
+        second.ended()
+        eventually("n2 is forgotten", lambda: "n2 forgotten" in first.electctl("history")[1])
+        assert "n2 stopped" in first.electctl("history")[1]
+        start(second)
+        eventually("n2 is back", lambda: [member["up"] for member in first.status()["members"]] == [True, True])
+
+
+def only_another_run_blocks():
+    """create waits for no lock that any user can take, but refuses beside another run"""
+    with new_hosts() as (host, _, _), contextlib.ExitStack() as stack:
+
+        def lock(directory):
+            descriptor = os.open(directory, os.O_RDONLY)
+            stack.callback(os.close, descriptor)
+            fcntl.flock(descriptor, fcntl.LOCK_EX)
+
+        lock(host.directory)
+        run(host, "create prod")
+        assert (host.directory / ".lock").stat().st_mode & 0o077 == 0
+        lock(host.directory / ".lock")
+        refused(host, "create prod", "", "wait for it")
+
+
+def nothing_is_overwritten():
+    """another cluster, name, role or address is refused, and so is founding again after a lost disk"""
+    with new_hosts() as (first, second, third):
+        token = set_up(first, "create prod").stdout
+        namesake, other = run(second, "create prod").stdout, run(third, "create test").stdout
+        refused(first, "create test", "", "is in the cluster prod")
+        refused(first, "join", other, "is in the cluster prod")
+        refused(first, "join", namesake, "another cluster key or id than the token")
+        refused(first, "join --witness", token, "electctl set n1 role=witness")
+        refused(first, "create prod --name n9", "", "is called n1")
+        refused(first, "create prod --address 127.0.0.9", "", "another address")
+        refused(second, "join", namesake, "prepared to found a cluster")
+        refused(third, "create prod", "", "has Name=test, not prod")
+        shutil.rmtree(third.state)
+        refused(third, "create test", "", "has the key of a cluster that may still run")
+        (first.directory / "cluster.key").unlink()
+        refused(first, "create prod", "", "has no key")
+
+
+def a_floating_address_is_not_the_hosts():
+    """create takes the permanent address of the host, and not one that follows another cluster's leader"""
+    network = "ip link add one type veth peer two && ip address add 10.0.0.1/24 dev one"
+    inside = ["unshare", "--map-root-user", "--net", "sh", "-c"]
+    if subprocess.run([*inside, network], capture_output=True).returncode:
+        raise cases.Skipped("needs a network namespace")
+    with new_hosts() as (first, _, _):
+        script = f'{network} && ip address add 10.0.0.100/32 dev one valid_lft 60 preferred_lft 60 && exec "$@"'
+        token = run(first, "create prod", under=[*inside, script, "sh", "env", "-u", "ELECTD_CONF_NODE_LISTEN"]).stdout
+        assert b"prod 10.0.0.1:7377".hex() in token, token
+
+
+def addresses_are_compared_with_the_host():
+    """create ignores fe80::, refuses the name of an interface, and warns of an address that the host lacks"""
+    network = "ip link add one type veth peer two && for a in fd00::1 fe80::1; do ip address add $a/64 dev one; done"
+    inside = ["unshare", "--map-root-user", "--net", "sh", "-c"]
+    if subprocess.run([*inside, network], capture_output=True).returncode:
+        raise cases.Skipped("needs a network namespace with IPv6")
+    under = [*inside, f'{network} && exec "$@"', "sh", "env", "-u", "ELECTD_CONF_NODE_LISTEN"]
+    with new_hosts() as (first, second, third):
+        assert b"prod [fd00::1]:7377".hex() in run(first, "create prod", under=under).stdout
+        said = run(second, "create prod --address one", status=2, under=under).stderr
+        assert "one is a network interface" in said and "[fd00::1]:7377" in said and not files(second), said
+        said = run(second, "create prod --address [fd00::7]", under=under).stderr
+        assert "no interface of this host has fd00::7, only fd00::1;" in said, said
+        assert "cannot resolve db.invalid" in run(third, "create prod --address db.invalid", under=under).stderr
+        reinstall(third)
+        assert "warning" not in run(third, "create prod --address [fd00::1]", under=under).stderr
+        start(second)
+        eventually("the doctor names it", lambda: "fd00::7" in second.electctl("doctor")[1])
+
+
+def token_is_pasted():
+    """a terminal needs no end of input; a damaged token, or one in an argument, is refused and not repeated"""
+    with new_hosts() as (first, second, _):
+        token = run(first, "create prod").stdout
+        refused(second, "join", "", "has no token")
+        refused(second, "join", token[:60], "incomplete")
+        refused(second, "join", token[:30] + "0" * 16 + token[46:], "checksum")
+        refused(second, f"join {token}", "", "the token is secret", status=2)
+        keyboard, terminal = pty.openpty()
+        with open(keyboard, "wb", buffering=0) as keys, open(terminal) as given:
+            keys.write("".join(f"  {line}\r\n" for line in textwrap.wrap(token, 40)).encode())
+            run(second, "join", None, stdin=given)
+        assert files(second)["cluster.key"][0] == files(first)["cluster.key"][0]
+
+
+def the_shell_gets_no_pasted_text():
+    """text after a good or a damaged token is discarded, even if it is longer than the buffer of the terminal"""
+    with new_hosts() as (first, second, _):
+        token = run(first, "create prod").stdout
+        for pasted, status in ((token[:30] + "0" * 16 + token[46:], 5), (token, 0)):
+            keyboard, terminal = pty.openpty()
+            with open(keyboard, "wb", buffering=0) as keys, open(terminal, "rb", buffering=0) as given:
+                keys.write((pasted + "> a quoted line\n" * 400 + "half a line").encode())
+                run(second, "join", None, status, stdin=given)
+                keys.write(b"typed later\n")
+                assert (line := given.readline()) == b"typed later\n", line
+
+
+def silence_is_explained():
+    """with the token of an old key, join names port and key while it waits, and the new token then works"""
+    with new_hosts() as (first, second, _):
+        old = run(first, "create prod").stdout
+        reinstall(first)
+        new = set_up(first, "create prod").stdout
+        run(second, "join", old)
+        start(second)
+        said = run(second, "join --timeout 6s", old, 124).stderr
+        assert said.startswith(f"waiting: no member answers at {first.endpoint}: a firewall"), said
+        assert "the token is out of date" in said and not second.status()["cluster_id"]
+        refused(second, "join", new, "stop it, and repeat this command")
+        second.kill()
+        set_up(second, "join", new)
+
+
+def interrupted(host, line, token=""):
+    """Kills a command on a new host before each of its writes in turn, and yields after each."""
+    if not shutil.which("strace") or subprocess.run(["strace", "true"], capture_output=True).returncode:
+        raise cases.Skipped("needs strace")
+    for call in ("fchmod", "pwrite64", "/^rename", "fsync"):
+        for count in itertools.count(1):
+            reinstall(host)
+            killer = ["strace", "-o", "/dev/null", "-e", f"inject={call}:signal=KILL:when={count}"]
+            done = run(host, line, token, status=None, under=killer)
+            if done.returncode != -signal.SIGKILL:
+                assert done.returncode == 0 and count > 2, done
+                break
+            yield
+
+
+def create_is_killed_at_every_step():
+    """a repeated create ends with the same configuration, and with a leader that has the key of the token"""
+    # The rest of a token changes when the cluster gets its id.
+    key = slice(len("electd_token1_") + 4, len("electd_token1_") + 70)
+    with new_hosts() as (first, _, _):
+        run(first, "create prod")
+        whole = files(first)
+        for _ in interrupted(first, "create prod"):
+            token = run(first, "create prod").stdout
+            assert files(first).keys() == whole.keys() and files(first)["electd.conf"][:2] == whole["electd.conf"][:2]
+            start(first)
+            assert run(first, "create prod").stdout[key] == token[key] and first.status()["role"] == "leader"
+
+
+def join_is_killed_at_every_step():
+    """a repeated join ends as a member of the cluster of its token"""
+    with new_hosts() as (first, second, _):
+        token = set_up(first, "create prod").stdout
+        for _ in interrupted(second, "join", token):
+            set_up(second, "join", token)
+            assert second.status()["cluster_id"] == first.status()["cluster_id"]
+            second.kill()
+            assert first.electctl("remove", "n2")[0] == 0
+
+
+CASES = [
+    three_commands_make_a_cluster,
+    new_hosts_move_a_failing_job,
+    a_passing_observer_comes_and_goes,
+    only_another_run_blocks,
+    nothing_is_overwritten,
+    a_floating_address_is_not_the_hosts,
+    addresses_are_compared_with_the_host,
+    token_is_pasted,
+    the_shell_gets_no_pasted_text,
+    silence_is_explained,
+    create_is_killed_at_every_step,
+    join_is_killed_at_every_step,
+]
+
+if __name__ == "__main__":
+    sys.exit(cases.run(CASES))

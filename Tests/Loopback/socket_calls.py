@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The calls of electd-socket(7), with real daemons. Tests/Interop has its clients in Go and Node."""
+
+import json
+import os
+import socket
+import subprocess
+import sys
+import time
+
+import cases
+from hosts import PATIENCE, ROOT, Cluster, eventually, free_ports
+
+import pages
+
+PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
+PAGE = (ROOT / "man/electd-socket.7.adoc").read_text()
+
+
+def first_reply(host, call):
+    with socket.socket(socket.AF_UNIX) as connection, connection.makefile("rb") as replies:
+        connection.settimeout(PATIENCE)
+        connection.connect(str(host.socket))
+        connection.sendall(json.dumps(call).encode() + b"\0")
+        return json.loads(b"".join(iter(lambda: replies.read(1) or b"\0", b"\0")))
+
+
+def shape(reply):
+    return {**reply, "parameters": {key: type(value) for key, value in reply["parameters"].items()}}
+
+
+def each_call_gets_its_reply():
+    """each call of the page, in its order, gets a reply with the keys and types that the page shows"""
+    endpoints = [f"127.0.0.1:{port}" for port in free_ports(4)]
+    with Cluster(PROGRAMS, endpoints, election="Lease=2s", names=["db1", "db2", "db3", "db4"]) as cluster:
+        cluster.start()
+        host = cluster.hosts[0]
+        eventually("db1 leads", lambda: host.electctl("transfer", "--to", "db1", "--wait")[0] == 0)
+        line = pages.listings(PAGE)[0].replace("/run/electd/electd.sock", str(host.socket))
+        assert json.loads(subprocess.check_output(line, shell=True))["parameters"]["leader"] == "db1"
+        for call, shown in pages.exchanges(PAGE):
+            # A change is refused until the members have caught up with the one before.
+            reply = eventually(call, lambda: "Refused" not in (one := first_reply(host, call)).get("error", "") and one)
+            assert shape(reply) == shape(shown), (call, reply)
+
+
+def the_end_outlasts_a_crash():
+    """after a crash of electd, a hand-over still waits for the time that KeepHold has allowed"""
+    with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(3)], election="Lease=6s") as cluster:
+        cluster.start()
+        host, heir, _ = cluster.hosts
+        eventually("a leader", lambda: host.electctl("transfer", "--to", host.name, "--wait")[0] == 0)
+        sent = time.monotonic()
+        end = sent + first_reply(host, {"method": "io.electd.KeepHold"})["parameters"]["end_within_ms"] / 1000
+        host.kill()
+        host.start()
+        eventually("a hand-over", lambda: host.electctl("transfer", "--to", heir.name, "--wait")[0] == 0)
+        assert time.monotonic() >= end, f"{end - time.monotonic():.1f} s early"
+
+
+if __name__ == "__main__":
+    sys.exit(cases.run([each_call_gets_its_reply, the_end_outlasts_a_crash]))

@@ -1,0 +1,201 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The copy of the tree in which one mutant after the other is built.
+
+All mutants share this copy, so that builds are incremental. Its manifest is the real one without most targets.
+There are three benches, which are builds with different targets, each in its own directory:
+
+    core    the pure modules and their tests; a minute
+    shell   also the daemon and its tests; several minutes
+    seeds   the simulator, optimised
+"""
+
+import os
+import re
+import shutil
+import subprocess
+import time
+from pathlib import Path
+
+from mutant import Mutant
+
+CORE = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Scenarios", "GoldenFile"]
+SHELL = CORE + [
+    "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "State", "Session", "Jobs", "Daemon",
+    "ElectClient", "FakeElectd", "electd-switch",
+]
+
+# The tests of each bench. The second group takes longer, and runs only if the first one finds nothing.
+TESTS = {
+    "core": [["PaxosTests", "ElectionTests"], ["WireTests", "StorageTests"]],
+    "shell": [["DaemonTests", "SwitchTests"], ["SessionTests"]],
+    "seeds": [],
+}
+SEEDS = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session", "Jobs", "Simulator", "seeds"]
+TARGETS = {"core": CORE, "shell": SHELL, "seeds": SEEDS}
+BUILDS = {
+    "core": ["--build-tests"],
+    "shell": ["--build-tests"],
+    "seeds": ["-c", "release", "--product", "seeds"],
+}
+
+# A mutant may leave a variable unused. The compiler must not reject it for that.
+WARNINGS = ".treatAllWarnings(as: .error),"
+
+MANIFEST_TAIL = """
+let bench = Context.environment["MUTANTS_BENCH"] ?? "core"
+package.targets.append(.executableTarget(name: "seeds", dependencies: ["Simulator"]))
+package.targets.removeAll {{ !({targets}[bench] ?? []).contains($0.name) }}
+package.products = []
+if bench == "core" {{ package.dependencies = [] }}
+"""
+
+# The last line of a process that breaks an invariant.
+TRAP = r"(?:Fatal error|Precondition failed|Assertion failed)(?:: .*)?"
+ISSUE = r"^✘ Test (.*) recorded an issue (?:with .* )?at (\S+):\d+"
+
+
+class Workshop:
+    """The copy, and its builds."""
+
+    def __init__(self, root: Path, swift: str):
+        self.root = root
+        self.home = root / ".build-mutants"
+        self.tree = self.home / "tree"
+        self.swift = swift
+        # How long the tests or seeds of a bench may take, in seconds.
+        self.limit = 600.0
+
+    def refresh(self) -> None:
+        """Makes the copy equal to the tree. Unchanged files keep their time, so they are not built again."""
+        wanted = {Path("Package.swift"): self._manifest()}
+        # The golden tests compare their files with the releases that it names.
+        wanted[Path("CHANGELOG.md")] = (self.root / "CHANGELOG.md").read_bytes()
+        for part in ("Sources", "Tests"):
+            for path in (self.root / part).rglob("*"):
+                if path.is_file() and "__pycache__" not in path.parts:
+                    wanted[path.relative_to(self.root)] = path.read_bytes()
+        seeds = self.root / "Tests/Search/Mutants/Seeds.swift"
+        wanted[Path("Sources/seeds/Seeds.swift")] = seeds.read_bytes()
+        for path in list(self.tree.rglob("*")):
+            if path.is_file() and path.relative_to(self.tree) not in wanted:
+                path.unlink()
+        for path, content in wanted.items():
+            copy = self.tree / path
+            if not copy.exists() or copy.read_bytes() != content:
+                copy.parent.mkdir(parents=True, exist_ok=True)
+                copy.write_bytes(content)
+
+    def _manifest(self) -> bytes:
+        text = (self.root / "Package.swift").read_text()
+        if text.count(WARNINGS) != 1:
+            raise SystemExit(f"mutants: Package.swift no longer has one {WARNINGS}")
+        rows = []
+        for bench, targets in TARGETS.items():
+            names = ", ".join(f'"{target}"' for target in targets + sum(TESTS[bench], []))
+            rows.append(f'"{bench}": [{names}]')
+        tail = MANIFEST_TAIL.format(targets="[" + ", ".join(rows) + "]")
+        return (text.replace(WARNINGS, "") + tail).encode()
+
+    def apply(self, mutant: Mutant) -> None:
+        """Breaks the copy."""
+        path = self.tree / mutant.file
+        path.write_text(mutant.apply(path.read_text()))
+        self._wake(path)
+
+    def restore(self, mutant: Mutant) -> None:
+        """Mends it."""
+        shutil.copyfile(self.root / mutant.file, self.tree / mutant.file)
+        self._wake(self.tree / mutant.file)
+
+    def _wake(self, path: Path) -> None:
+        """Compiles everything again if other files may have inlined code of this one.
+
+        An incremental build does not notice that the body of an inlined function has changed.
+        """
+        if "@inlinable" in path.read_text():
+            for source in self.tree.rglob("*.swift"):
+                source.touch()
+
+    def build(self, bench: str) -> str | None:
+        """Builds the copy. Returns the first error; None if it builds."""
+        command = [self.swift, "build", "--scratch-path", str(self.home / bench), *BUILDS[bench]]
+        environment = os.environ | {"MUTANTS_BENCH": bench}
+        environment.pop("ELECTD_STATIC", None)
+        made = subprocess.run(
+            command, cwd=self.tree, env=environment, capture_output=True, text=True
+        )
+        if made.returncode == 0:
+            return None
+        errors = re.findall(r"error: .*", made.stdout + made.stderr)
+        return errors[0] if errors else made.stdout[-2000:] + made.stderr[-2000:]
+
+    def test(self, bench: str, catcher: str | None = None) -> list[str]:
+        """Runs the tests of a bench. Returns a line for each failure.
+
+        With `catcher`, that test runs first, and the others are skipped as soon as it has failed.
+        """
+        lines = []
+        if catcher and catcher.endswith(".txt"):
+            lines = self._test(bench, ["StoryTests/plays"], STORY=catcher)
+        for suites in (self._places(catcher) if catcher else []) + TESTS[bench]:
+            if catcher and any(catcher in line for line in lines):
+                break
+            lines += self._test(bench, suites)
+        return lines
+
+    def _places(self, catcher: str) -> list[list[str]]:
+        """Where a test with this title is."""
+        title = re.compile(re.escape(catcher) + r".*?\bfunc (\w+)", re.S)
+        texts = (path.read_text() for path in (self.tree / "Tests").rglob("*Tests.swift"))
+        found = [match[1] for text in texts for match in title.finditer(text)]
+        return [[f"/{name}\\("] for name in found]
+
+    def _test(self, bench: str, suites: list[str], **variables: str) -> list[str]:
+        program = self.home / bench / "debug/electdPackageTests.xctest"
+        command = [str(program), "--testing-library", "swift-testing"]
+        for suite in suites:
+            command += ["--filter", suite]
+        try:
+            ran = subprocess.run(
+                command, cwd=self.tree, env=self._quiet() | variables, timeout=self.limit,
+                capture_output=True, text=True, errors="replace",
+            )
+        except subprocess.TimeoutExpired:
+            return [f"the tests do not end within {self.limit:.0f} s"]
+        text = re.sub(r"\x1b\[[0-9;]*m", "", ran.stdout + ran.stderr)
+        issues = [f'{test.strip(chr(34))} ({place})' for test, place in
+                  re.findall(ISSUE, text, re.M)]
+        lines = list(dict.fromkeys(issues)) + re.findall(TRAP, text)
+        if ran.returncode != 0 and not lines:
+            lines = [f"the tests exit with {ran.returncode} without a reason"]
+        return lines
+
+    def seeds(self, last: int, profile: str = "swarm", wanted: str = "") -> list[str]:
+        """Runs seeds 1 to `last`. Returns the first failure of each process, or its first of `wanted`."""
+        jobs = os.cpu_count() or 1
+        program = str(self.home / "seeds/release/seeds")
+        running = [
+            subprocess.Popen(
+                [program, str(1 + job), str(last), str(jobs), profile, wanted], env=self._quiet(),
+                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace",
+            )
+            for job in range(jobs)
+        ]
+        lines = []
+        end = time.monotonic() + self.limit
+        for process in running:
+            try:
+                said, trapped = process.communicate(timeout=max(1, end - time.monotonic()))
+            except subprocess.TimeoutExpired:
+                process.kill()
+                process.communicate()
+                lines.append("a seed does not end")
+                continue
+            lines += said.splitlines()
+            lines += re.findall(TRAP, trapped)
+            if process.returncode != 0 and not trapped:
+                lines.append(f"a seed ends with {process.returncode}")
+        return lines
+
+    def _quiet(self) -> dict[str, str]:
+        return os.environ | {"SWIFT_BACKTRACE": "enable=no"}

@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Runs the Swift tests with the address sanitizer, and those of code with several threads with the thread sanitizer.
+# The sanitizers also watch the daemons and commands that the tests start.
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+
+swift=$(Packaging/swift.sh)
+known=$(mktemp -d)
+trap 'rm -rf "$known"' EXIT
+
+test_with() { # SANITIZER
+    for product in electdPackageTests electd electctl electsim electbench; do
+        "$swift" build --sanitize="$1" --scratch-path ".build-$1" --product "$product"
+    done
+    # Sanitized daemons are so slow that suites side by side would starve each other.
+    BESIDE=1 BUILD=.build-$1 Tests/run.sh
+}
+
+# XCTest does not free its memory. Swift 6.3 reads one byte too many where `#expect` compares an optional number.
+echo 'interceptor_via_fun:*convertToAnyHashable*' >"$known/address"
+SKIP='' ASAN_OPTIONS=detect_leaks=0:suppressions=$known/address test_with address
+
+# The sanitizer does not see the lock of a `Mutex`, so it reports the closures that hold one. Their names end like this.
+echo 'race:*YTXEfU_' >"$known/thread"
+# These modules have one thread. `unwritable` limits the size of files, and the sanitizer needs large ones.
+skipped='PaxosTests|ElectionTests|ScenarioTests|SimulatorTests|ExplorerTests|ElectsimTests|unwritable'
+SKIP=$skipped TSAN_OPTIONS=suppressions=$known/thread test_with thread

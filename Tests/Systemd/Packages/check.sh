@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Checks the packages of `make deb` with lintian, and that each program comes with the notices of its libraries.
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+
+Packaging/need.sh lintian
+version=$(Packaging/version.sh)
+lintian --pedantic --fail-on error,warning,info --allow-root dist/*_"$version"_*.deb
+
+notices() { # PACKAGE TEXT...
+    local package=$1 notice text
+    shift
+    notice=$(dpkg-deb --fsys-tarfile dist/"${package}_$version"_*.deb |
+        tar -xO "./usr/share/doc/$package/NOTICE.gz" | gunzip)
+    for text in "$@"; do
+        [[ $notice == *"$text"* ]] || { echo "the notices of $package lack '$text'" >&2 && exit 1; }
+    done
+}
+
+notices electd "The SwiftCrypto Project" "The BoringSSL Authors" "GNU C Library"
+notices electsim "The SwiftCrypto Project" "GNU C Library"
+[ ! -x HTTP/.build/release/electd-http ] || notices electd-http "MIT License"
+echo "packages: lintian finds nothing, and the notices are there"

@@ -1,0 +1,45 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Follows README as an ordinary user in a minimal Debian that has only Swift, make, git and sudo. Then it installs the
+# package, and three of its daemons must elect a leader. It tests the last commit, and needs root.
+#
+#   Tests/Systemd/Packages/clean-root.sh SUITE
+#
+#   TARGETS="demo deb"    the targets to run (default: demo test deb)
+#   SHARE="PATH..."       files and directories of this machine that the root needs, as for a local mirror
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+
+suite=$1
+Packaging/need.sh mmdebstrap systemd-container
+toolchain=$(dirname "$(readlink -f "$(Packaging/swift.sh)")")/..
+root=$(mktemp -d /var/tmp/electd-clean.XXXXXX)
+trap 'rm -rf --one-file-system "$root"' EXIT
+chmod 755 "$root"
+
+binds=(--bind-ro="$(realpath "$toolchain"):/usr/local/swift/usr")
+for path in ${SHARE:-}; do binds+=(--bind-ro="$path"); done
+
+inside() { # USER SCRIPT
+    local began=$SECONDS
+    systemd-nspawn --quiet --directory="$root" --register=no --keep-unit --as-pid2 --console=pipe "${binds[@]}" \
+        --user="$1" --chdir=/srv/electd sh -ec "$2"
+    echo "== $suite, as $1: $2: $((SECONDS - began)) s"
+}
+
+mmdebstrap --quiet --mode=root --variant=minbase --include=make,git,sudo "$suite" "$root"
+# An installer or a container engine would write this file.
+echo '127.0.0.1 localhost' >"$root/etc/hosts"
+git clone --quiet --no-hardlinks . "$root/srv/electd"
+inside root 'useradd --create-home builder; chown -R builder: .'
+echo 'builder ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/builder"
+for target in ${TARGETS:-demo test deb}; do inside builder "make $target"; done
+
+# No package is missing now, so no target may ask for root.
+rm "$root/etc/sudoers.d/builder"
+inside builder 'make demo deb'
+
+inside root 'apt-get install -qq -y ./dist/electd_*.deb ./dist/electsim_*.deb'
+inside builder 'mkdir ~/bin; ln -s /usr/sbin/electd /usr/bin/electctl ~/bin; ELECTD_BIN=~/bin Demo/demo.sh'
+inside builder 'electsim run --seeds 1..5'

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Foundation
+import Testing
+
+// The examples in electsim(1) match the output of the program, except for the numbers, which change
+// with each release.
+
+@Suite struct PageTests {
+    @Test("the example of 'run' in electsim(1) matches the output")
+    func run() throws {
+        let example = try Example.onThePage("run")
+        #expect(example.fits(try electsim(example.command.joined(separator: " "))))
+    }
+
+    @Test("the example of 'shrink' in electsim(1) matches the output of one of ten seeds")
+    func shrink() throws {
+        let example = try Example.onThePage("shrink")
+        let seed = try #require(Int(example.command[1]))
+        let isFound = try (seed..<seed + 10).contains { seed in
+            var command = example.command
+            command[1] = String(seed)
+            return example.fits(try electsim(command.joined(separator: " ")))
+        }
+        #expect(isFound, "no seed from \(seed) on fails like this; take another for the page")
+    }
+
+    @Test("an example matches other numbers, but no other words and no missing lines")
+    func bites() {
+        let example = Example([
+            "$ electsim walk 1", "2 steps, hash 0123456789abcdef", "...", "done in 3.5 s",
+        ])
+        #expect(example.command == ["walk", "1"])
+        #expect(
+            example.fits(["70 steps,", "hash 00000000000000ff", "a", "b", "done in 12 s", "exit 0"])
+        )
+        #expect(!example.fits(["70 paces, hash 00000000000000ff", "done in 12 s", "exit 0"]))
+        #expect(
+            !example.fits(["before 70 steps, hash 00000000000000ff", "done in 12 s", "exit 0"])
+        )
+        #expect(
+            !example.fits(["70 steps, hash 00000000000000ff", "done in 12 s", "more", "exit 0"])
+        )
+        #expect(!example.fits(["exit 0"]))
+    }
+}
+
+/// A command and its output, in which `...` stands for missing lines.
+private struct Example {
+    /// The words after `electsim`.
+    private(set) var command: [String] = []
+    private var parts: [[String]] = [[]]
+
+    init(_ lines: [String]) {
+        for line in lines {
+            if line.hasPrefix("$ electsim ") {
+                command = line.split(separator: " ").dropFirst(2).map(String.init)
+            } else if line.trimmingCharacters(in: .whitespaces) == "..." {
+                parts.append([])
+            } else {
+                parts[parts.count - 1] += Self.words(line)
+            }
+        }
+    }
+
+    /// The text between `// begin example NAME` and `// end example NAME` in electsim(1).
+    static func onThePage(_ name: String) throws -> Example {
+        let page = URL(filePath: #filePath).deletingLastPathComponent()
+            .appending(path: "../../../man/electsim.1.adoc")
+        let lines = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "\n")
+        let begin = try #require(lines.firstIndex(of: "// begin example \(name)"))
+        let end = try #require(lines.firstIndex(of: "// end example \(name)"))
+        let example = Example(lines[begin..<end].dropFirst().filter { $0 != "----" })
+        try #require(example.command.count > 1 && example.parts != [[]])
+        return example
+    }
+
+    /// The last line of the output is the exit status.
+    func fits(_ output: [String]) -> Bool {
+        var rest = output.dropLast().flatMap(Self.words)[...]
+        for (at, part) in parts.enumerated() {
+            guard let found = rest.firstRange(of: part) else { return false }
+            if at == 0, found.lowerBound != rest.startIndex { return false }
+            rest = rest[found.upperBound...]
+        }
+        return rest.isEmpty
+    }
+
+    /// The words of a line with `#` for each number.
+    private static func words(_ line: String) -> [String] {
+        line.split(separator: " ").map {
+            String($0).replacing(#/[0-9a-f]{16}|[0-9]+(\.[0-9]+)?/#, with: "#")
+        }
+    }
+}
