@@ -98,19 +98,6 @@ def expect_fit(example, output):
 # Files.
 
 
-def configuration_files():
-    """each configuration in electd.conf(5) passes --check-config"""
-    host = hosts[0]
-    found = [t for p, t in pages.examples() if p == "electd.conf.5"]
-    text("electd.conf.5", "[")
-    expect(len(found) == 4, f"electd.conf(5) has {len(found)} examples")
-    for example in found:
-        # A part of a file is used as a drop-in of the first example.
-        whole = example if "[Cluster]" in example else found[0] + example
-        (host.directory / "etc/example.conf").write_text(whole)
-        host.does("electd --check-config --config /etc/electd/example.conf")
-
-
 # A cluster, from the beginning.
 
 
@@ -130,6 +117,19 @@ def founds_a_cluster():
         host.start(text("electd.8", "electctl init "))
     hosts[0].does("electctl wait-leader --timeout 20s")
     hosts[0].leads()
+
+
+def configuration_files():
+    """each configuration in electd.conf(5) passes --check-config"""
+    host = hosts[0]
+    found = [t for p, t in pages.examples() if p == "electd.conf.5"]
+    text("electd.conf.5", "[")
+    expect(len(found) == 4, f"electd.conf(5) has {len(found)} examples")
+    for example in found:
+        # A part of a file is used as a drop-in of the first example.
+        whole = example if "[Cluster]" in example else found[0] + example
+        (host.directory / "etc/example.conf").write_text(whole)
+        host.does("electd --check-config --config /etc/electd/example.conf")
 
 
 def begins_a_job():
@@ -185,12 +185,6 @@ def keeps_its_epoch(*command):
         expect(said == "the leadership has ended\n", f"after another leader it says {said}")
     finally:
         world.end(job)
-
-
-def batch_job_in_python():
-    """README's batch job writes nothing more after another host has led, although its own host leads again"""
-    script = text("README.md", "import sys, electd")
-    keeps_its_epoch("env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
 
 
 def runs_by_cron():
@@ -307,6 +301,12 @@ def leads_in_c():
     compiles("cc", "-std=c99", "-Wall", "-Werror", "-I", str(include.parent), "-o", program, str(source))
     expect(re.fullmatch(r"order, epoch \d+\n", hosts[0].does(program)), "on the leader")
     expect(hosts[1].run(program) == (3, ""), "on a follower")
+
+
+def batch_job_in_python():
+    """README's batch job writes nothing more after another host has led, although its own host leads again"""
+    script = text("README.md", "import sys, electd")
+    keeps_its_epoch("env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
 
 
 def batch_job_in_swift():

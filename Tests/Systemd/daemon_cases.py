@@ -79,17 +79,6 @@ def journal_has_fields():
     expect("the fencing token" in text, f"the catalog does not explain the event: {text[-500:]}")
 
 
-def catalog_fits_the_journal():
-    """`journalctl -x` finds a value for each field that the catalog uses"""
-    fleet.ready()
-    for machine in fleet.machines:
-        text = machine.run("journalctl", "-x", "-u", "electd", "--no-pager", check=True).stdout
-        expect("Subject: " in text, f"{machine.name} shows no text of the catalog")
-        # If an entry lacks a field, journalctl shows the name of the field instead.
-        lacking = [line for line in text.splitlines() if "ELECTD_" in line]
-        expect(not lacking, f"{machine.name} has no value for {lacking}")
-
-
 def varlinkctl_speaks_with_it():
     """varlinkctl shows the interface, calls a method, and follows the stream of changes"""
     leader = fleet.ready()
@@ -471,6 +460,17 @@ def reloaded_with_another_file():
     finally:
         machine.write(usual, good)
         machine.run("sh", "-c", f"rm {drop_in} {other}; mv /root/cluster.key /etc/electd; {restart}", check=True)
+
+
+def catalog_fits_the_journal():
+    """`journalctl -x` finds a value for each field that the catalog uses"""
+    fleet.ready()
+    for machine in fleet.machines:
+        text = machine.run("journalctl", "-x", "-u", "electd", "--no-pager", check=True).stdout
+        expect("Subject: " in text, f"{machine.name} shows no text of the catalog")
+        # If an entry lacks a field, journalctl shows the name of the field instead.
+        lacking = [line for line in text.splitlines() if "ELECTD_" in line]
+        expect(not lacking, f"{machine.name} has no value for {lacking}")
 
 
 def run_under_a_filter():

@@ -6,6 +6,34 @@ from host_cases import KEY, follower, moved, says
 from hosts import eventually
 
 
+def key_is_only_a_credential():
+    """doctor, token and key rotate find a key that only LoadCredential= names, each in its own daemon's unit"""
+    machine, _ = follower()
+    drop_in = "/etc/systemd/system/electd.service.d/key.conf"
+    first = (machine.root / KEY[1:]).read_text()
+    machine.run("mv", KEY, "/srv/cluster.key", check=True)
+    machine.write(drop_in, "[Service]\nLoadCredential=cluster.key:/srv/cluster.key\n")
+    paths = "[Paths]\nState=/srv/web\nRuntime=/run/web\n"
+    machine.write("/srv/web.conf", f"[Cluster]\nName=web\nKey=/srv/web.key\n[Node]\nListen=127.0.0.1:7400\n{paths}")
+    try:
+        machine.run("sh", "-c", "systemctl daemon-reload && systemctl restart electd", check=True)
+        fleet.agreed()
+        said = machine.run("electctl", "doctor").stdout
+        expect("/srv/cluster.key" in said and KEY not in said, said)
+        machine.run("electctl", "token", check=True)
+
+        second = """electctl create web --config /srv/web.conf && mv /srv/web.key /srv/web.secret &&
+            systemd-run --unit=web -p Type=notify -p LoadCredential=cluster.key:/srv/web.secret \\
+                electd --config /srv/web.conf &&
+            export ELECTD_SOCKET=/run/web/electd.sock && electctl wait-leader --timeout 20s &&
+            cp /srv/web.secret /srv/web.old && electctl key rotate && ! cmp /srv/web.secret /srv/web.old"""
+        machine.run("sh", "-c", second, check=True)
+        expect((machine.root / "srv/cluster.key").read_text() == first, "the key of the first cluster has changed")
+    finally:
+        machine.run("sh", "-c", f"systemctl stop web; rm -rf {drop_in} /srv/web* /run/web; mv /srv/cluster.key {KEY}")
+        machine.run("sh", "-c", "systemctl daemon-reload && systemctl restart electd")
+
+
 def key_comes_late():
     """a missing cluster key does not delay the boot, and the daemon uses the key as soon as it is there"""
     machine, leader = follower()
@@ -74,34 +102,6 @@ def key_rotates():
     # From now on, systemd passes the new key.
     third.reboot()
     fleet.ready()
-
-
-def key_is_only_a_credential():
-    """doctor, token and key rotate find a key that only LoadCredential= names, each in its own daemon's unit"""
-    machine, _ = follower()
-    drop_in = "/etc/systemd/system/electd.service.d/key.conf"
-    first = (machine.root / KEY[1:]).read_text()
-    machine.run("mv", KEY, "/srv/cluster.key", check=True)
-    machine.write(drop_in, "[Service]\nLoadCredential=cluster.key:/srv/cluster.key\n")
-    paths = "[Paths]\nState=/srv/web\nRuntime=/run/web\n"
-    machine.write("/srv/web.conf", f"[Cluster]\nName=web\nKey=/srv/web.key\n[Node]\nListen=127.0.0.1:7400\n{paths}")
-    try:
-        machine.run("sh", "-c", "systemctl daemon-reload && systemctl restart electd", check=True)
-        fleet.agreed()
-        said = machine.run("electctl", "doctor").stdout
-        expect("/srv/cluster.key" in said and KEY not in said, said)
-        machine.run("electctl", "token", check=True)
-
-        second = """electctl create web --config /srv/web.conf && mv /srv/web.key /srv/web.secret &&
-            systemd-run --unit=web -p Type=notify -p LoadCredential=cluster.key:/srv/web.secret \\
-                electd --config /srv/web.conf &&
-            export ELECTD_SOCKET=/run/web/electd.sock && electctl wait-leader --timeout 20s &&
-            cp /srv/web.secret /srv/web.old && electctl key rotate && ! cmp /srv/web.secret /srv/web.old"""
-        machine.run("sh", "-c", second, check=True)
-        expect((machine.root / "srv/cluster.key").read_text() == first, "the key of the first cluster has changed")
-    finally:
-        machine.run("sh", "-c", f"systemctl stop web; rm -rf {drop_in} /srv/web* /run/web; mv /srv/cluster.key {KEY}")
-        machine.run("sh", "-c", "systemctl daemon-reload && systemctl restart electd")
 
 
 CASES = [

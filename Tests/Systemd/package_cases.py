@@ -82,6 +82,36 @@ def upgrade_keeps_the_socket():
     expect(machine.show("electd.socket", "InvocationID") == before, "the socket was restarted")
 
 
+def http_service():
+    """electd-http runs right after its installation, on loopback, and waits for a late address at boot"""
+    http = package("electd-http", target="http deb")
+    leader = fleet.ready()
+    other = fleet.others(leader)[0]
+    try:
+        for machine in (leader, other):
+            fleet.install(machine, http)
+            eventually("an answer of electd-http", lambda: get(machine, "/livez").startswith("200"), within=10)
+            is_running(machine)
+        fleet.transfer(other)
+        expect(get(other, "/leader").startswith("200"), "the leader does not answer /leader with 200")
+        expect(get(leader, "/leader").startswith("503"), "a follower does not answer /leader with 503")
+        expect("electd_is_leader 0" in get(leader, "/metrics"), get(leader, "/metrics"))
+
+        expect(not get(other, "/livez", leader.address), "electd-http answers other hosts by default")
+        leader.write("/etc/default/electd-http", f"ELECTD_HTTP_OPTIONS=--listen {LATE}:7378\n")
+        leader.reboot()
+        # By default, systemd gives up after five starts in ten seconds.
+        time.sleep(7)
+        leader.run("ip", "addr", "add", f"{LATE}/24", "dev", "eth0", check=True)
+        answers = lambda: get(other, "/readyz", LATE).startswith("200")
+        eventually("an answer of electd-http to another host", answers, within=10)
+    finally:
+        for machine in (leader, other):
+            machine.run("ip", "addr", "del", f"{LATE}/24", "dev", "eth0")
+            machine.run("rm", "-f", "/etc/default/electd-http")
+            purge(machine, "electd-http")
+
+
 @contextlib.contextmanager
 def earlier_release(commit):
     """Installs an earlier release on all machines, set up for hosts without polkit, and yields the leader."""
@@ -102,9 +132,9 @@ def earlier_release(commit):
             machine.run("systemctl", "disable", "--now", "electd-switch-root.socket")
 
 
-def upgraded_from_the_last_release():
-    """the job keeps running during an upgrade from the last release, and follows the leader after that"""
-    upgraded_from("176cabd3")
+def upgraded_from_the_first_release():
+    """the job keeps running during an upgrade from the first release, and follows the leader after that"""
+    upgraded_from("d1de0b7")
 
 
 def upgraded_from_the_second_release():
@@ -112,9 +142,9 @@ def upgraded_from_the_second_release():
     upgraded_from("d4ef23d")
 
 
-def upgraded_from_the_first_release():
-    """the job keeps running during an upgrade from the first release, and follows the leader after that"""
-    upgraded_from("d1de0b7")
+def upgraded_from_the_last_release():
+    """the job keeps running during an upgrade from the last release, and follows the leader after that"""
+    upgraded_from("176cabd3")
 
 
 def upgraded_from(commit):
@@ -180,36 +210,6 @@ def get(machine, path, host="127.0.0.1"):
     """The status and the body of a reply of electd-http, or an empty text if there is none."""
     words = ["ip", "netns", "exec", machine.namespace, sys.executable, "-c", GET, host, path]
     return command(*words, check=False).stdout
-
-
-def http_service():
-    """electd-http runs right after its installation, on loopback, and waits for a late address at boot"""
-    http = package("electd-http", target="http deb")
-    leader = fleet.ready()
-    other = fleet.others(leader)[0]
-    try:
-        for machine in (leader, other):
-            fleet.install(machine, http)
-            eventually("an answer of electd-http", lambda: get(machine, "/livez").startswith("200"), within=10)
-            is_running(machine)
-        fleet.transfer(other)
-        expect(get(other, "/leader").startswith("200"), "the leader does not answer /leader with 200")
-        expect(get(leader, "/leader").startswith("503"), "a follower does not answer /leader with 503")
-        expect("electd_is_leader 0" in get(leader, "/metrics"), get(leader, "/metrics"))
-
-        expect(not get(other, "/livez", leader.address), "electd-http answers other hosts by default")
-        leader.write("/etc/default/electd-http", f"ELECTD_HTTP_OPTIONS=--listen {LATE}:7378\n")
-        leader.reboot()
-        # By default, systemd gives up after five starts in ten seconds.
-        time.sleep(7)
-        leader.run("ip", "addr", "add", f"{LATE}/24", "dev", "eth0", check=True)
-        answers = lambda: get(other, "/readyz", LATE).startswith("200")
-        eventually("an answer of electd-http to another host", answers, within=10)
-    finally:
-        for machine in (leader, other):
-            machine.run("ip", "addr", "del", f"{LATE}/24", "dev", "eth0")
-            machine.run("rm", "-f", "/etc/default/electd-http")
-            purge(machine, "electd-http")
 
 
 def removed_and_purged():

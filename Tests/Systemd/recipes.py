@@ -198,11 +198,6 @@ def gateway_behind_a_dead_port():
                 port(machine, "master", "br1")
 
 
-def redis(machine, *words):
-    time.sleep(0.1)
-    return machine.run("timeout", "2", "redis-cli", *words).stdout.strip()
-
-
 def redis_with_promotion():
     """each replicated key survives when Redis, electd or the host fails; only the leader accepts writes"""
     keys = 0
@@ -391,6 +386,11 @@ def nginx_upstreams():
         expect(servers() == {"h2"}, "nginx has lost its list")
         fleet.ready()
         eventually("both servers answer again", lambda: servers() == {"h2", "h3"})
+
+
+def redis(machine, *words):
+    time.sleep(0.1)
+    return machine.run("timeout", "2", "redis-cli", *words).stdout.strip()
 
 
 CASES = [

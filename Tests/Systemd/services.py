@@ -121,6 +121,43 @@ def survive(units, packages, probes, settle=lambda: None):
         expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
 
 
+def many_units():
+    """measures the cost of an idle PID 1 and the start of the job, alone and beside 50 timers"""
+
+    def used(machine):
+        return int(pathlib.Path(f"/proc/{machine.pid()}/schedstat").read_text().split()[0])
+
+    def began(machine):
+        time.sleep(1.5)
+        fleet.job_runs_on(machine)
+        return int(machine.show("job", "ExecMainStartTimestampMonotonic").popitem()[1])
+
+    def measure(title):
+        by_electd, by_hand = [], []
+        for _ in range(5):
+            leader = transferred(fleet.agreed())
+            by_electd.append((began(leader) - led_since(leader)) / 1000)
+            leader.run("systemctl", "stop", "electd-leader.target", "job", check=True)
+            time.sleep(0.5)
+            asked = int(leader.run("sh", "-c", "date +%s%N; systemctl start electd-leader.target").stdout)
+            asked -= time.time_ns() - time.monotonic_ns()
+            by_hand.append((began(leader) - asked / 1000) / 1000)
+        before = {machine: used(machine) for machine in (leader, fleet.others(leader)[0])}
+        time.sleep(10)
+        shares = [(used(machine) - start) / 1e8 for machine, start in before.items()]
+        print(
+            f"  {title}: PID 1 uses {shares[0]:.2f} % of a core on the leader, {shares[1]:.2f} % on a follower; "
+            f"job after {statistics.median(by_electd):.0f} ms, by systemctl {statistics.median(by_hand):.0f} ms"
+        )
+
+    fleet.ready()
+    measure("1 unit")
+    files = {f"idle{n}.timer": f"[Timer]\nOnCalendar=yearly\n{INSTALL}" for n in range(50)}
+    files |= {f"idle{n}.service": "[Service]\nExecStart=/bin/true\n" for n in range(50)}
+    with installed(files):
+        measure("50 timers more")
+
+
 def named_services():
     """PostgreSQL, Redis, nginx on an address, cron, a mount, a socket and a timer are never on two hosts"""
     fleet.ready()
@@ -212,43 +249,6 @@ def host_unharmed():
             doctor_says(leader, text)
         cut_off(transferred(leader))
         expect("0" not in before and processes() == before, f"{before} became {processes()}")
-
-
-def many_units():
-    """measures the cost of an idle PID 1 and the start of the job, alone and beside 50 timers"""
-
-    def used(machine):
-        return int(pathlib.Path(f"/proc/{machine.pid()}/schedstat").read_text().split()[0])
-
-    def began(machine):
-        time.sleep(1.5)
-        fleet.job_runs_on(machine)
-        return int(machine.show("job", "ExecMainStartTimestampMonotonic").popitem()[1])
-
-    def measure(title):
-        by_electd, by_hand = [], []
-        for _ in range(5):
-            leader = transferred(fleet.agreed())
-            by_electd.append((began(leader) - led_since(leader)) / 1000)
-            leader.run("systemctl", "stop", "electd-leader.target", "job", check=True)
-            time.sleep(0.5)
-            asked = int(leader.run("sh", "-c", "date +%s%N; systemctl start electd-leader.target").stdout)
-            asked -= time.time_ns() - time.monotonic_ns()
-            by_hand.append((began(leader) - asked / 1000) / 1000)
-        before = {machine: used(machine) for machine in (leader, fleet.others(leader)[0])}
-        time.sleep(10)
-        shares = [(used(machine) - start) / 1e8 for machine, start in before.items()]
-        print(
-            f"  {title}: PID 1 uses {shares[0]:.2f} % of a core on the leader, {shares[1]:.2f} % on a follower; "
-            f"job after {statistics.median(by_electd):.0f} ms, by systemctl {statistics.median(by_hand):.0f} ms"
-        )
-
-    fleet.ready()
-    measure("1 unit")
-    files = {f"idle{n}.timer": f"[Timer]\nOnCalendar=yearly\n{INSTALL}" for n in range(50)}
-    files |= {f"idle{n}.service": "[Service]\nExecStart=/bin/true\n" for n in range(50)}
-    with installed(files):
-        measure("50 timers more")
 
 
 if __name__ == "__main__":

@@ -45,6 +45,16 @@ def run_table(chosen):
         raise Failed("\n".join(failures))
 
 
+def no_call_outlasts_its_timeout():
+    """while electd hangs, each call of Python returns in time, with threads, gevent and eventlet"""
+    with Cluster(rows.PROGRAMS, election="Lease=2s") as cluster:
+        host = cluster.start()
+        host.send(signal.SIGSTOP)
+        names = {**os.environ, "ELECTD_SOCKET": str(host.socket), "PYTHONPATH": str(rows.MODULE)}
+        for patch in ("", rows.GEVENT, rows.EVENTLET):
+            subprocess.run([rows.PYTHON, "-Bc", patch + TIMEOUTS], env=names, check=True, timeout=30)
+
+
 def every_client_keeps_the_contract():
     """no client's job runs on two hosts, or stays away for long, in any situation"""
     run_table(rows.CURRENT)
@@ -67,16 +77,6 @@ for call in calls:
         pass
     assert 0.2 <= time.monotonic() - began < 1, f"{call} took {time.monotonic() - began} s"
 """
-
-
-def no_call_outlasts_its_timeout():
-    """while electd hangs, each call of Python returns in time, with threads, gevent and eventlet"""
-    with Cluster(rows.PROGRAMS, election="Lease=2s") as cluster:
-        host = cluster.start()
-        host.send(signal.SIGSTOP)
-        names = {**os.environ, "ELECTD_SOCKET": str(host.socket), "PYTHONPATH": str(rows.MODULE)}
-        for patch in ("", rows.GEVENT, rows.EVENTLET):
-            subprocess.run([rows.PYTHON, "-Bc", patch + TIMEOUTS], env=names, check=True, timeout=30)
 
 
 if __name__ == "__main__":
