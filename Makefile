@@ -15,13 +15,16 @@ VENV = .venv
 PYTHON = $(VENV)/bin/python -B
 DAEMON = release-electd release-electctl
 
-.PHONY: needs $(shell sed -n 's/^\([a-z-]*\):.*#.*/\1/p' Makefile)
+.PHONY: needs root $(shell sed -n 's/^\([a-z-]*\):.*#.*/\1/p' Makefile)
 
 help: # list the targets, under the headings of this file
 	@sed -n -e 's/^##@ \(.*\)/\n\1:/p' -e 's/^\([a-z-]*\):.*## /  \1\t/p' Makefile | tail -n +2 | expand -t 18
 
 needs:
 	@Packaging/need.sh $(BUILD_NEEDS)
+
+root:
+	@[ "$$(id -u)" -eq 0 ] || { echo "make $(MAKECMDGOALS) needs root" >&2; exit 1; }
 
 # One product each. A build of everything would also build the tools of the libraries.
 debug-%: needs
@@ -131,19 +134,17 @@ mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of eac
 test-host: build release-electbench ## tests that need root or systemd; skips what this machine cannot run, and says why
 	@[ "$$(id -u)" -ne 0 ] || $(MAKE) deb rpm tar
 	Tests/Root/run.sh
-	Tests/Systemd/run.sh
+	Tests/Systemd/run.sh -m "not services"
 
-test-services: deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
-	SERVICES=1 Tests/Systemd/run.sh
-	CRASHES=1 Tests/Systemd/run.sh
-	RECIPES=1 Tests/Systemd/run.sh
+test-services: root deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
+	Tests/Systemd/run.sh -m services
 
 test-clients: debug-electd debug-electctl ## every published client in every outage: its job must run once (two minutes)
 	Tests/Interop/Clients/run.sh
 
-test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; CASES=
+test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; SELECT="-k NAME"
 	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product swift-reader
-	Tests/Interop/run.sh $(CASES)
+	Tests/Interop/run.sh $(SELECT)
 
 test-packages: deb rpm tar ## check the packages with lintian, the versions of symbols, and make install
 	@Tests/Systemd/Packages/symbols.sh
@@ -153,7 +154,7 @@ test-packages: deb rpm tar ## check the packages with lintian, the versions of s
 clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an hour); SUITES=
 	for suite in $(or $(SUITES),bookworm trixie); do Tests/Systemd/Packages/clean-root.sh $$suite || exit 1; done
 
-hung-disk: deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
+hung-disk: root deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
 	@Packaging/need.sh e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
 	$(PYTHON) Tests/Systemd/kernel.py $(PACKAGE)
 
@@ -166,12 +167,12 @@ test-all: lint test explore simulate proof model-small test-clients test-outside
 
 ##@ Long runs with random faults
 
-chaos: $(DAEMON) $(VENV)/ready ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
-	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
+chaos: root $(DAEMON) $(VENV)/ready ## random faults on five daemons, and programs that check the promises; MINUTES=10 SEED=
+	@Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Root/chaos.py $(or $(MINUTES),10) $(SEED)
 
-long-run: build $(VENV)/ready ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
-	@[ "$$(id -u)" -ne 0 ] || Packaging/deb.sh
+long-run: root deb $(VENV)/ready ## random faults on three machines with systemd, and one breaks for good: the job must run once; MINUTES=10 SEED=
+	@Packaging/need.sh iproute2 mmdebstrap systemd-container
 	$(PYTHON) Tests/Systemd/long_run.py
 
 turnover: $(DAEMON) $(VENV)/ready ## passing hosts join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
@@ -185,22 +186,22 @@ steady: $(DAEMON) $(VENV)/ready ## hand-overs, requests and restarts: memory and
 bench: $(DAEMON) release-electbench ## measure times, memory and traffic of electd on this machine
 	@Benchmarks/bench.sh
 
-loss: $(DAEMON) $(VENV)/ready ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
-	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
+loss: root $(DAEMON) $(VENV)/ready ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs
+	@Packaging/need.sh python3 iproute2 nftables
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/loss.py $(or $(MINUTES),10) $(AGAINST)
 
-outages: $(DAEMON) $(VENV)/ready ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
-	@[ "$$(id -u)" -ne 0 ] || Packaging/need.sh python3 iproute2 nftables
+outages: root $(DAEMON) $(VENV)/ready ## hosts that are off, dead networks, narrow links, each with a control; AGAINST=directory of other programs
+	@Packaging/need.sh python3 iproute2 nftables
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/compare.py $(AGAINST)
 
-crowd: $(DAEMON) $(VENV)/ready ## the failover of three voters, alone and with many observers; OBSERVERS=97
+crowd: root $(DAEMON) $(VENV)/ready ## the failover of three voters, alone and with many observers; OBSERVERS=97
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/crowd.py $(or $(OBSERVERS),97)
 
 news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
 	@Packaging/need.sh python3 serf
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
 
-pacemaker: deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
+pacemaker: root deb $(VENV)/ready ## a client's time without an answer when nginx or its host fails, beside Pacemaker; needs root; ROUNDS=7
 	@Packaging/need.sh iproute2 mmdebstrap python3 systemd-container util-linux
 	$(PYTHON) Benchmarks/pacemaker.py $(or $(ROUNDS),7)
 

@@ -7,15 +7,22 @@ Exits with 1 if this build fails a trial.
 """
 
 import concurrent.futures
-import pathlib
+import inspect
 import subprocess
 import sys
 from collections.abc import Callable
 
-from cases import Skipped
+import outages
 from hosts import Failed
 from machine import need
-from outages import PROGRAMS, TRIALS, Setting
+from outages import PROGRAMS, Setting
+
+# The cases that take a setting.
+TRIALS = [
+    function
+    for _, function in inspect.getmembers(outages, lambda member: hasattr(member, "pytestmark"))
+    if "setting" in inspect.signature(function).parameters
+]
 
 
 def play(trial: Callable[[Setting], None], setting: Setting) -> str:
@@ -52,7 +59,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except Skipped as reason:
-        print(f"skip outages: {reason}")
+    sys.exit(main())

@@ -7,13 +7,11 @@ Exits with 1 if the observers more than double the median.
 """
 
 import os
-import pathlib
 import signal
 import statistics
 import sys
 import time
 
-from cases import Skipped
 from hosts import Cluster, Host, eventually, free_ports
 from leases import lease_of
 from machine import memory_disk
@@ -73,7 +71,4 @@ def main() -> int:
 
 if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    try:
-        sys.exit(main())
-    except Skipped as reason:
-        print(f"skip crowd: {reason}")
+    sys.exit(main())

@@ -10,12 +10,10 @@ with a star.
 
 import concurrent.futures
 import dataclasses
-import pathlib
 import random
 import sys
 import time
 
-from cases import Skipped
 from leases import PROGRAMS, job_on_three_hosts, lease_of, lose, silence
 from machine import need
 
@@ -83,7 +81,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except Skipped as reason:
-        print(f"skip loss: {reason}")
+    sys.exit(main())

@@ -8,7 +8,6 @@ electd has the settings of `electctl create`, and Serf its defaults. Each host w
 
 import contextlib
 import os
-import pathlib
 import signal
 import statistics
 import subprocess

@@ -16,7 +16,6 @@ import signal
 import statistics
 import sys
 import time
-from pathlib import Path
 
 from address_cases import has
 from fleet import fleet, package, status

@@ -34,6 +34,14 @@ def eventually(what, look, within=PATIENCE):
         time.sleep(0.0005)
 
 
+def journals(directory):
+    """The last lines that each daemon below this directory has logged, for the report of a failure."""
+    lines = []
+    for file in sorted(directory.glob("*/journal")):
+        lines += [f"journal of {file.parent.name}:", *file.read_text(errors="replace").splitlines()[-60:]]
+    return "\n".join(lines)
+
+
 class Host:
     """One host."""
 
@@ -162,10 +170,15 @@ class Cluster:
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, failure=None, *_):
         for host in self.hosts:
             host.kill()
+        if failure:
+            print(self.journals())
         shutil.rmtree(self.directory)
+
+    def journals(self):
+        return journals(self.directory)
 
     def prepare(self):
         for host in self.hosts:

@@ -12,7 +12,7 @@ import shutil
 import struct
 import subprocess
 
-from cases import Skipped
+import pytest
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 EXT4_SHUTDOWN_NO_LOG = 2
@@ -30,10 +30,10 @@ def command(*words, given=None):
 def need(*programs):
     """Skips a case unless it runs as root and these programs exist."""
     if os.geteuid() != 0:
-        raise Skipped("needs root")
+        pytest.skip("needs root")
     for program in programs:
         if not shutil.which(program):
-            raise Skipped(f"needs {program}")
+            pytest.skip(f"needs {program}")
 
 
 class Network:
@@ -53,7 +53,7 @@ class Network:
         try:
             self._add(self._switch)
         except OSError as error:
-            raise Skipped(f"no network namespaces here: {error}") from None
+            pytest.skip(f"no network namespaces here: {error}")
         try:
             command("ip", "-n", self._switch, "link", "add", "br0", "type", "bridge")
             command("ip", "-n", self._switch, "link", "set", "br0", "up")
@@ -149,7 +149,7 @@ class Network:
         try:
             self.run(place, f"tc qdisc add dev {interface} root handle 1: tbf {bucket}")
         except OSError as error:
-            raise Skipped(f"no rate limit here: {error}") from None
+            pytest.skip(f"no rate limit here: {error}")
         try:
             yield
         finally:
@@ -207,7 +207,7 @@ class Network:
         try:
             command(*self.inside[index], "nft", "add", "table", "inet", "cut")
         except OSError as error:
-            raise Skipped(f"no packet filter here: {error}") from None
+            pytest.skip(f"no packet filter here: {error}")
         lines = [
             "table inet cut {",
             "chain cut {",
@@ -278,7 +278,7 @@ class Disk:
         try:
             self.mount()
         except OSError as error:
-            raise Skipped(f"no loop device here: {error}") from None
+            pytest.skip(f"no loop device here: {error}")
         return self
 
     def __exit__(self, *_):
@@ -297,7 +297,7 @@ class Disk:
         try:
             fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, EXT4_SHUTDOWN_NO_LOG.to_bytes(4, "little"))
         except OSError as error:
-            raise Skipped(f"this kernel cannot shut a disk down: {error}") from None
+            pytest.skip(f"this kernel cannot shut a disk down: {error}")
         finally:
             os.close(descriptor)
 
@@ -374,14 +374,14 @@ class Quota:
             self._group = (self.V2 if isv2 else self.V1) / f"electd-{os.getpid()}"
             self._group.mkdir()
         except OSError as error:
-            raise Skipped(f"no cgroups with a quota here: {error}") from None
+            pytest.skip(f"no cgroups with a quota here: {error}")
         self._before = self._group.parent / "cgroup.procs"
         try:
             self._limit(isv2)
             (self._group / "cgroup.procs").write_text(str(self._process))
         except OSError as error:
             self._group.rmdir()
-            raise Skipped(f"no quota can be set here: {error}") from None
+            pytest.skip(f"no quota can be set here: {error}")
         return self
 
     def _limit(self, isv2):

@@ -4,7 +4,7 @@
 import pathlib
 import subprocess
 
-from cases import Skipped
+import pytest
 from hosts import ROOT, Failed
 
 
@@ -13,7 +13,7 @@ def build(source, program, programs):
     programs = pathlib.Path(programs)
     linked = programs / "electctl.product/Objects.LinkFileList"
     if not linked.exists():
-        raise Skipped(f"{programs} is not where 'make test' puts its modules")
+        pytest.skip(f"{programs} is not where 'make test' puts its modules")
     program.with_suffix(".swift").write_text(source)
     # electctl is linked with everything that the library needs.
     objects = [one for one in linked.read_text().split() if "/electctl.build/" not in one]

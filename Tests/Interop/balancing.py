@@ -7,6 +7,7 @@ import threading
 import time
 
 import electd
+import pytest
 from lease_page import boottime
 from servers import SERVERS, Site, ask, eventually, example, expect, free_port, running
 
@@ -60,6 +61,7 @@ def configuration(site, backends, port):
     )
 
 
+@pytest.mark.case
 def haproxy_follows_the_leader():
     """HAProxy moves traffic to the next leader, and the old one answers nothing after its lease"""
     with Site(election="Lease=2s") as site:
@@ -126,6 +128,8 @@ def get(port):
         connection.close()
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def haproxy_with_checks_for_patroni():
     """with each usual check for Patroni, HAProxy takes only the right hosts for up"""
     with Site() as site:
@@ -148,6 +152,3 @@ def haproxy_with_checks_for_patroni():
         with running(SERVERS / "usr/sbin/haproxy", "-db", "-f", file, log=file.with_suffix(".log")):
             eventually("the hosts that are up", lambda: hosts_with("200") == list(checks.values()))
             eventually("the others", lambda: hosts_with("503") == [set(site.ports) - up for up in checks.values()])
-
-
-CASES = [haproxy_follows_the_leader, haproxy_with_checks_for_patroni]

@@ -12,6 +12,7 @@ import signal
 import subprocess
 
 import electd.aio
+import pytest
 from servers import SERVERS, Site, ask, eventually, example, expect, free_port, running
 
 
@@ -92,6 +93,7 @@ def pictures(one, name):
         one.picture(f"{directory}/{name}-{kind}.png")
 
 
+@pytest.mark.case
 def the_page_follows_by_itself():
     """the page shows the next leader without a reload, fits a phone, and loads nothing from other hosts"""
     with Site() as site, browser(site) as one:
@@ -117,6 +119,7 @@ def the_page_follows_by_itself():
         expect(set(loaded) == {f"127.0.0.1:{site.port(watched)}"}, f"loaded from {set(loaded)}")
 
 
+@pytest.mark.case
 def the_page_shows_names_as_text():
     """HTML in a label is shown as text, and a name of 63 bytes fits"""
     long = "a-name-of-63-bytes." + 44 * "x"
@@ -136,6 +139,7 @@ def the_page_shows_names_as_text():
         expect(wide <= 390, f"the page is {wide} pixels wide on a phone")
 
 
+@pytest.mark.case
 def the_page_shows_each_outage():
     """healthy, one host down, no quorum and a hung electd each look different, and nothing old is shown as true"""
     with Site(election="Lease=3s", names=["db1", "db2", "db3"]) as site, browser(site) as one:
@@ -172,6 +176,7 @@ def the_page_shows_each_outage():
         eventually("the same after a reload", lambda: one.text("#leader") == "Leader unknown")
 
 
+@pytest.mark.case
 def the_page_shows_readiness():
     """a statement from Python reaches the page and the metric of the alert"""
     with Site(election="Lease=3s\n[Ready]\nProgram=app") as site, browser(site) as one:
@@ -189,6 +194,7 @@ def the_page_shows_readiness():
         eventually("health", lambda: "Healthy" in one.text("#verdict"))
 
 
+@pytest.mark.case
 def the_page_gives_each_reason():
     """each change of the leader has its true reason, on the page of the new leader and of a follower"""
     with Site(election="Lease=2s\n[Ready]\nProgram=app") as site, browser(site) as one:
@@ -258,6 +264,7 @@ def the_page_gives_each_reason():
         shows("it has a higher priority")
 
 
+@pytest.mark.case
 def the_page_works_behind_nginx():
     """behind nginx with TLS the page gets its events, and connects again after electd-http was away"""
     with Site(election="Lease=3s") as site, browser(site) as one:
@@ -285,13 +292,3 @@ def the_page_works_behind_nginx():
 
 def refusals(log):
     return "".join(line for line in log.read_text().splitlines() if "Connection refused" in line)
-
-
-CASES = [
-    the_page_follows_by_itself,
-    the_page_shows_names_as_text,
-    the_page_shows_each_outage,
-    the_page_shows_readiness,
-    the_page_gives_each_reason,
-    the_page_works_behind_nginx,
-]

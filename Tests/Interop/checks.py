@@ -11,6 +11,7 @@ import tempfile
 import threading
 import time
 
+import pytest
 from servers import ROOT, SERVERS, Site, ask, eventually, expect
 
 PROMTOOL = SERVERS / "usr" / "bin" / "promtool"
@@ -24,6 +25,8 @@ def table(name):
     return [(row.split("|")[1].split(), row) for row in rows.splitlines() if row.startswith("|/")]
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def every_path_answers():
     """each path of electd-http(8) answers GET, HEAD and OPTIONS as the page says"""
     with Site() as site:
@@ -58,6 +61,8 @@ def every_path_answers():
         expect(site.ask(follower, "/leader", "POST")[0] == 405, "POST")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def answers_without_electd():
     """without electd each check returns 503 with a reason, and 200 when electd is back"""
     with Site() as site:
@@ -71,6 +76,8 @@ def answers_without_electd():
         eventually("200 again", lambda: site.ask(host, "/readyz")[0] == 200)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def slow_clients_delay_nobody():
     """500 clients that send half a request, or do not read, delay no other client"""
     with Site() as site:
@@ -90,6 +97,8 @@ def slow_clients_delay_nobody():
             one.close()
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def promtool_is_silent():
     """promtool finds no fault in the metrics of any host"""
     with Site() as site:
@@ -102,6 +111,7 @@ def promtool_is_silent():
             expect(host.electctl("metrics")[1].count("\n") == text.count("\n") - 1, "other metrics")
 
 
+@pytest.mark.case
 def a_key_change_is_counted():
     """a metric counts the members that lack a new key"""
     with Site() as site:
@@ -114,6 +124,8 @@ def a_key_change_is_counted():
         eventually("two", lambda: "\nelectd_members_without_new_key 2\n" in site.ask(site.leader, "/metrics")[2])
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def each_alert_fires():
     """the alert rules are valid, each alert fires on its fault, and none fires in a calm cluster"""
     with tempfile.TemporaryDirectory() as directory:
@@ -126,6 +138,7 @@ def each_alert_fires():
             expect(done.returncode == 0 and "SUCCESS" in done.stdout, f"{done}")
 
 
+@pytest.mark.case
 def many_clients_delay_no_heartbeat():
     """1,000 watchers and 200 scrapes a second do not delay the daemon's timers"""
     with Site(election="Lease=2s") as site:
@@ -182,14 +195,3 @@ def buckets(host):
     text = host.electctl("metrics")[1]
     found = re.findall(r'electd_loop_lag_seconds_bucket{le="(.*?)"} (\d+)', text)
     return {bound: int(count) for bound, count in found}
-
-
-CASES = [
-    every_path_answers,
-    answers_without_electd,
-    slow_clients_delay_nobody,
-    promtool_is_silent,
-    a_key_change_is_counted,
-    each_alert_fires,
-    many_clients_delay_no_heartbeat,
-]

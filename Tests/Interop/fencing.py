@@ -10,7 +10,7 @@ import threading
 import time
 
 import electd
-from cases import Skipped
+import pytest
 from hosts import Cluster, Failed
 from machine import Network
 from servers import SERVERS, eventually, expect, running
@@ -109,10 +109,11 @@ class Worker(threading.Thread):
         return True
 
 
+@pytest.mark.case
 def a_store_refuses_late_writes():
     """leaders are killed, paused and cut off for two minutes: no write is late, and none is lost"""
     if os.geteuid() != 0:
-        raise Skipped("needs root, for a network that can be cut")
+        pytest.skip("needs root, for a network that can be cut")
     programs = os.environ["ELECTD_PROGRAMS"]
     with Network(3, 4) as network:
         with Cluster(programs, network.endpoints, network.inside, "Lease=1s") as cluster:
@@ -166,6 +167,3 @@ def trouble(cluster, network, seconds):
                 network.plug_in(index)
             leader = cluster.agreed(above=epoch)
     return leaders
-
-
-CASES = [a_store_refuses_late_writes]

@@ -4,7 +4,7 @@
 # Tests electd with Prometheus, HAProxy, nginx, Chromium and PostgreSQL from Debian's packages. The servers are
 # unpacked, not installed, and run on loopback with their own files.
 #
-#   Tests/Interop/run.sh [CASE...]
+#   Tests/Interop/run.sh [-k NAME] [-m MARKER] [OPTION OF PYTEST...]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -27,16 +27,15 @@ unpack() { # PROGRAM PACKAGE...: unpacks the packages, if the program is missing
 }
 
 wanted() { # BEGINNING...: whether a case with such a name will run
-    [ ${#cases[@]} -eq 0 ] && return
     local case
     for case in "$@"; do
-        [[ " ${cases[*]} " == *" $case"* ]] && return
+        [[ $cases == *"::$case"* ]] && return
     done
     return 1
 }
 
-cases=("$@")
-Packaging/need.sh python3
+pytest=(Tests/Harness/pytest.sh interop Tests/Interop --ignore=Tests/Interop/Clients)
+cases=$("${pytest[@]}" "$@" --collect-only --verbosity=-1) || { echo "$cases"; exit 1; }
 unpack bin/prometheus prometheus
 if wanted haproxy_; then
     Packaging/need.sh liblua5.3-0 libopentracing-c-wrapper0 libpcre2-posix3 libssl3
@@ -56,4 +55,4 @@ if wanted a_store_refuses_late_writes; then
     Packaging/need.sh iproute2 libicu72 libldap-2.5-0 libpq5 libxslt1.1 util-linux
     unpack "lib/postgresql/*/bin/initdb" postgresql-15 postgresql-client-15
 fi
-exec Tests/Harness/known-environment.sh Tests/Harness/reap.py .venv/bin/python -B Tests/Interop/outside.py "$@"
+exec "${pytest[@]}" --verbose "$@"

@@ -12,6 +12,7 @@ import struct
 import threading
 import time
 
+import pytest
 from servers import CONTAINER, Site, eventually, expect
 
 import electd
@@ -32,6 +33,7 @@ def next_event(lines):
     return next(json.loads(line[5:]) for line in lines if line.startswith(b"data:"))
 
 
+@pytest.mark.case
 def a_replica_is_what_patroni_calls_one():
     """a witness and a host with `noloadbalance` are not replicas, and tags are labels"""
     with Site() as site:
@@ -52,6 +54,8 @@ def a_replica_is_what_patroni_calls_one():
         eventually("noloadbalance", lambda: site.ask(host, "/replica")[0] == 503)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def checks_follow_readiness():
     """a failed condition of [Ready] ends a replica, and the primary only with Strict=yes; other paths stay"""
     paths = ("/", "/primary", "/replica", "/read-only", "/leader", "/follower", "/readiness", "/health")
@@ -75,6 +79,8 @@ def checks_follow_readiness():
         passes(follower, "/follower")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def headers_are_right():
     """responses have a date, events suit HEAD and HTTP/1.0, and only a browser under a foreign name is refused"""
     with Site() as site:
@@ -98,6 +104,7 @@ def headers_are_right():
         expect(site.ask(host, "/api/status", Host=foreign)[0] == 200, "--host")
 
 
+@pytest.mark.case
 def events_begin_with_the_present():
     """a new reader gets the present status, and a gap while electd hangs"""
     with Site() as site:
@@ -118,6 +125,7 @@ def events_begin_with_the_present():
             expect((status["role"], status["quorum"]["reachable"]) == ("unsure", 1), f"{status}")
 
 
+@pytest.mark.case
 def checks_do_not_wait_for_electd():
     """while requests for all other paths wait for an electd that hangs, a check is answered before the lease ends"""
     with Site(election="Lease=4s") as site, contextlib.ExitStack() as stack:
@@ -130,6 +138,8 @@ def checks_do_not_wait_for_electd():
         expect(site.ask(site.leader, "/leader")[0] == 200, "the check has waited for the others")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def survives_its_file_limit():
     """with 64 files and 300 clients that stay, checks and metrics are still answered"""
     with Site() as site, contextlib.ExitStack() as clients:
@@ -142,6 +152,8 @@ def survives_its_file_limit():
                 expect(answer and answer[0] == 200, f"{path} beside {request}: {answer}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def readers_leave_at_any_moment():
     """10,000 readers leave while their first event is on its way: checks are answered, and their places are free"""
     with Site() as site:
@@ -158,6 +170,8 @@ def readers_leave_at_any_moment():
             expect(head.startswith("http/1.1 200"), f"the next reader is refused: {head}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def odd_requests_are_answered():
     """a request may have 16 KiB and no more, may be followed by others, and may end the input"""
     with Site() as site:
@@ -189,6 +203,8 @@ def odd_requests_are_answered():
             expect(b"Connection: close" in one.recv(4096), "a connection stays open although it is no longer read")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def endless_requests_delay_no_check():
     """beside 100 clients with endless heads, bodies or requests, each check is answered, and memory returns"""
     start = b"GET /leader HTTP/1.1\r\n"
@@ -233,6 +249,7 @@ def endless_requests_delay_no_check():
         expect(memory("VmHWM") < 128, "more than half of the unit's MemoryMax=")
 
 
+@pytest.mark.case
 def ends_as_process_one():
     """SIGTERM ends electd-http in a container"""
     with Site() as site:
@@ -240,17 +257,3 @@ def ends_as_process_one():
         outer = site.servers[site.leader]
         os.kill(int(pathlib.Path(f"/proc/{outer.pid}/task/{outer.pid}/children").read_text()), signal.SIGTERM)
         expect(outer.wait(30) == 128 + signal.SIGTERM, f"the status is {outer.returncode}")
-
-
-CASES = [
-    a_replica_is_what_patroni_calls_one,
-    checks_follow_readiness,
-    headers_are_right,
-    events_begin_with_the_present,
-    checks_do_not_wait_for_electd,
-    survives_its_file_limit,
-    readers_leave_at_any_moment,
-    odd_requests_are_answered,
-    endless_requests_delay_no_check,
-    ends_as_process_one,
-]

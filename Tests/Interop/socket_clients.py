@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 
+import pytest
 from servers import SERVERS, Cluster, eventually, expect, pages
 
 
@@ -36,6 +37,7 @@ class Output:
         return any(line.startswith("working") for line in self.lines()[-1:])
 
 
+@pytest.mark.case
 def a_late_reply_starts_no_work():
     """a client that reads `held` after the leadership has moved on does not work, and later works without a break"""
     with Cluster(os.environ["ELECTD_PROGRAMS"], election="Lease=2s\n[Node]\nHoldLimit=3s") as cluster:
@@ -70,6 +72,3 @@ def a_late_reply_starts_no_work():
                 seen = output.lines()[before:]
                 expect(seen == [f"working under epoch {host.page().epoch}"], f"{name} says {seen}")
             transfer(leader)
-
-
-CASES = [a_late_reply_starts_no_work]

@@ -17,13 +17,13 @@ import sys
 import threading
 import time
 
+import pytest
 from servers import CONTAINER, Site, eventually, expect
 
 import browsing
 import machine
 import rows
 import watching
-from cases import Skipped
 from lease_page import boottime
 
 LEASE = 3
@@ -210,15 +210,14 @@ def main():
     return any(cell != "ok" for column in table.cells.values() for cell in column.values())
 
 
+@pytest.mark.case
 def every_answer_is_true():
     """no answer claims leadership after its end, or denies it for long, in any outage"""
     unshare = [*CONTAINER, "--net"]
     if subprocess.run([*unshare, "true"]).returncode:
-        raise Skipped("no namespaces here")
+        pytest.skip("no namespaces here")
     expect(subprocess.run([*unshare, sys.executable, "-B", __file__], timeout=600).returncode == 0, "see the table")
 
-
-CASES = [every_answer_is_true]
 
 if __name__ == "__main__":
     sys.exit(main())

@@ -10,6 +10,7 @@ import urllib.parse
 
 import electd
 import pages
+import pytest
 from servers import ROOT, SERVERS, Site, ask, eventually, example, expect, free_port, running
 
 MONITORING = ROOT / "Packaging" / "monitoring"
@@ -72,6 +73,7 @@ def job_on(host):
     threading.Thread(target=hold, daemon=True).start()
 
 
+@pytest.mark.case
 def prometheus_fires_an_alert():
     """Prometheus scrapes for a minute without an alert, then names the host that is stopped"""
     with Site() as site:
@@ -116,6 +118,7 @@ def board_is_answered(prometheus):
     expect(set(empty) <= quiet, f"without data: {empty}")
 
 
+@pytest.mark.case
 def a_textfile_of_a_dead_cluster_alerts():
     """with node_exporter and the line of electctl(1), a dead cluster names no leader and fires a critical alert"""
     line = next(text for _, text in pages.examples() if text.startswith("electctl metrics "))
@@ -143,6 +146,3 @@ def a_textfile_of_a_dead_cluster_alerts():
         write_files()
         eventually("the alert", lambda: ("ElectdNoLeader", None) in prometheus.alerts())
         expect(not prometheus.value("electd_is_leader"), "a dead host has a role")
-
-
-CASES = [prometheus_fires_an_alert, a_textfile_of_a_dead_cluster_alerts]

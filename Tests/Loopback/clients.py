@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Calls the socket with two Varlink libraries from PyPI, against three daemons on loopback.
 
-    .venv/bin/python Tests/Loopback/clients.py [CASE...]
-
 The programs are those in .build/debug, or in $ELECTD_PROGRAMS.
 """
 
@@ -11,17 +9,15 @@ import contextlib
 import dataclasses
 import gc
 import os
-import sys
 import threading
-import time
 import typing
 from collections.abc import Iterator
 
 import asyncvarlink
+import pytest
 import varlink
 from asyncvarlink.serviceinterface import InterfaceNotFound, VarlinkServiceInterface
 
-import cases
 from hosts import PATIENCE, ROOT, Cluster, Failed, eventually
 from lease_page import boottime
 
@@ -29,6 +25,14 @@ PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
 Role = typing.Literal["leader", "follower", "unsure"]
 MemberRole = typing.Literal["voter", "observer", "witness"]
 Wanted = typing.Literal["any", "self", "not_self", "host"]
+
+
+@pytest.fixture(scope="module", autouse=True)
+def shared_cluster():
+    global cluster, leader
+    with Cluster(PROGRAMS) as cluster:
+        leader = cluster.start()
+        yield cluster
 
 
 # The interface for asyncvarlink, as a reader of its description would write it.
@@ -214,6 +218,7 @@ def transfer(to):
 # The cases.
 
 
+@pytest.mark.case
 def asks_who_leads():
     """every host names the same leader, and only the leader says that it leads"""
     with opened(leader) as of_leader:
@@ -228,6 +233,7 @@ def asks_who_leads():
         expect(all(seen[key] == answer[key] for key in same), f"{seen} is not {answer}")
 
 
+@pytest.mark.case
 def asks_who_leads_typed():
     """the answer has exactly the fields and types of the description"""
 
@@ -241,6 +247,7 @@ def asks_who_leads_typed():
     expect(answer["epoch"] == leader.page().epoch, "the page has another epoch")
 
 
+@pytest.mark.case
 def asks_for_everything():
     """the status has exactly the fields and types of the description"""
 
@@ -256,6 +263,7 @@ def asks_for_everything():
     expect([m.name for m in status.members if m.leader] == [leader.name], "another one leads")
 
 
+@pytest.mark.case
 def waits_for_a_leader():
     """a wait for something that is true already ends at once"""
     with opened(leader) as connection:
@@ -263,6 +271,7 @@ def waits_for_a_leader():
     expect(answer["leader"] == leader.name, f"it is {answer['leader']}")
 
 
+@pytest.mark.case
 def waits_in_vain():
     """a wait in vain ends with the error TimedOut and a sentence"""
     with opened(leader) as connection:
@@ -273,6 +282,7 @@ def waits_in_vain():
     expect(len(parameters["message"]) > 20, f"it says {parameters}")
 
 
+@pytest.mark.case
 def refuses_a_transfer_to_a_stranger():
     """a transfer to a host that is not a member is a typed error, and changes nothing"""
     epoch = leader.page().epoch
@@ -283,6 +293,7 @@ def refuses_a_transfer_to_a_stranger():
     expect(leader.page().epoch == epoch, "the epoch has changed")
 
 
+@pytest.mark.case
 def refuses_a_wrong_type():
     """a parameter of a wrong type is an error that names it"""
 
@@ -298,6 +309,7 @@ def refuses_a_wrong_type():
     expect(reply.parameters == {"parameter": "after_epoch"}, f"it says {reply.parameters}")
 
 
+@pytest.mark.case
 def describes_itself():
     """GetInfo names the product and both interfaces"""
     with opened(leader, "org.varlink.service") as connection:
@@ -309,6 +321,7 @@ def describes_itself():
     )
 
 
+@pytest.mark.case
 def describes_its_interface():
     """GetInterfaceDescription returns the text of the interface, and a typed error for an unknown one"""
 
@@ -328,6 +341,7 @@ def describes_its_interface():
     expect(missing == "io.nobody", f"the error is about {missing}")
 
 
+@pytest.mark.case
 def streams_with_varlink():
     """a watcher gets a snapshot, and then every event of a transfer without a gap"""
     global leader
@@ -350,6 +364,7 @@ def streams_with_varlink():
     expect(leader is follower, f"{leader.name} leads")
 
 
+@pytest.mark.case
 def streams_with_asyncvarlink():
     """the same with types, from a host that takes no part in the transfer"""
     global leader
@@ -374,6 +389,7 @@ def streams_with_asyncvarlink():
     expect(leader is taker, f"{leader.name} leads")
 
 
+@pytest.mark.case
 def holds_leadership():
     """a program that holds the leadership is asked to let go, and the leader stays until it hangs up"""
     global leader
@@ -398,25 +414,3 @@ def holds_leadership():
     leader = cluster.agreed(above=epoch)
     operator.join(PATIENCE)
     expect(leader is taker and not operator.is_alive(), f"{leader.name} leads")
-
-
-if __name__ == "__main__":
-    with Cluster(PROGRAMS) as cluster:
-        leader = cluster.start()
-        status = cases.run(
-            [
-                asks_who_leads,
-                asks_who_leads_typed,
-                asks_for_everything,
-                waits_for_a_leader,
-                waits_in_vain,
-                refuses_a_transfer_to_a_stranger,
-                refuses_a_wrong_type,
-                describes_itself,
-                describes_its_interface,
-                streams_with_varlink,
-                streams_with_asyncvarlink,
-                holds_leadership,
-            ]
-        )
-    sys.exit(status)

@@ -11,9 +11,8 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 
-import cases
+import pytest
 from hosts import PATIENCE, ROOT, Cluster, Failed, eventually, free_ports
 from lease_page import boottime
 
@@ -95,6 +94,7 @@ def ends_with_the_lease(host, script, inside=()):
         expect(late < 0, f"the job ends {late / 1e9} s after the lease")
 
 
+@pytest.mark.case
 def job_without_its_first_thread():
     """a job that /proc shows as a zombie, while another thread works, ends with the lease"""
     with alone() as host:
@@ -102,6 +102,7 @@ def job_without_its_first_thread():
         ends_with_the_lease(host, f"{thread}; print('ready'); ctypes.CDLL(None).pthread_exit(0)")
 
 
+@pytest.mark.case
 def arguments_are_bytes():
     """the command gets its arguments byte for byte"""
     with alone() as host, started(host, "run", "--", "printf", "%s|", b"caf\xe9", "", "--", "-h") as run:
@@ -109,6 +110,7 @@ def arguments_are_bytes():
         expect(seen == (0, b"caf\xe9||--|-h|"), seen)
 
 
+@pytest.mark.case
 def wrapped_job_has_time_to_stop():
     """a worker below a shell may clean up for longer than the lease, and a filter may finish the log"""
     worker = "trap 'sleep 2.2; echo clean; exit' TERM; sleep 20 & echo ready; wait"
@@ -125,6 +127,7 @@ def wrapped_job_has_time_to_stop():
             expect(result(run) == (0, b"hello\n"), "the log is lost")
 
 
+@pytest.mark.case
 def signals_arrive_once_on_a_terminal():
     """the command gets a signal once, whether it was sent to electctl or to the whole process group"""
     # Real-time signals are queued, so a second copy cannot merge with the first.
@@ -144,6 +147,7 @@ while True: print(signal.sigtimedwait([40, 41], 20).si_signo)"""
     os.close(theirs)
 
 
+@pytest.mark.case
 def skipped_ticks_are_reported():
     """only a follower skips a tick silently, and a waiting standby survives the signals of a reload"""
 
@@ -176,6 +180,7 @@ def skipped_ticks_are_reported():
         tick(third, 4, "electctl: this host does not know who leads, so the command was not run")
 
 
+@pytest.mark.case
 def concurrent_labels():
     """commands that have all read the same old labels each keep the labels of the others"""
     with Cluster(PROGRAMS, election="Lease=3s") as cluster, contextlib.ExitStack() as stack:
@@ -198,6 +203,7 @@ def concurrent_labels():
         expect(labels == {"a": "1", "b": "2", "kept": "1"}, labels)
 
 
+@pytest.mark.case
 def entry_point_of_a_container():
     """init with the founding list succeeds after the members changed, and a lost volume is not called a copy"""
     with Cluster(PROGRAMS, election="Lease=2s\nHeartbeat=50ms") as cluster:
@@ -216,6 +222,7 @@ def entry_point_of_a_container():
         expect(leader.init([*cluster.members, "n9=127.0.0.1:9"])[0] == 5, "another list is accepted")
 
 
+@pytest.mark.case
 def second_recovery():
     """recover --above begins above an epoch that this host has never seen"""
     with alone() as host:
@@ -229,6 +236,7 @@ def second_recovery():
         expect(host.page().epoch > 2**50, host.page().epoch)
 
 
+@pytest.mark.case
 def doctor_after_changes():
     """the doctor names the old address after a change of port, and a changed name while electd is stopped"""
     with alone() as host:
@@ -242,6 +250,7 @@ def doctor_after_changes():
         expect("configuration-renamed" in findings(host), "the new name is missed")
 
 
+@pytest.mark.case
 def two_clusters_on_one_host():
     """no command uses the socket of one daemon together with the files of another, even if one is stopped"""
     with alone() as prod, alone() as web:
@@ -266,6 +275,7 @@ def two_clusters_on_one_host():
         expect("with --config" in text and str(prod.state) not in text, text)
 
 
+@pytest.mark.case
 def question_survives_a_restart():
     """leader asks again if a daemon that restarts closes the connection, and the socket stays open"""
     with alone() as host, socket.socket(socket.AF_UNIX) as kept:
@@ -282,6 +292,7 @@ def question_survives_a_restart():
                 expect(asking.wait(PATIENCE) == 0, "it fails")
 
 
+@pytest.mark.case
 def key_behind_a_link():
     """key rotate finds the file of Key=, keeps a link, and refuses a repetition even after a restart"""
     with alone() as host:
@@ -301,6 +312,7 @@ def key_behind_a_link():
         does(host, "key", "rotate", str(key))
 
 
+@pytest.mark.case
 def key_in_a_secret():
     """a credential with mode 0440 is no fault, and key rotate takes a new key from it but writes none"""
     with alone() as host:
@@ -317,23 +329,3 @@ def key_in_a_secret():
         host.kill()
         found |= findings(host)
         expect(not any(word.startswith("key-") for word in found), found)
-
-
-CASES = [
-    job_without_its_first_thread,
-    arguments_are_bytes,
-    wrapped_job_has_time_to_stop,
-    signals_arrive_once_on_a_terminal,
-    skipped_ticks_are_reported,
-    concurrent_labels,
-    entry_point_of_a_container,
-    second_recovery,
-    doctor_after_changes,
-    two_clusters_on_one_host,
-    question_survives_a_restart,
-    key_behind_a_link,
-    key_in_a_secret,
-]
-
-if __name__ == "__main__":
-    sys.exit(cases.run(CASES))

@@ -1,31 +1,73 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The two programs through which each suite runs: Tests/Harness/known-environment.sh and Tests/Harness/reap.py."""
+"""The programs of Tests/Harness through which each suite runs, and the set-up of pytest."""
 
 import pathlib
+import shutil
 import subprocess
 import sys
 
-import cases
+import pytest
 from hosts import PATIENCE, ROOT
 
+HARNESS = ROOT / "Tests/Harness"
 
+
+@pytest.mark.case
 def the_caller_does_not_matter():
     """a suite inherits no ignored signal, no umask and no variable of electd, but gets its options"""
     report = "grep SigIgn /proc/self/status; umask; echo $SEED $ELECTD_SOCKET $ELECTD_CONF_NODE_NAME $NOTIFY_SOCKET"
     caller = 'umask 077; SEED=7 ELECTD_SOCKET=a ELECTD_CONF_NODE_NAME=b NOTIFY_SOCKET=c "$0" sh -c "$1" & wait'
-    seen = subprocess.check_output(["sh", "-c", caller, ROOT / "Tests/Harness/known-environment.sh", report], text=True)
+    seen = subprocess.check_output(["sh", "-c", caller, HARNESS / "known-environment.sh", report], text=True)
     _, ignored, *rest = seen.split()
     # The C library keeps the signals from 32 on for itself.
     assert int(ignored, 16) % 2**31 == 0 and rest == ["0022", "7"], seen
 
 
+@pytest.mark.case
 def a_failed_suite_leaves_no_process():
     """a daemon in another session ends when its suite fails or is interrupted"""
     for ending, status in (("exit 3", 3), ("kill $PPID; wait", 143)):
         script = f"setsid sleep 600 >/dev/null & echo $!; {ending}"
-        done = subprocess.run([ROOT / "Tests/Harness/reap.py", "sh", "-c", script], stdout=subprocess.PIPE, timeout=PATIENCE)
+        done = subprocess.run([HARNESS / "reap.py", "sh", "-c", script], stdout=subprocess.PIPE, timeout=PATIENCE)
         assert done.returncode == status and not pathlib.Path(f"/proc/{int(done.stdout)}").exists(), done
 
 
-if __name__ == "__main__":
-    sys.exit(cases.run([the_caller_does_not_matter, a_failed_suite_leaves_no_process]))
+def run_cases(directory, **bodies):
+    """Runs pytest, as this project sets it up, on one case for each body. Its report is `report.xml`."""
+    for file in ("pytest.ini", "Tests/conftest.py"):
+        shutil.copy(ROOT / file, directory)
+    text = "import commands, os, pytest, signal, time\n"
+    text += "".join(f"@pytest.mark.case\ndef {name}():\n    {body}\n" for name, body in bodies.items())
+    (directory / "sample.py").write_text(text)
+    command = [sys.executable, "-B", "-m", "pytest", "sample.py", "--capture=no", "--junitxml=report.xml"]
+    return subprocess.run(command, cwd=directory, capture_output=True, text=True)
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("ending", ["signal.alarm(1)", "os.kill(os.getpid(), 15)"], ids=["timeout", "sigterm"])
+def a_hanging_case_is_cleaned_up(tmp_path, ending):
+    """the daemon and its files are removed, and its log is printed"""
+    note = "open('paths', 'w').write(f'/proc/{host.process.pid} {host.directory}')"
+    done = run_cases(tmp_path, hangs=f"with commands.alone() as host: {note}; {ending}; time.sleep(600)")
+    assert done.returncode in (pytest.ExitCode.TESTS_FAILED, pytest.ExitCode.INTERRUPTED), done
+    assert "journal of n1:" in done.stdout
+    assert [pathlib.Path(path).exists() for path in (tmp_path / "paths").read_text().split()] == [False, False]
+
+
+@pytest.mark.case
+def a_check_that_did_not_run_is_no_pass(tmp_path):
+    """the total rejects a skip that is not listed with a reason, and a suite without a report"""
+
+    def total(*words, skips=""):
+        (tmp_path / "skips").write_text(skips)
+        command = [sys.executable, HARNESS / "total.py", "report.xml", *words]
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+        return done.returncode, done.stdout.splitlines()[-1]
+
+    run_cases(tmp_path, passes="pass", skips="pytest.skip('needs a tape drive')")
+    assert total() == (0, "1 passed, 0 failed, 1 skipped")
+    assert total("--skips=skips", skips="sample.skips: CI has no tape drive") == (0, "1 passed, 0 failed, 1 skipped")
+    assert total("--skips=skips", skips="sample.skips") == (1, "1 passed, 1 failed, 0 skipped")
+    assert total("missing.xml") == (1, "1 passed, 1 failed, 1 skipped")
+    run_cases(tmp_path, passes="pass", fails="assert False")
+    assert total() == (1, "1 passed, 1 failed, 0 skipped")

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs every example of the manual pages, of README.md and of ElectClient's first page.
 
-    .venv/bin/python Tests/Loopback/examples.py [CASE...]
-
 An example is named by its page and the beginning of its first line. An example that no test runs is a
 failure, and so is a test whose example does not exist.
 """
@@ -12,16 +10,13 @@ import pathlib
 import re
 import sqlite3
 import subprocess
-import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-
-import cases
 import pages
+import pytest
 import swift_program
 import world
-from hosts import Failed, eventually
+from hosts import ROOT, Failed, eventually
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
 MACHINES = "Tests/Systemd/example_cases.py"
@@ -77,6 +72,15 @@ for beginning in ("systemctl disable ", "# systemctl edit electd-leader", "# sys
 used = set()
 
 
+@pytest.fixture(scope="module", autouse=True)
+def shared_world(own_namespaces):
+    global world_, hosts
+    with world.World(PROGRAMS) as world_:
+        small = "[Cluster]\nName=prod-db\n\n[Node]\nName=db{}\n"
+        hosts = [world_.host(number, small.format(number)) for number in (1, 2, 3)]
+        yield world_
+
+
 def text(page, beginning):
     """The example of this page that begins with this text. If there are several, they are joined."""
     used.add((page, beginning))
@@ -101,6 +105,7 @@ def expect_fit(example, output):
 # A cluster, from the beginning.
 
 
+@pytest.mark.case
 def founds_a_cluster():
     """the same command on three hosts founds a cluster, after the key is copied; a second time it does nothing"""
     script = text("electctl.1", "electctl init ")
@@ -119,6 +124,7 @@ def founds_a_cluster():
     hosts[0].leads()
 
 
+@pytest.mark.case
 def configuration_files():
     """each configuration in electd.conf(5) passes --check-config"""
     host = hosts[0]
@@ -132,6 +138,7 @@ def configuration_files():
         host.does("electd --check-config --config /etc/electd/example.conf")
 
 
+@pytest.mark.case
 def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
@@ -143,6 +150,7 @@ def begins_a_job():
     expect(status == 124 and not said, f"on a follower it ends with {status}: {said}")
 
 
+@pytest.mark.case
 def readme_asks_electd():
     """the status, the socket, the file and the shell of README.md show the leader"""
     job = world.begin(hosts[0].words("electctl", "run", "--", "sleep", "60"))
@@ -157,6 +165,7 @@ def readme_asks_electd():
     expect([host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong")
 
 
+@pytest.mark.case
 def readme_notices_an_expired_file():
     """after the leader's daemon was killed, README's jq names no leader on its host"""
     [line] = re.findall(r"(?m)^\$ (.* jq .*)", text("README.md", "$ "))
@@ -187,6 +196,7 @@ def keeps_its_epoch(*command):
         world.end(job)
 
 
+@pytest.mark.case
 def runs_by_cron():
     """the line of a crontab runs its command on the leader, and prints nothing on other hosts"""
     # The second one is a line of /etc/cron.d, which also names a user.
@@ -198,6 +208,7 @@ def runs_by_cron():
         expect(hosts[1].run(line) == (3, ""), f"on a follower: {line}")
 
 
+@pytest.mark.case
 def repeated_and_lost_ticks():
     """the daily job makes up for a failed run and ignores a repeated one, and flock keeps two runs apart"""
     reports = pathlib.Path("/srv/reports")
@@ -212,6 +223,7 @@ def repeated_and_lost_ticks():
     expect(hosts[0].does(line) == "locked\n", "a second run starts beside the first")
 
 
+@pytest.mark.case
 def three_answers():
     """is-leader has three different answers"""
     script = text("electctl.1", "electctl is-leader ")
@@ -220,6 +232,7 @@ def three_answers():
     expect("unknown" in hosts[1].does(f"ELECTD_SOCKET=/none; export ELECTD_SOCKET; {script}"), "without")
 
 
+@pytest.mark.case
 def each_change_of_leader():
     """a loop of wait-leader prints each change of the leader once"""
     script = text("electctl.1", "epoch=0")
@@ -240,6 +253,7 @@ def each_change_of_leader():
 # The status file and the lease page.
 
 
+@pytest.mark.case
 def status_file_in_a_shell():
     """a script that reads only status.env always knows whether this host leads"""
     script = text("electd-status.5", "#!/bin/sh")
@@ -249,6 +263,7 @@ def status_file_in_a_shell():
     expect(hosts[1].run(script)[0] != 0, "a follower leads")
 
 
+@pytest.mark.case
 def status_file_is_only_data():
     """that script notices an expired answer, runs nothing from the file, and follows no link"""
     script = text("electd-status.5", "#!/bin/sh").replace("/run/electd", "/srv/copy")
@@ -266,6 +281,7 @@ def status_file_is_only_data():
     expect(hosts[0].run(script)[0] != 0, "the script follows a link")
 
 
+@pytest.mark.case
 def no_example_trusts_the_daemons_files():
     """no example or unit runs, copies or takes its environment from a file that the user electd can replace"""
     units = [(file.name, file.read_text()) for file in ROOT.glob("Packaging/systemd/*.*")]
@@ -275,6 +291,7 @@ def no_example_trusts_the_daemons_files():
     expect(not found, f"{found}")
 
 
+@pytest.mark.case
 def lease_page_in_c():
     """the program in C prints the epoch in which this host leads"""
     source = world_.directory / "lease.c"
@@ -290,6 +307,7 @@ def lease_page_in_c():
 # The client libraries.
 
 
+@pytest.mark.case
 def leads_in_c():
     """the program in C on ElectClient's first page needs only the header"""
     include = world_.directory / "include/electd"
@@ -303,18 +321,21 @@ def leads_in_c():
     expect(hosts[1].run(program) == (3, ""), "on a follower")
 
 
+@pytest.mark.case
 def batch_job_in_python():
     """README's batch job writes nothing more after another host has led, although its own host leads again"""
     script = text("README.md", "import sys, electd")
     keeps_its_epoch("env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
 
 
+@pytest.mark.case
 def batch_job_in_swift():
     """the batch job on ElectClient's first page writes nothing more after another host has led"""
     source = text("ElectClient.md", "import ElectClient\n\nlet epoch")
     keeps_its_epoch("stdbuf", "-oL", str(swift_program.build(source, world_.directory / "batch", PROGRAMS)))
 
 
+@pytest.mark.case
 def leads_in_a_shell():
     """the script on ElectClient's first page runs its command on the leader"""
     world_.program("leads", text("ElectClient.md", "#!/bin/sh"))
@@ -324,6 +345,7 @@ def leads_in_a_shell():
     expect(found and found[1] == found[2], f"it says {said}")
 
 
+@pytest.mark.case
 def links_are_whole():
     """the documentation of ElectClient builds without a warning"""
     compiles(str(ROOT / "Packaging/docs.sh"), str(world_.directory / "docs"))
@@ -337,6 +359,7 @@ def compiles(*words):
 # Fencing.
 
 
+@pytest.mark.case
 def fence_in_a_database():
     """the database accepts newer epochs and rejects older ones"""
     statements = text("electd.7", "-- one row").split(";")
@@ -350,6 +373,7 @@ def fence_in_a_database():
         expect(rows == [1, 1, 0, 1], f"{page}: epochs 7, 8, 7, 8 change {rows} rows")
 
 
+@pytest.mark.case
 def fence_in_a_shell():
     """a job writes with the epoch in which it began, and a job with an older epoch writes nothing"""
     world_.program("fenced", text("electd.7", "#!/bin/sh"))
@@ -367,6 +391,7 @@ def fence_in_a_shell():
 # The output of commands.
 
 
+@pytest.mark.case
 def watched_events():
     """watch prints the events of a transfer as on the page"""
     example = text("electctl.1", "7 snapshot: ")
@@ -380,6 +405,7 @@ def watched_events():
     hosts[0].leads()
 
 
+@pytest.mark.case
 def members_and_status():
     """members, status, timing and doctor print the lines of the pages, with other numbers"""
     db1, db2, db3 = hosts
@@ -400,6 +426,7 @@ def members_and_status():
     expect_fit(example, db1.run("electctl doctor")[1])
 
 
+@pytest.mark.case
 def metrics_in_a_file():
     """the file for node_exporter has all metrics, and no other file is left"""
     script = text("electctl.1", "electctl metrics ")
@@ -408,6 +435,7 @@ def metrics_in_a_file():
     expect("\nelectd_clock_seconds " in said, "some are missing")
 
 
+@pytest.mark.case
 def replaces_a_lost_host():
     """a new host joins with Join= and the key, and replaces a lost one"""
     new = world_.host(6, "[Cluster]\nName=prod-db\nJoin=10.0.0.1\n[Node]\nName=db6\n")
@@ -424,6 +452,7 @@ def replaces_a_lost_host():
 # The simulator.
 
 
+@pytest.mark.case
 def simulator():
     """electsim runs seed after seed, and draws a paused leader"""
     script = text("electsim.1", "first=")
@@ -436,6 +465,7 @@ def simulator():
     expect((world_.directory / "paused.svg").read_text().count("<svg") == 1, "there is no drawing")
 
 
+@pytest.mark.case
 def none_is_forgotten():
     """every example of every page is run by a test"""
     for example, where in ELSEWHERE.items():
@@ -449,40 +479,3 @@ def none_is_forgotten():
     for page, example in pages.examples():
         if not any(page == p and example.startswith(beginning) for p, beginning in used):
             raise Failed(f"{page}: no test runs this example:\n{example}")
-
-
-CASES = [
-    founds_a_cluster,
-    configuration_files,
-    begins_a_job,
-    readme_asks_electd,
-    readme_notices_an_expired_file,
-    runs_by_cron,
-    repeated_and_lost_ticks,
-    three_answers,
-    each_change_of_leader,
-    status_file_in_a_shell,
-    status_file_is_only_data,
-    no_example_trusts_the_daemons_files,
-    lease_page_in_c,
-    leads_in_c,
-    batch_job_in_python,
-    batch_job_in_swift,
-    leads_in_a_shell,
-    links_are_whole,
-    fence_in_a_database,
-    fence_in_a_shell,
-    watched_events,
-    members_and_status,
-    metrics_in_a_file,
-    replaces_a_lost_host,
-    simulator,
-]
-
-if __name__ == "__main__":
-    world.enter()
-    with world.World(PROGRAMS) as world_:
-        small = "[Cluster]\nName=prod-db\n\n[Node]\nName=db{}\n"
-        hosts = [world_.host(number, small.format(number)) for number in (1, 2, 3)]
-        # The last case can run only after all others.
-        sys.exit(cases.run(CASES if sys.argv[1:] else [*CASES, none_is_forgotten]))

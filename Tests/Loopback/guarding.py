@@ -6,10 +6,9 @@ import pathlib
 import re
 import signal
 import subprocess
-import sys
 import time
 
-import cases
+import pytest
 from commands import PROGRAMS, expect
 from hosts import PATIENCE, Cluster, eventually, free_ports
 
@@ -39,6 +38,7 @@ def wakeups(process):
     return int(re.search(r"\nvoluntary_ctxt_switches:\s*(\d+)", pathlib.Path(f"/proc/{process}/status").read_text())[1])
 
 
+@pytest.mark.case
 def early_end_wakes_the_guard():
     """the guard does not poll, and still acts long before the end of a lease that was given up"""
     with guarded("20s") as (host, guard, gate):
@@ -50,6 +50,7 @@ def early_end_wakes_the_guard():
         eventually("the gate closes", lambda: not gate.exists(), within=5)
 
 
+@pytest.mark.case
 def last_turn_after_a_pause():
     """a guard that gets the watchdog's signal after a pause longer than the lease acts before it exits"""
     with guarded("2s") as (host, guard, gate):
@@ -62,6 +63,7 @@ def last_turn_after_a_pause():
         expect(guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode)
 
 
+@pytest.mark.case
 def no_exit_shortly_before_the_kill():
     """a guard that gets SIGTERM shortly before the end of the lease stays until it has acted"""
     with guarded("1500ms") as (host, guard, gate):
@@ -69,7 +71,3 @@ def no_exit_shortly_before_the_kill():
         time.sleep(0.1)
         guard.terminate()
         expect(guard.wait(PATIENCE) == 0 and not gate.exists(), guard.returncode)
-
-
-if __name__ == "__main__":
-    sys.exit(cases.run([early_end_wakes_the_guard, last_turn_after_a_pause, no_exit_shortly_before_the_kill]))

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`electctl check`: what it shows, which processes it leaves, and how it follows a reload.
-
-    .venv/bin/python Tests/Loopback/health_checks.py [CASE...]
-"""
+"""`electctl check`: what it shows, which processes it leaves, and how it follows a reload."""
 
 import contextlib
 import json
@@ -12,10 +9,9 @@ import pwd
 import re
 import signal
 import subprocess
-import sys
 import time
 
-import cases
+import pytest
 from hosts import PATIENCE, Cluster, eventually
 from readiness import PROGRAMS, says, status
 
@@ -67,6 +63,7 @@ def findings(host):
     return {finding["word"]: finding for one in examinations for finding in one["findings"]}
 
 
+@pytest.mark.case
 def once_shows_each_check():
     """--once shows user, time, status and the end of the output, and says by its status whether all have passed"""
     with prepared("Link=lo\nCommand=pwd; seq 100000; echo sick >&2; exit 7\nCommand=pwd\nInterval=30s") as cluster:
@@ -89,6 +86,7 @@ def once_shows_each_check():
             assert re.search(r"user    (nobody|electd-check)\n.*\n.*\n  output  I am \1$", text), text
 
 
+@pytest.mark.case
 def no_process_is_left():
     """the processes of a check end when it passes, when its time is over, and when the checker is killed"""
     with prepared(f"Command={ESCAPES} & sleep 0.3\nInterval=30s") as cluster:
@@ -108,6 +106,7 @@ def no_process_is_left():
         eventually("they end with the checker", lambda: not sleepers())
 
 
+@pytest.mark.case
 def reload_reaches_the_checker():
     """SIGHUP to electd alone, or to the checker, changes the checks; a wrong file changes neither program"""
     with prepared("Command=true") as cluster:
@@ -141,6 +140,7 @@ def reload_reaches_the_checker():
             eventually("the new check runs", (host.directory / "ran").exists)
 
 
+@pytest.mark.case
 def restart_keeps_the_tolerance():
     """a follower stays ready if the first run of a new checker fails"""
     with prepared("") as cluster:
@@ -160,6 +160,7 @@ def restart_keeps_the_tolerance():
         assert "exit status" not in host.journal[len(before) :], host.journal
 
 
+@pytest.mark.case
 def stall_fails_no_check():
     """a check that has stood still together with its checker gets more time"""
     with prepared("") as cluster:
@@ -177,6 +178,7 @@ def stall_fails_no_check():
         assert "passed" in text, text
 
 
+@pytest.mark.case
 def absent_user_and_address_are_named():
     """--check-config, a reload, the checker and the doctor name the line of an unknown user; electd still starts"""
 
@@ -202,12 +204,3 @@ def absent_user_and_address_are_named():
         configure(host, "[Node]\nAddress=192.0.2.77")
         code, text = check_config()
         assert code == 0 and f"{host.configuration}:16: no interface of this host has 192.0.2.77" in text, text
-
-
-CASES = [
-    once_shows_each_check, no_process_is_left, reload_reaches_the_checker, restart_keeps_the_tolerance,
-    stall_fails_no_check, absent_user_and_address_are_named,
-]
-
-if __name__ == "__main__":
-    sys.exit(cases.run(CASES))

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The module `electd` for Python in an outage, and with fork, threads, pickle, asyncio and containers.
-
-python3 Tests/Loopback/holding.py [CASE...]
-"""
+"""The module `electd` for Python in an outage, and with fork, threads, pickle, asyncio and containers."""
 
 import asyncio
 import contextlib
@@ -24,7 +21,7 @@ import time
 import unittest
 import unittest.mock
 
-import cases
+import pytest
 from hosts import PATIENCE, ROOT, Cluster, eventually
 from module import PROGRAMS, electd, expect
 
@@ -48,6 +45,7 @@ def hand_over(host):
     eventually("a transfer", lambda: host.electctl("transfer")[0] == 0)
 
 
+@pytest.mark.case
 def a_hung_daemon_is_noticed():
     """while electd hangs, a hold is lost, a queued `held` is dropped, and a watch becomes unsure"""
     with leading() as (_, host), electd.Hold() as slow, electd.Hold() as hold:
@@ -62,6 +60,7 @@ def a_hung_daemon_is_noticed():
         expect(any(event.status["role"] != "unsure" for event in events), "the watch has ended")
 
 
+@pytest.mark.case
 def a_crash_is_a_loss_at_once():
     """a job has the whole rest of the lease to stop after a crash, even if a planned restart came before"""
     with leading() as (_, host), electd.Hold() as hold:
@@ -78,6 +77,7 @@ def a_crash_is_a_loss_at_once():
         expect(notice and notice.state == "lost", f"{notice}")
 
 
+@pytest.mark.case
 def a_child_neither_keeps_nor_ends_a_hold():
     """a child's `close` leaves its parent's hold, and a pool does not delay a hand-over"""
     with leading() as (_, host), electd.Hold() as hold:
@@ -91,6 +91,7 @@ def a_child_neither_keeps_nor_ends_a_hold():
             hand_over(host)
 
 
+@pytest.mark.case
 def a_dropped_hold_lets_go():
     """a program that forgets its hold after `let_go` delays no hand-over, and no thread stays behind"""
     with leading() as (_, host):
@@ -105,6 +106,7 @@ def a_dropped_hold_lets_go():
         eventually("the end of the thread", lambda: all(one.name != "electd-hold" for one in threading.enumerate()))
 
 
+@pytest.mark.case
 def closing_ends_the_loop_of_a_thread():
     """leaving `with` ends a thread that iterates, on the leader and on a follower, and frees the hold"""
     with leading() as (cluster, host):
@@ -119,6 +121,7 @@ def closing_ends_the_loop_of_a_thread():
         hand_over(host)
 
 
+@pytest.mark.case
 def values_and_errors_cross_processes():
     """answers, errors and a lease can be pickled; a user without permission is told at once"""
     with leading() as (cluster, host), forks.Pool(1) as pool:
@@ -140,6 +143,7 @@ def values_and_errors_cross_processes():
         expect("Permission denied" in str(caught.exception), f"{caught.exception}")
 
 
+@pytest.mark.case
 def works_with_asyncio():
     """cancelled waits leave nothing behind, and the task of the README lets go when it fails or at a hand-over"""
     example = {}
@@ -184,6 +188,7 @@ def works_with_asyncio():
         asyncio.run(asyncio.wait_for(main(host), PATIENCE))
 
 
+@pytest.mark.case
 def a_burst_is_served():
     """1,000 calls that arrive while electd cannot accept them are all answered"""
 
@@ -203,6 +208,7 @@ def a_burst_is_served():
         asyncio.run(burst(host))
 
 
+@pytest.mark.case
 def only_a_named_hold_waits_for_electd():
     """without electd, the released constructors raise `Unreachable`, and a named hold has no notice"""
     for kind in (electd.Hold, aio.Hold):
@@ -212,11 +218,12 @@ def only_a_named_hold_waits_for_electd():
         expect(hold.next(0.1) is None, "a notice")
 
 
+@pytest.mark.case
 def compares_clocks_by_their_offsets():
     """the page counts in another time namespace, unless its clock differs: then there is a warning"""
     unshare = ["unshare", *(["-r"] if os.geteuid() else []), "--time", "--fork"]
     if subprocess.run([*unshare, "true"], capture_output=True).returncode:
-        raise cases.Skipped("no time namespaces here")
+        pytest.skip("no time namespaces here")
     with leading() as (_, host):
         for offset, wanted in ((0, host.page().epoch), (-1, None)):
             script = "import electd; print(electd.Lease().epoch())"
@@ -225,6 +232,7 @@ def compares_clocks_by_their_offsets():
             expect(done.stdout == f"{wanted}\n" and ("another clock" in done.stderr) == (wanted is None), f"{done}")
 
 
+@pytest.mark.case
 def never_mixes_two_answers():
     """a page that changes all the time gives only whole answers, also on a kernel without time namespaces"""
     with open(os.memfd_create("lease"), "r+b", buffering=0) as file:
@@ -253,21 +261,3 @@ def never_mixes_two_answers():
             writer.kill()
             writer.join()
         expect(seen <= {7, None}, f"the epochs are {seen}")
-
-
-CASES = [
-    a_hung_daemon_is_noticed,
-    a_crash_is_a_loss_at_once,
-    a_child_neither_keeps_nor_ends_a_hold,
-    a_dropped_hold_lets_go,
-    closing_ends_the_loop_of_a_thread,
-    values_and_errors_cross_processes,
-    works_with_asyncio,
-    a_burst_is_served,
-    only_a_named_hold_waits_for_electd,
-    compares_clocks_by_their_offsets,
-    never_mixes_two_answers,
-]
-
-if __name__ == "__main__":
-    sys.exit(cases.run(CASES))

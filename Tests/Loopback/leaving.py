@@ -7,9 +7,8 @@ Tests/Systemd/recovery_cases.py has these situations with systemd and a job.
 import json
 import re
 import shutil
-import sys
 
-import cases
+import pytest
 from hosts import eventually
 from setting_up import new_hosts, refused, reinstall, run, set_up, start
 
@@ -35,6 +34,7 @@ def names(host):
     return [member["name"] for member in host.status()["members"]]
 
 
+@pytest.mark.case
 def leave_undoes_create():
     """after a mistyped name, leave renames every file, keeps the lines of a person, and lets create succeed"""
     with new_hosts() as (first, second, _):
@@ -56,6 +56,7 @@ def leave_undoes_create():
             assert "is a voter of prod" in set_up(host, "create prod").stderr
 
 
+@pytest.mark.case
 def a_failed_join_blocks_nothing():
     """a host that never was a member takes the token after a rotation, another name, and another role"""
     with new_hosts() as (first, second, third):
@@ -75,6 +76,7 @@ def a_failed_join_blocks_nothing():
         assert first.status()["members"][1]["waits_for"] == "witness"
 
 
+@pytest.mark.case
 def init_after_a_failed_join():
     """former members whose joins have failed can found another cluster with init"""
     with new_hosts() as hosts:
@@ -90,6 +92,7 @@ def init_after_a_failed_join():
         assert hosts[0].electctl("wait-leader", "--timeout", "10s")[0] == 0
 
 
+@pytest.mark.case
 def a_member_gets_another_name():
     """leave needs --force for one of three, leaves no dead voter, and refuses without a leader"""
     with new_hosts() as (first, second, third):
@@ -106,6 +109,7 @@ def a_member_gets_another_name():
         assert first.electctl(*step.split(), "--force", "--yes")[0] == 0 and names(first) == ["n1", "n2"]
 
 
+@pytest.mark.case
 def create_hears_the_old_cluster():
     """create on a reinstalled host writes nothing while members send to it; a forced one is remarked"""
     with new_hosts() as (first, second, third):
@@ -121,6 +125,7 @@ def create_hears_the_old_cluster():
         run(first, "create prod", listens=True)
 
 
+@pytest.mark.case
 def leave_with_a_damaged_record():
     """a host that cannot remove itself names the command that does, but never that for a namesake"""
     with new_hosts() as (first, second, third):
@@ -138,6 +143,7 @@ def leave_with_a_damaged_record():
         assert not advised(run(third, "leave").stderr)
 
 
+@pytest.mark.case
 def a_copy_does_not_start():
     """a state directory of another machine is neither written nor used, and leave does not remove the original"""
     with new_hosts() as (first, second, copy):
@@ -157,6 +163,7 @@ def a_copy_does_not_start():
         assert names(first) == ["n1", "n2", "n3"] and second.status()["role"] == "follower"
 
 
+@pytest.mark.case
 def hosts_return_after_a_recovery():
     """a returning host stops with its record, and follows after join; so does one that was not started"""
     with new_hosts() as (first, second, third):
@@ -185,6 +192,7 @@ def hosts_return_after_a_recovery():
             assert advised(said) == ["leave --force"] and said.endswith("1 of 3 hosts may fail\n"), said
 
 
+@pytest.mark.case
 def a_majority_outlives_a_mistake():
     """a majority that has led beside a survivor may restart; after it follows, a recovery counts again"""
     with new_hosts() as (first, *others):
@@ -210,19 +218,3 @@ def a_majority_outlives_a_mistake():
         for host in (first, *others):
             start(host)
         assert [host.ended() for host in others] == [77, 77]
-
-
-CASES = [
-    leave_undoes_create,
-    a_failed_join_blocks_nothing,
-    init_after_a_failed_join,
-    a_member_gets_another_name,
-    create_hears_the_old_cluster,
-    leave_with_a_damaged_record,
-    a_copy_does_not_start,
-    hosts_return_after_a_recovery,
-    a_majority_outlives_a_mistake,
-]
-
-if __name__ == "__main__":
-    sys.exit(cases.run(CASES))

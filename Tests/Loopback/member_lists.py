@@ -1,18 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Scripts use the list of members: real daemons on loopback.
-
-    .venv/bin/python Tests/Loopback/member_lists.py [CASE...]
-"""
+"""Scripts use the list of members: real daemons on loopback."""
 
 import contextlib
 import json
 import shutil
 import signal
 import subprocess
-import sys
 import time
 
-import cases
+import pytest
 from hosts import Cluster, eventually
 from readiness import PROGRAMS, Checked, expect, restart, set_check
 
@@ -60,6 +56,7 @@ def watched(host):
         watcher.wait()
 
 
+@pytest.mark.case
 def selected():
     """--up, --ready and --label select members; an old list is printed with status 4"""
     with Checked("Command=. {directory}/check\nInterval=500ms\nFailures=3") as cluster:
@@ -85,6 +82,7 @@ def selected():
         expect(json.loads(n1.electctl("members", "--json")[1])["members"], "there is a warning beside the JSON")
 
 
+@pytest.mark.case
 def watched_changes():
     """--watch prints each change once, and continues through a lost majority and a stopped daemon"""
     with Cluster(PROGRAMS) as cluster:
@@ -116,6 +114,7 @@ def watched_changes():
             prints(is_current=False)
 
 
+@pytest.mark.case
 def file_changes_with_the_members():
     """the file `members` is replaced for a label, but not for heartbeats, a hand-over or a restart"""
     with Cluster(PROGRAMS) as cluster:
@@ -132,7 +131,3 @@ def file_changes_with_the_members():
         expect(file.stat().st_ctime_ns == before.st_ctime_ns, "it was written without a change")
         does(host, "set", "n1", "label=a=b")
         eventually("the file has the label", lambda: "a=b" in file.read_text())
-
-
-if __name__ == "__main__":
-    sys.exit(cases.run([selected, watched_changes, file_changes_with_the_members]))

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The module `electd` for Python, against three daemons on loopback.
-
-    .venv/bin/python Tests/Loopback/module.py [CASE...]
-"""
+"""The module `electd` for Python, against three daemons on loopback."""
 
 import os
 import pathlib
@@ -15,14 +12,21 @@ import sys
 import tempfile
 import threading
 
-import cases
 import lease_page
+import pytest
 from hosts import PATIENCE, ROOT, Cluster, Failed, eventually
 
-sys.path.insert(0, str(ROOT / "Clients" / "Python"))
 import electd
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def shared_cluster():
+    global cluster, leader
+    with Cluster(PROGRAMS) as cluster:
+        leader = cluster.start()
+        yield cluster
 
 
 def expect(is_so, what):
@@ -38,6 +42,7 @@ def transfer(to):
     eventually(f"the transfer to {to.name}", look)
 
 
+@pytest.mark.case
 def names_the_leader():
     """every host names the leader, and only the answer of the leader has `leads`"""
     for host in cluster.hosts:
@@ -48,12 +53,14 @@ def names_the_leader():
     expect([m["name"] for m in members if m["leader"]] == [leader.name], f"{members}")
 
 
+@pytest.mark.case
 def has_the_version_of_the_release():
     """the module's version is that of electd"""
     version = electd.status(socket=str(leader.socket))["version"]
     expect(electd.__version__ == version, f"{electd.__version__} is not {version}")
 
 
+@pytest.mark.case
 def errors_have_names():
     """without a socket the error is `Unreachable`, and after a wait in vain it is `TimedOut`"""
     try:
@@ -68,6 +75,7 @@ def errors_have_names():
         expect(error.name == "TimedOut", f"the error is {error.name}")
 
 
+@pytest.mark.case
 def an_impossible_validity_is_refused():
     """a wait for more validity than the lease can have fails at once, and the limit that it names can be reached"""
     for host in (leader, cluster.others(leader)[0]):
@@ -78,6 +86,7 @@ def an_impossible_validity_is_refused():
         expect((code, said) == (0, leader.name), f"near its limit, {host.name} exits with {code}: {said}")
 
 
+@pytest.mark.case
 def reads_the_lease_page():
     """the page gives the epoch on the leader's host only, and only if the lease is long enough"""
     for host in cluster.hosts:
@@ -93,6 +102,7 @@ def reads_the_lease_page():
     expect(electd.Lease("/nonexistent/lease").epoch() is None, "a page that is missing gives a lease")
 
 
+@pytest.mark.case
 def reads_a_page_in_a_container():
     """a page in memory counts even if a container shows another boot id; a page on a disk does not"""
     page = bytearray((leader.runtime / "lease").read_bytes())
@@ -107,6 +117,7 @@ def reads_a_page_in_a_container():
         expect(epoch == wanted, f"the epoch of the page in {directory} is {epoch}")
 
 
+@pytest.mark.case
 def distrusts_the_directory():
     """in Python and in C, a FIFO does not block, and root follows no link in place of another user's page"""
     directory = pathlib.Path(tempfile.mkdtemp(dir=cluster.directory))
@@ -134,6 +145,7 @@ def distrusts_the_directory():
     check("fifo", 0)
 
 
+@pytest.mark.case
 def watches_and_holds():
     """a holder is asked before a transfer, and a watcher sees the next leader"""
     global leader
@@ -157,6 +169,7 @@ def watches_and_holds():
     leader = cluster.agreed(above=epoch)
 
 
+@pytest.mark.case
 def the_example_fences():
     """the example of the README writes as the leader, and exits if the fence has a newer epoch"""
     text = (ROOT / "Clients" / "Python" / "README.md").read_text()
@@ -185,6 +198,7 @@ def the_example_fences():
         del os.environ["ELECTD_SOCKET"]
 
 
+@pytest.mark.case
 def installs_with_pip():
     """the line of the README installs a package that works"""
     line = "pip install ./Clients/Python"
@@ -197,23 +211,3 @@ def installs_with_pip():
         ask = f"import asyncio, electd.aio; print(asyncio.run(electd.aio.status(socket='{leader.socket}'))['self'])"
         said = subprocess.check_output([sys.executable, "-c", ask], cwd=f"{directory}/installed", text=True)
         expect(said.strip() == leader.name, said)
-
-
-if __name__ == "__main__":
-    with Cluster(PROGRAMS) as cluster:
-        leader = cluster.start()
-        status = cases.run(
-            [
-                names_the_leader,
-                has_the_version_of_the_release,
-                errors_have_names,
-                an_impossible_validity_is_refused,
-                reads_the_lease_page,
-                reads_a_page_in_a_container,
-                distrusts_the_directory,
-                watches_and_holds,
-                the_example_fences,
-                installs_with_pip,
-            ]
-        )
-    sys.exit(status)

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Leadership follows readiness: real daemons and checkers on loopback.
 
-    .venv/bin/python Tests/Loopback/readiness.py [CASE...]
-
 The case `flapping_for_ten_minutes` runs only if it is named. It prints the number of hand-overs.
 """
 
@@ -12,10 +10,9 @@ import random
 import signal
 import socket
 import subprocess
-import sys
 import time
 
-import cases
+import pytest
 from hosts import ROOT, Cluster, Failed, eventually
 from lease_page import boottime
 
@@ -103,6 +100,7 @@ def restart(host):
     eventually(f"{host.name} is back", lambda: (page := host.page()) and page.written_at > began)
 
 
+@pytest.mark.case
 def checks_move_the_leader():
     """a check that fails or hangs, and a checker that hangs, make a host unready, and the host says why"""
     with Checked(CHECK) as cluster:
@@ -128,6 +126,7 @@ def checks_move_the_leader():
         cluster.led_by(second)
 
 
+@pytest.mark.case
 def strict_stops_the_job():
     """with Strict=yes an unready leader stays, and runs no job, even after a restart, until it is ready"""
     with Checked("Program=app\nStrict=yes") as cluster:
@@ -148,6 +147,7 @@ def strict_stops_the_job():
         expect(cluster.agreed() is leader and leader.page().epoch == epoch, "the leader has changed")
 
 
+@pytest.mark.case
 def strict_stop_outlasts_a_restart():
     """a hand-over waits for a job that Strict=yes has asked to stop, even if electd restarts meanwhile"""
     with Checked("Program=app\nStrict=yes") as cluster:
@@ -171,10 +171,11 @@ def strict_stop_outlasts_a_restart():
         cluster.led_by(other)
 
 
+@pytest.mark.case
 def readers_use_only_listed_names():
     """a user without rights can speak for a listed program, but not for a check or for electd-switch"""
     if os.geteuid() != 0:
-        raise cases.Skipped("needs root")
+        pytest.skip("needs root")
     with Checked("Program=app\nLink=lo") as cluster:
         host = cluster.start()
         host.socket.chmod(0o666)
@@ -187,6 +188,7 @@ def readers_use_only_listed_names():
         expect([reply.get("error") for reply in replies] == [None, denied, denied], f"{replies}")
 
 
+@pytest.mark.case
 def run_attracts_the_leader():
     """with Program=, a command runs where it waits, outlasts a restart of electd, and moves on when it fails"""
     with Checked("Program=job") as cluster:
@@ -207,6 +209,9 @@ def run_attracts_the_leader():
         eventually("the job starts on the other host", mark.exists)
 
 
+@pytest.mark.case
+@pytest.mark.long
+@pytest.mark.timeout(0)
 def flapping_for_ten_minutes():
     """checks that pass for 1 to 10 s and fail for 1 to 5 s, on all hosts, cause few hand-overs"""
     dice = random.Random(1)
@@ -227,12 +232,3 @@ def flapping_for_ten_minutes():
         print(f"  {len(changes) // 2} failures, {moves} hand-overs")
         # After its fourth failure a host must pass for 16 s.
         expect(moves <= 12, f"{moves} hand-overs")
-
-
-CASES = [
-    readers_use_only_listed_names, checks_move_the_leader, strict_stops_the_job, strict_stop_outlasts_a_restart,
-    run_attracts_the_leader,
-]
-
-if __name__ == "__main__":
-    sys.exit(cases.run([*CASES, flapping_for_ten_minutes] if sys.argv[1:] else CASES))

@@ -9,10 +9,9 @@ import pty
 import shutil
 import signal
 import subprocess
-import sys
 import textwrap
 
-import cases
+import pytest
 from hosts import PATIENCE, ROOT, Cluster, eventually
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
@@ -81,6 +80,7 @@ def refused(host, line, token, sentence, status=5):
     assert files(host) == before, f"'{line}' has changed a file"
 
 
+@pytest.mark.case
 def three_commands_make_a_cluster():
     """each command says how many hosts may fail, changes nothing when repeated, and keeps a playbook's file"""
     with new_hosts() as (first, second, third):
@@ -114,6 +114,7 @@ def three_commands_make_a_cluster():
         assert run(first, "join", token).stderr.endswith("n1 is a voter of prod: 1 of 3 hosts may fail\n")
 
 
+@pytest.mark.case
 def new_hosts_move_a_failing_job():
     """create and join write MoveAfter= and say so, unless the host has that key or is already set up"""
     with new_hosts() as (first, second, third):
@@ -127,6 +128,7 @@ def new_hosts_move_a_failing_job():
             assert not any(b"MoveAfter=30s" in text for text, *_ in files(host).values())
 
 
+@pytest.mark.case
 def a_passing_observer_comes_and_goes():
     """a passing observer is down when it stops, is forgotten, and returns; a new cluster has five votes to give"""
     with new_hosts() as (first, second, _):
@@ -145,6 +147,7 @@ def a_passing_observer_comes_and_goes():
         eventually("n2 is back", lambda: [member["up"] for member in first.status()["members"]] == [True, True])
 
 
+@pytest.mark.case
 def only_another_run_blocks():
     """create waits for no lock that any user can take, but refuses beside another run"""
     with new_hosts() as (host, _, _), contextlib.ExitStack() as stack:
@@ -161,6 +164,7 @@ def only_another_run_blocks():
         refused(host, "create prod", "", "wait for it")
 
 
+@pytest.mark.case
 def nothing_is_overwritten():
     """another cluster, name, role or address is refused, and so is founding again after a lost disk"""
     with new_hosts() as (first, second, third):
@@ -180,24 +184,26 @@ def nothing_is_overwritten():
         refused(first, "create prod", "", "has no key")
 
 
+@pytest.mark.case
 def a_floating_address_is_not_the_hosts():
     """create takes the permanent address of the host, and not one that follows another cluster's leader"""
     network = "ip link add one type veth peer two && ip address add 10.0.0.1/24 dev one"
     inside = ["unshare", "--map-root-user", "--net", "sh", "-c"]
     if subprocess.run([*inside, network], capture_output=True).returncode:
-        raise cases.Skipped("needs a network namespace")
+        pytest.skip("needs a network namespace")
     with new_hosts() as (first, _, _):
         script = f'{network} && ip address add 10.0.0.100/32 dev one valid_lft 60 preferred_lft 60 && exec "$@"'
         token = run(first, "create prod", under=[*inside, script, "sh", "env", "-u", "ELECTD_CONF_NODE_LISTEN"]).stdout
         assert b"prod 10.0.0.1:7377".hex() in token, token
 
 
+@pytest.mark.case
 def addresses_are_compared_with_the_host():
     """create ignores fe80::, refuses the name of an interface, and warns of an address that the host lacks"""
     network = "ip link add one type veth peer two && for a in fd00::1 fe80::1; do ip address add $a/64 dev one; done"
     inside = ["unshare", "--map-root-user", "--net", "sh", "-c"]
     if subprocess.run([*inside, network], capture_output=True).returncode:
-        raise cases.Skipped("needs a network namespace with IPv6")
+        pytest.skip("needs a network namespace with IPv6")
     under = [*inside, f'{network} && exec "$@"', "sh", "env", "-u", "ELECTD_CONF_NODE_LISTEN"]
     with new_hosts() as (first, second, third):
         assert b"prod [fd00::1]:7377".hex() in run(first, "create prod", under=under).stdout
@@ -212,6 +218,7 @@ def addresses_are_compared_with_the_host():
         eventually("the doctor names it", lambda: "fd00::7" in second.electctl("doctor")[1])
 
 
+@pytest.mark.case
 def token_is_pasted():
     """a terminal needs no end of input; a damaged token, or one in an argument, is refused and not repeated"""
     with new_hosts() as (first, second, _):
@@ -227,6 +234,7 @@ def token_is_pasted():
         assert files(second)["cluster.key"][0] == files(first)["cluster.key"][0]
 
 
+@pytest.mark.case
 def the_shell_gets_no_pasted_text():
     """text after a good or a damaged token is discarded, even if it is longer than the buffer of the terminal"""
     with new_hosts() as (first, second, _):
@@ -240,6 +248,7 @@ def the_shell_gets_no_pasted_text():
                 assert (line := given.readline()) == b"typed later\n", line
 
 
+@pytest.mark.case
 def silence_is_explained():
     """with the token of an old key, join names port and key while it waits, and the new token then works"""
     with new_hosts() as (first, second, _):
@@ -259,7 +268,7 @@ def silence_is_explained():
 def interrupted(host, line, token=""):
     """Kills a command on a new host before each of its writes in turn, and yields after each."""
     if not shutil.which("strace") or subprocess.run(["strace", "true"], capture_output=True).returncode:
-        raise cases.Skipped("needs strace")
+        pytest.skip("needs strace")
     for call in ("fchmod", "pwrite64", "/^rename", "fsync"):
         for count in itertools.count(1):
             reinstall(host)
@@ -271,6 +280,7 @@ def interrupted(host, line, token=""):
             yield
 
 
+@pytest.mark.case
 def create_is_killed_at_every_step():
     """a repeated create ends with the same configuration, and with a leader that has the key of the token"""
     # The rest of a token changes when the cluster gets its id.
@@ -285,6 +295,7 @@ def create_is_killed_at_every_step():
             assert run(first, "create prod").stdout[key] == token[key] and first.status()["role"] == "leader"
 
 
+@pytest.mark.case
 def join_is_killed_at_every_step():
     """a repeated join ends as a member of the cluster of its token"""
     with new_hosts() as (first, second, _):
@@ -294,22 +305,3 @@ def join_is_killed_at_every_step():
             assert second.status()["cluster_id"] == first.status()["cluster_id"]
             second.kill()
             assert first.electctl("remove", "n2")[0] == 0
-
-
-CASES = [
-    three_commands_make_a_cluster,
-    new_hosts_move_a_failing_job,
-    a_passing_observer_comes_and_goes,
-    only_another_run_blocks,
-    nothing_is_overwritten,
-    a_floating_address_is_not_the_hosts,
-    addresses_are_compared_with_the_host,
-    token_is_pasted,
-    the_shell_gets_no_pasted_text,
-    silence_is_explained,
-    create_is_killed_at_every_step,
-    join_is_killed_at_every_step,
-]
-
-if __name__ == "__main__":
-    sys.exit(cases.run(CASES))

@@ -5,10 +5,9 @@ import json
 import os
 import socket
 import subprocess
-import sys
 import time
 
-import cases
+import pytest
 from hosts import PATIENCE, ROOT, Cluster, eventually, free_ports
 
 import pages
@@ -29,6 +28,7 @@ def shape(reply):
     return {**reply, "parameters": {key: type(value) for key, value in reply["parameters"].items()}}
 
 
+@pytest.mark.case
 def each_call_gets_its_reply():
     """each call of the page, in its order, gets a reply with the keys and types that the page shows"""
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(4)]
@@ -44,6 +44,7 @@ def each_call_gets_its_reply():
             assert shape(reply) == shape(shown), (call, reply)
 
 
+@pytest.mark.case
 def the_end_outlasts_a_crash():
     """after a crash of electd, a hand-over still waits for the time that KeepHold has allowed"""
     with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(3)], election="Lease=6s") as cluster:
@@ -56,7 +57,3 @@ def the_end_outlasts_a_crash():
         host.start()
         eventually("a hand-over", lambda: host.electctl("transfer", "--to", heir.name, "--wait")[0] == 0)
         assert time.monotonic() >= end, f"{end - time.monotonic():.1f} s early"
-
-
-if __name__ == "__main__":
-    sys.exit(cases.run([each_call_gets_its_reply, the_end_outlasts_a_crash]))

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The daemon as a service, without systemd: this test plays the service manager and reads its messages.
 Tests that need a real systemd are in Tests/Systemd.
-
-    .venv/bin/python Tests/Loopback/supervised.py [CASE...]
 """
 
 import contextlib
@@ -12,11 +10,10 @@ import select
 import signal
 import socket
 import subprocess
-import sys
 import tempfile
 import time
 
-import cases
+import pytest
 from hosts import ROOT, Cluster, Failed, eventually, free_ports
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
@@ -107,6 +104,7 @@ def start(host, hand_over):
         )
 
 
+@pytest.mark.case
 def ready_and_status():
     """READY=1 comes when the socket answers, and then each change comes as a STATUS= of one line"""
     with supervised() as (host, manager):
@@ -122,6 +120,7 @@ def ready_and_status():
             pass
 
 
+@pytest.mark.case
 def reload_is_said():
     """the manager is told of the begin and the end of a reload, and of a refused configuration"""
     with supervised() as (host, manager):
@@ -138,6 +137,7 @@ def reload_is_said():
                 raise Failed(f"after a reload that is {refused=} it says {ended}")
 
 
+@pytest.mark.case
 def stopping_is_said():
     """before a stop and before a restart the manager is told, with the time that it may take"""
     for number in (signal.SIGTERM, signal.SIGUSR1):
@@ -153,6 +153,7 @@ def stopping_is_said():
                 raise Failed("it fails")
 
 
+@pytest.mark.case
 def watchdog_is_fed():
     """the watchdog is fed four times within its time, and not while the daemon is paused"""
     with supervised(watchdog=1) as (host, manager):
@@ -175,6 +176,7 @@ def watchdog_is_fed():
         manager.until("WATCHDOG")
 
 
+@pytest.mark.case
 def manager_that_hangs():
     """a manager that reads nothing for a while delays no election, and gets READY=1 afterwards"""
     with supervised(full=True, watchdog=5) as (host, manager):
@@ -187,6 +189,7 @@ def manager_that_hangs():
         manager.until("WATCHDOG")
 
 
+@pytest.mark.case
 def watchdog_needs_no_quorum():
     """a host that is cut off still feeds its watchdog, because a restart would not help"""
     with supervised(watchdog=1, voters=3) as (host, manager):
@@ -198,6 +201,7 @@ def watchdog_needs_no_quorum():
             raise Failed(f"it says {role}")
 
 
+@pytest.mark.case
 def sockets_are_taken_over():
     """a passed socket with the name varlink is used, and another name is reported"""
     with contextlib.ExitStack() as stack:
@@ -225,6 +229,7 @@ def sockets_are_taken_over():
             raise Failed("it has removed a socket that belongs to the manager")
 
 
+@pytest.mark.case
 def failed_start_ends_slowly():
     """a failed start that may succeed later ends so slowly that the manager's limit is not reached"""
     with contextlib.ExitStack() as stack:
@@ -254,6 +259,7 @@ def lose_disk(host):
     host.inside = []
 
 
+@pytest.mark.case
 def failed_run_ends_slowly():
     """a daemon whose disk fails soon after its start also ends slowly, and removes its socket first"""
     began = time.monotonic()
@@ -277,6 +283,7 @@ def failed_run_ends_slowly():
         manager.until("READY")
 
 
+@pytest.mark.case
 def failed_restart_ends_at_once():
     """a daemon whose disk fails during a restart ends at once"""
     with supervised(dies_of_limits=False) as (host, manager):
@@ -295,6 +302,7 @@ def failed_restart_ends_at_once():
             raise Failed(f"it says {heard}")
 
 
+@pytest.mark.case
 def key_is_waited_for():
     """without its cluster key the daemon is ready, reports what it waits for, and exits when the key is there"""
     with supervised() as (host, manager):
@@ -332,6 +340,7 @@ __attribute__((constructor)) static void move(void)
 """
 
 
+@pytest.mark.case
 def environment_is_moved():
     """a preloaded library that moves the environment hides no argument from electd"""
     with tempfile.TemporaryDirectory() as directory:
@@ -345,6 +354,7 @@ def environment_is_moved():
             raise Failed(f"electd --version ends with {done.returncode}: {done.stderr}")
 
 
+@pytest.mark.case
 def ignored_signals_are_restored():
     """`electctl run` and `watch` work under a parent that ignores SIGCHLD and SIGPIPE, as services do"""
 
@@ -365,23 +375,3 @@ def ignored_signals_are_restored():
             watch.stdout.readline()
             watch.stdout.close()
             watch.wait(30)
-
-
-CASES = [
-    key_is_waited_for,
-    environment_is_moved,
-    ignored_signals_are_restored,
-    failed_start_ends_slowly,
-    failed_run_ends_slowly,
-    failed_restart_ends_at_once,
-    ready_and_status,
-    reload_is_said,
-    stopping_is_said,
-    watchdog_is_fed,
-    manager_that_hangs,
-    watchdog_needs_no_quorum,
-    sockets_are_taken_over,
-]
-
-if __name__ == "__main__":
-    sys.exit(cases.run(CASES))

@@ -12,11 +12,9 @@ import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 
-from cases import Skipped
-from hosts import PATIENCE, ROOT, Failed, eventually
+from hosts import PATIENCE, ROOT, Failed, eventually, journals
 
 VIEW = """
 for pair in etc:/etc/electd run:/run/electd lib:/var/lib/electd; do
@@ -27,23 +25,10 @@ exec "$@"
 """
 
 
-def enter():
-    """Runs this program again in new namespaces, in which it may mount and add addresses."""
-    if os.environ.get("ELECTD_EXAMPLES") == "inside":
-        return
-    words = ["unshare", "--mount", "--net", "--propagation", "private"]
-    words += [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
-    if subprocess.run([*words, "true"], capture_output=True).returncode != 0:
-        print("skip everything: no namespaces can be made here")
-        sys.exit(0)
-    os.environ["ELECTD_EXAMPLES"] = "inside"
-    os.execvp(words[0], [*words, sys.executable, "-B", *sys.argv])
-
-
 def command(*words):
     done = subprocess.run(words, capture_output=True, text=True)
     if done.returncode != 0:
-        raise Skipped(f"{' '.join(words)}: {done.stderr.strip()}")
+        raise Failed(f"{' '.join(words)}: {done.stderr.strip()}")
 
 
 def begin(words, **more):
@@ -63,7 +48,6 @@ class World:
     def __init__(self, programs):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="electd-examples-", dir="/var/tmp"))
         self.hosts = []
-        command("ip", "link", "set", "lo", "up")
         etc = self.directory / "etc"
         # The files that an ordinary user cannot read are not needed.
         subprocess.run(["cp", "-a", "/etc", str(etc)], capture_output=True)
@@ -89,6 +73,9 @@ class World:
             host.stop()
         command("umount", "-l", "/etc")
         shutil.rmtree(self.directory)
+
+    def journals(self):
+        return journals(self.directory)
 
     def program(self, name, text):
         """Creates a program of the reader, as a shell script."""

@@ -3,12 +3,15 @@
 
 import contextlib
 
+import pytest
 from commands import PROGRAMS, alone, does, expect, findings, hears, result, started
 from containers import unshared
 from hosts import Cluster, eventually
 from machine import Network, command
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def address_of_the_host():
     """a permanent or leased address is refused and stays, and the doctor names it on a follower"""
     with Network(2, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, "Lease=2s") as cluster:
@@ -28,6 +31,7 @@ def address_of_the_host():
         expect("address-floating" in findings(follower, inside=enabled), "the address is not reported")
 
 
+@pytest.mark.case
 def two_addresses_share_a_route():
     """a second floating address keeps its route when the first is removed, and a leftover can be removed"""
     with Network(1, 4) as network, alone() as host:
@@ -47,6 +51,7 @@ def two_addresses_share_a_route():
             expect(net not in command(*inside, "ip", "address"), "the leftover stays")
 
 
+@pytest.mark.case
 def router_stays_a_router():
     """the kernel of a client takes the announcing host for a router exactly if that host forwards"""
     with Network(2, 6) as network, alone() as host:
@@ -62,6 +67,3 @@ def router_stays_a_router():
             with started(host, "hold-address", "--interface", "eth0", "fe80::100/64", inside=router):
                 eventually("the announcement", lambda: old not in entry())
                 expect(("router" in entry()) == bool(forwards), entry())
-
-
-CASES = [address_of_the_host, two_addresses_share_a_route, router_stays_a_router]

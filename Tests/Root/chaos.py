@@ -26,14 +26,13 @@ import sys
 import threading
 import time
 
-from cases import Skipped
 from evidence import Act, Register, violations
 from faults import FAULTS, dead_network, narrow, off, reply_lost
 from hosts import Cluster, Failed, eventually
 from leaderless import ELECTION, ONSET, SECOND, gaps, longest_election
 from lease_page import boottime
 from leases import silence
-from machine import Disk, Network, command, need
+from machine import Disk, Network, need
 from membership import ask, configure
 from outages import label
 from writes import Recorder
@@ -404,10 +403,6 @@ def enter():
     if os.environ.get("ELECTD_CHAOS") == "inside":
         return
     words = ["unshare", "--mount", "--propagation", "private"]
-    try:
-        command(*words, "true")
-    except OSError as error:
-        raise Skipped(f"no mount namespace here: {error}") from None
     os.environ["ELECTD_CHAOS"] = "inside"
     words += ["sh", "-c", 'mount --make-rshared / && exec "$@"', "sh", sys.executable, "-B"]
     os.execvp(words[0], [*words, *sys.argv])
@@ -416,15 +411,11 @@ def enter():
 def main():
     minutes = float(sys.argv[1]) if len(sys.argv) > 1 else 10
     seed = int(sys.argv[2]) if len(sys.argv) > 2 else random.SystemRandom().randrange(1 << 32)
-    try:
-        need("ip", "nft", "tc", "mkfs.ext4", "fsfreeze", "unshare")
-        enter()
-        again = f"make chaos MINUTES={minutes:g} SEED={seed}"
-        print(f"{minutes:g} minutes of chaos; to repeat this run: '{again}'", flush=True)
-        wrong = run(60 * minutes, seed)
-    except Skipped as reason:
-        print(f"skip chaos: {reason}")
-        return 0
+    need("ip", "nft", "tc", "mkfs.ext4", "fsfreeze", "unshare")
+    enter()
+    again = f"make chaos MINUTES={minutes:g} SEED={seed}"
+    print(f"{minutes:g} minutes of chaos; to repeat this run: '{again}'", flush=True)
+    wrong = run(60 * minutes, seed)
     for sentence in wrong[:20]:
         print(f"VIOLATION: {sentence}")
     print(f"{len(wrong)} violations")

@@ -8,11 +8,10 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 
 import pages
-from cases import Skipped
+import pytest
 from hosts import ROOT, eventually
 from machine import Network, command, need
 
@@ -42,6 +41,7 @@ def make_image(directory):
     return f"{root}.tar"
 
 
+@pytest.mark.case
 def containers_follow_the_manual():
     """three containers with a read-only root, an unknown user and no configuration file elect and fail over"""
     need("ip")
@@ -62,7 +62,7 @@ def containers_follow_the_manual():
             command(*engine, "import", make_image(directory), "electd")
             command(*engine, "run", "--rm", "--network=none", "electd", "electctl", "--version")
         except OSError as error:
-            raise Skipped(f"Podman does not run here: {error}") from None
+            pytest.skip(f"Podman does not run here: {error}")
 
         def on(number, script):
             """Runs lines of the manual with the name, the network and the two directories of a host."""
@@ -106,6 +106,3 @@ def containers_follow_the_manual():
         eventually("the job has moved", lambda: jobs() in ([1], [2]))
         on(0, start)
         assert leader_on(0) == leader_on(1)
-
-
-CASES = [containers_follow_the_manual]

@@ -6,7 +6,7 @@ import os
 import pathlib
 import signal
 
-from cases import Skipped
+import pytest
 from commands import PROGRAMS, alone, does, ends_with_the_lease, expect, hears, result, started
 from hosts import ROOT, Cluster, eventually
 from lease_page import boottime
@@ -23,10 +23,12 @@ def unshared(*options, setup="true"):
     try:
         command(*words, "true")
     except OSError as error:
-        raise Skipped(str(error)) from None
+        pytest.skip(str(error))
     return words
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def time_namespaces():
     """electctl run and the C header work in a time namespace with the offset of electd, and in no other"""
     need("cc")
@@ -54,6 +56,7 @@ def only_child(process):
     raise OSError(f"process {process.pid} has no child")
 
 
+@pytest.mark.case
 def process_one():
     """electd and the commands that wait end on a signal as process 1"""
     inside = unshared("--pid", "--mount-proc")
@@ -73,6 +76,7 @@ def process_one():
         expect(host.ended() == 0, host.journal)
 
 
+@pytest.mark.case
 def run_without_proc():
     """electctl run starts no command if /proc is missing, or shows another PID namespace"""
     with alone() as host:
@@ -82,6 +86,8 @@ def run_without_proc():
             expect(status == 1 and b"mount /proc" in text, (status, text))
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def hidden_processes():
     """a process that /proc hides ends with the lease, also in a session of its own"""
     inside = unshared("--mount", setup="mount -t proc -o hidepid=2,gid=65534 proc /proc")
@@ -93,6 +99,8 @@ def hidden_processes():
             ends_with_the_lease(host, f"{first}; {hide}; print('ready'); time.sleep(20)", inside)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def mounted_key():
     """key rotate changes nothing if the key is a mounted file, or on a read-only volume"""
     with alone() as host:
@@ -107,6 +115,8 @@ def mounted_key():
             expect("nothing was changed" in text and state() == before, text)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def status_files_that_cannot_be_replaced():
     """the old leader's status files claim no lease when the next host leads, on a full disk or if they are stuck"""
     need("chattr")
@@ -127,13 +137,3 @@ def status_files_that_cannot_be_replaced():
             expect("cannot write the status files" in old.journal, old.journal)
             old = new
             eventually("the files of the next leader", lambda new=new: new.status()["role"] == "leader")
-
-
-CASES = [
-    time_namespaces,
-    process_one,
-    run_without_proc,
-    hidden_processes,
-    mounted_key,
-    status_files_that_cannot_be_replaced,
-]

@@ -5,6 +5,7 @@ cannot keep, and reports the error."""
 import contextlib
 import os
 
+import pytest
 from hosts import Cluster, Failed, eventually
 from machine import Disk, fill, memory_disk
 
@@ -47,6 +48,7 @@ def hand_over(giver, taker, allowed=(0,)):
         raise Failed(f"electctl transfer exits with {code}: {text}")
 
 
+@pytest.mark.case
 def full_disk_at_init():
     """`electctl init` reports a full disk and leaves no incomplete files behind"""
     with Cluster(PROGRAMS) as cluster:
@@ -64,6 +66,7 @@ def full_disk_at_init():
             says(host)
 
 
+@pytest.mark.case
 def full_disk_at_key():
     """`electctl key generate` on a full disk leaves no file behind, so the next attempt succeeds"""
     with Cluster(PROGRAMS) as cluster:
@@ -81,6 +84,7 @@ def full_disk_at_key():
                 raise Failed(f"electctl key generate exits with {code}: {text}")
 
 
+@pytest.mark.case
 def full_disk_at_start():
     """a daemon that cannot create its state on a full disk reports the error and exits"""
     with Cluster(PROGRAMS) as cluster:
@@ -93,6 +97,7 @@ def full_disk_at_start():
             says(host, "No space left on device")
 
 
+@pytest.mark.case
 def full_disk_while_running():
     """elections and restarts work on a full disk, because records are written in place"""
     with three_disks() as cluster:
@@ -110,6 +115,8 @@ def full_disk_while_running():
         cluster.agreed(above=epoch - 1)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def full_runtime_directory():
     """if the status files cannot be written, the daemon warns once, and page and socket still work"""
     with Cluster(PROGRAMS) as cluster, contextlib.ExitStack() as stack:
@@ -130,6 +137,7 @@ def full_runtime_directory():
                 raise Failed(f"{host.name} repeats the warning")
 
 
+@pytest.mark.case
 def read_only_disk_at_start():
     """a daemon on a read-only disk reports the error and exits, and it follows once the disk is writable"""
     with three_disks() as cluster:
@@ -146,6 +154,7 @@ def read_only_disk_at_start():
             raise Failed("the leader has changed")
 
 
+@pytest.mark.case
 def read_only_disk_of_the_leader():
     """a leader whose file system turns read-only reports a failed disk and ends"""
     with three_disks() as cluster:
@@ -166,6 +175,7 @@ def read_only_disk_of_the_leader():
             raise Failed(f"the return of {leader.name} has changed the leader")
 
 
+@pytest.mark.case
 def hanging_disk_of_the_leader():
     """a leader renews its lease while its disk hangs, because heartbeats do not wait for the disk"""
     with three_disks() as cluster:
@@ -184,6 +194,7 @@ def hanging_disk_of_the_leader():
             raise Failed("the leader has changed in between")
 
 
+@pytest.mark.case
 def hanging_disk_of_a_follower():
     """the others elect without a follower whose disk hangs, and it follows once the disk works again"""
     with three_disks() as cluster:
@@ -196,6 +207,7 @@ def hanging_disk_of_a_follower():
         cluster.agreed(above=epoch)
 
 
+@pytest.mark.case
 def dying_disk_of_a_follower():
     """a follower whose disk fails reports the error and exits, and it follows once the disk is repaired"""
     with three_disks() as cluster:
@@ -204,6 +216,8 @@ def dying_disk_of_a_follower():
         loses_its_disk(cluster, victim, leader, taker)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def dying_disk_of_the_leader():
     """a leader whose disk fails reports the error and exits when it hands over, and another host leads"""
     with three_disks() as cluster:
@@ -244,6 +258,8 @@ def remembered(host, state):
     return text.splitlines()[1].split()[1:]
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def failed_sync():
     """after a failed sync, the next start uses the content of the disk, not of the page cache"""
     with Cluster(PROGRAMS) as cluster, contextlib.ExitStack() as stack:
@@ -274,19 +290,3 @@ def failed_sync():
         victim.start()
         leader.start()
         cluster.agreed()
-
-
-CASES = [
-    full_disk_at_init,
-    full_disk_at_key,
-    full_disk_at_start,
-    full_disk_while_running,
-    full_runtime_directory,
-    read_only_disk_at_start,
-    read_only_disk_of_the_leader,
-    hanging_disk_of_the_leader,
-    hanging_disk_of_a_follower,
-    dying_disk_of_a_follower,
-    dying_disk_of_the_leader,
-    failed_sync,
-]

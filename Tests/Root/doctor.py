@@ -5,6 +5,7 @@ that is not a fault."""
 import json
 import os
 
+import pytest
 from hosts import Failed, eventually
 from machine import command, need
 from networks import three_hosts
@@ -37,6 +38,8 @@ def same(found, *words):
         raise Failed(f"the doctor finds {found} instead of {words}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def firewall_of_this_host():
     """if a rule of this host drops the datagrams, the doctor names the rule and accuses no other host"""
     need("nft")
@@ -58,6 +61,7 @@ def firewall_of_this_host():
         cluster.agreed()
 
 
+@pytest.mark.case
 def members_let_in_by_address():
     """the doctor accepts a firewall that allows the members by address or by connection state"""
     need("nft")
@@ -70,6 +74,7 @@ def members_let_in_by_address():
             same(doctor(other))
 
 
+@pytest.mark.case
 def ordinary_user():
     """the doctor reports only real findings to a user who may use the socket but is not root"""
     user = someone()
@@ -82,6 +87,3 @@ def ordinary_user():
         stranger = [*who[:2], f"--regid={user.pw_gid}", *who[3:]]
         file = ["--config", str(leader.configuration)]
         same(doctor(leader, [*leader.inside, *stranger], file), "daemon-forbidden", "key-hidden")
-
-
-CASES = [firewall_of_this_host, members_let_in_by_address, ordinary_user]

@@ -11,6 +11,7 @@ import bisect
 import dataclasses
 import itertools
 
+import pytest
 from hosts import Failed
 
 
@@ -86,6 +87,8 @@ class Register:
             self.written += 1
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def what_the_checker_finds():
     """the checker reports two hosts that acted as the leader at once, and nothing else"""
     led = Act(10, 20, 6, "n1", "page")
@@ -100,6 +103,3 @@ def what_the_checker_finds():
         found = violations(acts)
         if len(found) != count:
             raise Failed(f"{acts}: {found}")
-
-
-CASES = [what_the_checker_finds]

@@ -6,6 +6,7 @@ import pathlib
 import re
 import time
 
+import pytest
 from commands import alone, does, expect, findings, hears, restart, started
 from hosts import eventually
 from machine import Disk, need
@@ -26,6 +27,8 @@ def is_locked(process):
     return all(size == resident and "lo" in flags.split() for size, resident, flags in code)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def memory_is_locked():
     """electd and both processes of `electctl run` lock their code; under a limit they run, and the doctor says so"""
     need("prlimit", "setpriv")
@@ -39,6 +42,8 @@ def memory_is_locked():
             expect(("memory-not-locked" in findings(host)) == bool(inside), findings(host))
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def check_on_a_hung_disk():
     """a check that cannot be killed gets no successor, the host names its process, and it recovers with the disk"""
     with alone() as host, Disk(host.directory / "disk") as disk:
@@ -59,6 +64,3 @@ def check_on_a_hung_disk():
                 time.sleep(1.5)
                 expect(len(waiting) == 1 and children(checker.pid) == waiting, children(checker.pid))
             eventually("the host is ready again", lambda: not reasons())
-
-
-CASES = [memory_is_locked, check_on_a_hung_disk]

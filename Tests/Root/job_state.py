@@ -7,6 +7,7 @@ import signal
 import subprocess
 import time
 
+import pytest
 from commands import does, expect, findings
 from hosts import Cluster, eventually
 from releases import PROGRAMS, old_cluster
@@ -34,6 +35,7 @@ def give_units(host):
     (directory / "report").write_text("target electd-leader.target\nidle app.service\n")
 
 
+@pytest.mark.case
 def program_is_the_job():
     """every host knows that a program holds the leadership, a script waits for it, and a failover is an outage"""
     with Cluster(PROGRAMS, election="Lease=2s\nRestartGrace=60s") as cluster, contextlib.ExitStack() as stack:
@@ -79,6 +81,7 @@ def program_is_the_job():
         eventually("an unknown state", lambda: leader.electctl("job")[0] == 4)
 
 
+@pytest.mark.case
 def job_among_old_hosts():
     """under an old leader the state is unknown; a new leader knows it, and avoids the host that lacks the job"""
     with old_cluster("Lease=2s") as cluster:
@@ -111,6 +114,3 @@ def job_among_old_hosts():
         old.kill()
         eventually("the host with the job leads", lambda: cluster.agreed([new, lacking], above=epoch + 1) is new)
         expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
-
-
-CASES = [program_is_the_job, job_among_old_hosts]

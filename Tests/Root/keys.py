@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 
+import pytest
 from commands import result, started
 from hosts import Cluster, Failed, eventually
 from lease_page import boottime
@@ -36,6 +37,7 @@ def stays(cluster, leader, epoch):
         raise Failed(f"{found.name} leads under {leader.page().epoch}")
 
 
+@pytest.mark.case
 def cluster_key_replaced_by_reloads():
     """if all hosts get SIGHUP within five seconds, all use the new key, and the leader is the same"""
     with Cluster(PROGRAMS) as cluster:
@@ -54,6 +56,7 @@ def cluster_key_replaced_by_reloads():
         eventually(f"{leader.name} says so", lambda: "key is the same as before" in leader.journal)
 
 
+@pytest.mark.case
 def cluster_key_replaced_by_restarts():
     """restarts within RestartGrace= keep leader and epoch, also if the leader is restarted first"""
     with Cluster(PROGRAMS, election="Lease=1s\nRestartGrace=20s") as cluster:
@@ -115,6 +118,8 @@ class Keys:
         stays(self.cluster, self.leader, self.epoch)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def cluster_key_rotates():
     """each member gets the new key by a command or a restart, and the leader stays the same"""
     with Cluster(PROGRAMS, election="Lease=2s\nRestartGrace=20s") as cluster:
@@ -151,6 +156,7 @@ def cluster_key_rotates():
         keys.rotate(first, expect=5)
 
 
+@pytest.mark.case
 def cluster_key_file_is_wrong():
     """a wrong key file can be taken back, and a replaced key that a backup brings back never counts as new"""
     with Cluster(PROGRAMS, election="Lease=2s\nRestartGrace=20s") as cluster:
@@ -184,6 +190,7 @@ def cluster_key_file_is_wrong():
         stays(cluster, keys.leader, keys.epoch)
 
 
+@pytest.mark.case
 def cluster_key_without_a_lost_member():
     """with --force the key changes while a member is down, and the others then ignore its old key"""
     with Cluster(PROGRAMS, election="Lease=2s") as cluster:
@@ -218,6 +225,7 @@ def cluster_key_without_a_lost_member():
         stays(cluster, keys.leader, keys.epoch)
 
 
+@pytest.mark.case
 def host_joins_while_the_key_changes():
     """a host that joins with the new key file hears members with only the old key, also without the leader"""
     with Cluster(PROGRAMS, election="Lease=1s") as cluster:
@@ -238,6 +246,7 @@ def host_joins_while_the_key_changes():
         eventually("a leader", lambda: first.status()["leader"] and second.status()["leader"])
 
 
+@pytest.mark.case
 def cluster_key_rotated_everywhere_at_once():
     """if all members begin a change at once, at most one command succeeds, and copying one file ends the change"""
     with Cluster(PROGRAMS, election="Lease=3s") as cluster, contextlib.ExitStack() as stack:
@@ -253,14 +262,3 @@ def cluster_key_rotated_everywhere_at_once():
             keys.copy(cluster.hosts[0], host)
             keys.rotate(host)
         keys.finished(*cluster.hosts)
-
-
-CASES = [
-    cluster_key_rotated_everywhere_at_once,
-    cluster_key_replaced_by_reloads,
-    cluster_key_replaced_by_restarts,
-    cluster_key_rotates,
-    cluster_key_file_is_wrong,
-    cluster_key_without_a_lost_member,
-    host_joins_while_the_key_changes,
-]

@@ -6,6 +6,7 @@ new fault begins once there has been no leader for `ONSET` seconds. The faults i
 the end of the last one the cluster has `ELECTION` seconds to elect a leader.
 """
 
+import pytest
 from hosts import Failed
 
 SECOND = 10**9
@@ -43,6 +44,8 @@ def longest_election(intervals, faults):
     return longest
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def elections_are_timed():
     """the time without a leader counts only while there is no fault"""
     for expected, intervals, faults in [
@@ -54,6 +57,3 @@ def elections_are_timed():
     ]:
         if (found := longest_election(intervals, faults)) != expected:
             raise Failed(f"{intervals} with the faults {faults}: {found} instead of {expected}")
-
-
-CASES = [elections_are_timed]

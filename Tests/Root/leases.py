@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Iterator
 
+import pytest
 from hosts import Cluster, Failed, Host, eventually
 from machine import Network, memory_disk
 from membership import ask
@@ -96,6 +97,7 @@ def ran_once(job: Job) -> None:
         raise Failed(f"the job was started under the epochs {job.starts()}")
 
 
+@pytest.mark.case
 def job_survives_loss() -> None:
     """with one follower down and half of all datagrams lost, the job continues"""
     with job_on_three_hosts("Lease=3s\nHeartbeat=500ms") as (network, cluster, job):
@@ -107,6 +109,8 @@ def job_survives_loss() -> None:
         ran_once(job)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def job_survives_silence() -> None:
     """the job survives a silence, which the metrics show, and for which the doctor names a longer lease"""
     with job_on_three_hosts("Lease=5s\nHeartbeat=100ms") as (network, cluster, job):
@@ -122,6 +126,7 @@ def job_survives_silence() -> None:
             raise Failed(said)
 
 
+@pytest.mark.case
 def job_survives_another_lease() -> None:
     """the lease alone can be set shorter and longer, and the job continues"""
     with job_on_three_hosts("Lease=10s") as (_, cluster, job):
@@ -135,6 +140,3 @@ def job_survives_another_lease() -> None:
         if not said.startswith("set lease=10s, by decree "):
             raise Failed(said)
         ran_once(job)
-
-
-CASES = [job_survives_loss, job_survives_silence, job_survives_another_lease]

@@ -6,6 +6,7 @@ import resource
 import socket
 import threading
 
+import pytest
 from hosts import Cluster, Failed, Host, eventually
 from machine import Quota
 from membership import Readers
@@ -28,6 +29,8 @@ def leads_on(leader, epoch, nanoseconds=2_000_000_000):
     eventually(f"{leader.name} renews its lease", look)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def descriptors_run_out():
     """a leader without free descriptors warns once and still leads; with free ones it accepts connections"""
     with Cluster(PROGRAMS) as cluster:
@@ -58,6 +61,7 @@ def descriptors_run_out():
             raise Failed(f"electctl is-leader exits with {code}: {text}")
 
 
+@pytest.mark.case
 def quota_of_the_leader():
     """a leader that gets only 1 ms of processor time per second never leads at the same time as the next"""
     with Cluster(PROGRAMS) as cluster:
@@ -104,6 +108,3 @@ class Questions(threading.Thread):
     def __exit__(self, *_):
         self._is_over = True
         self.join()
-
-
-CASES = [descriptors_run_out, quota_of_the_leader]

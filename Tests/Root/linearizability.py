@@ -11,6 +11,7 @@ import dataclasses
 import enum
 import itertools
 
+import pytest
 from hosts import Failed
 
 
@@ -80,6 +81,8 @@ def _unjustified(first, writes, facts):
     return found
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def histories_are_judged():
     """the checker accepts the histories of writes that one order explains, and names the fault in the others"""
     a, b = Write("a", 10, 20, Outcome.SUCCESS, 3), Write("b", 30, 40, Outcome.SUCCESS, 5)
@@ -111,6 +114,3 @@ def histories_are_judged():
         is_right = len(found) == 1 and words in found[0] if words else not found
         if not is_right:
             raise Failed(f"expected {words or 'no fault'} in {writes} and {reads}, but found {found}")
-
-
-CASES = [histories_are_judged]

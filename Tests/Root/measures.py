@@ -3,6 +3,7 @@
 
 import subprocess
 
+import pytest
 from hosts import ROOT, Failed
 
 
@@ -13,6 +14,7 @@ def run_bench(scale):
     return done.returncode, done.stdout.strip().splitlines()[-1]
 
 
+@pytest.mark.case
 def bench_that_is_over_its_bound():
     """the benchmark fails when a measurement is over its bound, and names it in the last line"""
     code, line = run_bench("0.01")
@@ -21,6 +23,3 @@ def bench_that_is_over_its_bound():
     code, line = run_bench("1000")
     if code != 0 or not line.endswith("1 figures within their bounds, 0 over"):
         raise Failed(f"exit status {code}: {line}")
-
-
-CASES = [bench_that_is_over_its_bound]

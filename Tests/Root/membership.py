@@ -6,6 +6,7 @@ import json
 import os
 import threading
 
+import pytest
 from hosts import Cluster, Failed, eventually
 from lease_page import boottime
 from machine import Network, command
@@ -148,6 +149,7 @@ def one_host_of(size):
             yield network, cluster
 
 
+@pytest.mark.case
 def grows_to_seven_and_shrinks_to_one():
     """a cluster that grows from 1 host to 7 and shrinks again has one leader at a time and no long gaps"""
     with one_host_of(7) as (_, cluster):
@@ -173,6 +175,7 @@ def grows_to_seven_and_shrinks_to_one():
         readers.check(*left)
 
 
+@pytest.mark.case
 def every_member_is_replaced():
     """three hosts can be replaced one by one by three others, and the cluster stays the same"""
     with Network(6, 4) as network:
@@ -221,6 +224,8 @@ def replace(host, gone, by):
     eventually(f"{by.name} in the place of {gone.name}", look)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def two_hosts_and_a_witness():
     """if one of two hosts with a witness fails, the other leads, and the witness never does"""
     with Network(3, 4) as network:
@@ -253,6 +258,7 @@ def two_hosts_and_a_witness():
             readers.check(*pair)
 
 
+@pytest.mark.case
 def seven_lose_three():
     """seven voters elect without three of them, but after a fourth failure no host leads until one is back"""
     with Network(7, 4) as network:
@@ -284,6 +290,7 @@ def seven_lose_three():
             cluster.agreed([*left, fourth], above=epoch - 1)
 
 
+@pytest.mark.case
 def thirty_observers():
     """thirty observers learn each new leader, and none of them becomes a voter"""
     with Network(33, 4) as network:
@@ -307,6 +314,7 @@ def thirty_observers():
                 raise Failed("an observer has become a voter")
 
 
+@pytest.mark.case
 def address_that_changes():
     """if the address of a running host changes, the members learn the new one and the leader stays the same"""
     with Network(4, 4) as network:
@@ -332,13 +340,3 @@ def address_that_changes():
             )
             if cluster.agreed(hosts) is not leader or leader.page().epoch != epoch:
                 raise Failed("the lead changed with the address")
-
-
-CASES = [
-    grows_to_seven_and_shrinks_to_one,
-    every_member_is_replaced,
-    two_hosts_and_a_witness,
-    seven_lose_three,
-    thirty_observers,
-    address_that_changes,
-]

@@ -4,6 +4,7 @@
 import os
 import time
 
+import pytest
 from hosts import Cluster, Host, eventually
 from machine import Network, need
 
@@ -44,16 +45,20 @@ def swap(is_restarted: bool) -> None:
         cluster.agreed(pair)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def addresses_swapped() -> None:
     """two running hosts that swap their addresses while the third is off elect a leader"""
     swap(is_restarted=False)
 
 
+@pytest.mark.case
 def addresses_swapped_while_off() -> None:
     """two hosts that start with each other's address while the third is off elect a leader"""
     swap(is_restarted=True)
 
 
+@pytest.mark.case
 def names_follow_late() -> None:
     """if all hosts get new addresses and their names follow later, there is a leader within seconds"""
     need("unshare", "mount")
@@ -72,6 +77,3 @@ def names_follow_late() -> None:
         time.sleep(2)
         write_names()
         eventually("a leader", lambda: all(map(knows_leader, cluster.hosts)), within=10)
-
-
-CASES = [addresses_swapped, addresses_swapped_while_off, names_follow_late]

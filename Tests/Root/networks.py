@@ -11,6 +11,7 @@ import signal
 import time
 
 import lease_page
+import pytest
 from disks import hand_over
 from hosts import Cluster, Failed, eventually
 from lease_page import boottime
@@ -69,6 +70,8 @@ def follows(cluster, host, leader, epoch):
         raise Failed(f"when {host.name} came back, {found.name} led under {host.page().epoch}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def cable_out_of_the_leader():
     """a leader without network says unsure, the others elect after its lease, and later it follows"""
     with three_hosts() as (network, cluster, leader, index):
@@ -79,6 +82,7 @@ def cable_out_of_the_leader():
         follows(cluster, leader, next_leader, epoch)
 
 
+@pytest.mark.case
 def cable_out_of_a_follower():
     """a follower without network says unsure, the leader stays the same, and later it follows again"""
     with three_hosts() as (network, cluster, leader, _):
@@ -90,6 +94,7 @@ def cable_out_of_a_follower():
         follows(cluster, follower, leader, epoch)
 
 
+@pytest.mark.case
 def cables_out_of_two():
     """without a majority all hosts say unsure, and once the network is back, there is a leader"""
     with three_hosts() as (network, cluster, leader, _):
@@ -106,6 +111,7 @@ def cables_out_of_two():
         cluster.agreed(above=epoch - 1)
 
 
+@pytest.mark.case
 def leader_that_cannot_send():
     """a leader that can receive but not send loses its lease and follows the next leader"""
     with three_hosts() as (network, cluster, leader, index):
@@ -117,6 +123,7 @@ def leader_that_cannot_send():
         follows(cluster, leader, next_leader, epoch)
 
 
+@pytest.mark.case
 def leader_that_cannot_hear():
     """a leader that can send but not receive says unsure, and the others elect after its lease"""
     with three_hosts() as (network, cluster, leader, index):
@@ -127,6 +134,7 @@ def leader_that_cannot_hear():
         follows(cluster, leader, next_leader, epoch)
 
 
+@pytest.mark.case
 def link_between_two():
     """a leader that cannot reach one of two followers still leads, and that follower says unsure"""
     with three_hosts() as (network, cluster, leader, index):
@@ -144,6 +152,7 @@ def link_between_two():
         follows(cluster, follower, leader, epoch)
 
 
+@pytest.mark.case
 def firewall_that_says_unreachable():
     """no other host leads before the lease ends when a firewall reports a running leader as unreachable
 
@@ -156,6 +165,7 @@ def firewall_that_says_unreachable():
         follows(cluster, leader, next_leader, epoch)
 
 
+@pytest.mark.case
 def leader_that_is_killed():
     """after a leader is killed, the next one leads only when the old lease has ended
 
@@ -168,6 +178,8 @@ def leader_that_is_killed():
         follows(cluster, leader, next_leader, epoch)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def leader_that_is_stopped():
     """a leader that was stopped for longer than its lease does not lead when it continues, but follows"""
     with three_hosts() as (_, cluster, leader, _):
@@ -185,6 +197,7 @@ def leader_that_is_stopped():
         follows(cluster, leader, next_leader, epoch)
 
 
+@pytest.mark.case
 def either_of_two_networks():
     """hosts with an address in each of two networks keep their leader when either network fails"""
     with Network(3, 4) as network:
@@ -212,6 +225,7 @@ def either_of_two_networks():
                     raise Failed(f"the leader has changed without network {number}")
 
 
+@pytest.mark.case
 def address_that_comes_late():
     """a host that starts without its address waits for it, and then joins the election"""
     for family in (4, 6):
@@ -230,6 +244,7 @@ def address_that_comes_late():
                 cluster.agreed()
 
 
+@pytest.mark.case
 def interface_recreated():
     """a host listens again after its network interface was deleted and created again"""
     with three_hosts(family="link") as (network, cluster, leader, index):
@@ -269,16 +284,19 @@ def narrow_path(family):
                 raise Failed(f"{late.name} shows members with {shown} labels")
 
 
+@pytest.mark.case
 def narrow_path_ipv4():
     """messages pass an IPv4 path that silently drops packets of more than 1,280 bytes"""
     narrow_path(4)
 
 
+@pytest.mark.case
 def narrow_path_ipv6():
     """messages pass an IPv6 path that silently drops packets of more than 1,280 bytes, the IPv6 minimum"""
     narrow_path(6)
 
 
+@pytest.mark.case
 def ipv6_only():
     """hosts without any IPv4 address elect a leader, and the next one when it fails"""
     with three_hosts(family=6) as (network, cluster, leader, index):
@@ -286,22 +304,3 @@ def ipv6_only():
         next_leader, epoch = succession(cluster, leader)
         network.plug_in(index)
         follows(cluster, leader, next_leader, epoch)
-
-
-CASES = [
-    cable_out_of_the_leader,
-    cable_out_of_a_follower,
-    cables_out_of_two,
-    leader_that_cannot_send,
-    leader_that_cannot_hear,
-    link_between_two,
-    firewall_that_says_unreachable,
-    leader_that_is_killed,
-    leader_that_is_stopped,
-    either_of_two_networks,
-    ipv6_only,
-    address_that_comes_late,
-    interface_recreated,
-    narrow_path_ipv4,
-    narrow_path_ipv6,
-]

@@ -11,8 +11,9 @@ import os
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
+import pytest
 from doctor import doctor, same
 from hosts import Cluster, Failed, Host, eventually
 from leases import Job, lease_of, ran_once, silence
@@ -89,6 +90,12 @@ def silences(network: Network, index: int) -> None:
         time.sleep(1)
 
 
+@pytest.fixture(params=[4, 6], ids=["ipv4", "ipv6"])
+def setting(request: pytest.FixtureRequest) -> Setting:
+    return Setting(family=request.param)
+
+
+@pytest.mark.case
 def observers_off(setting: Setting, count: int = 40) -> None:
     """three voters keep their job, and can send to each other, while many observers are switched off"""
     with hosts(setting, 4) as (network, cluster):
@@ -121,6 +128,8 @@ def observers_off(setting: Setting, count: int = 40) -> None:
                     raise Failed(f"{host.name} cannot send to the voter at {voter}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def voters_off(setting: Setting) -> None:
     """with two of five voters switched off, the job survives a silence of a third, and they return"""
     with hosts(setting, 5) as (network, cluster):
@@ -146,6 +155,7 @@ def start_in_two_networks(setting: Setting, network: Network, cluster: Cluster) 
     return lead_from_first(cluster)
 
 
+@pytest.mark.case
 def second_network_dead(setting: Setting) -> None:
     """while one network is dead, the job survives a silence in the other; the dead one is used when it is back"""
     with hosts(setting, 5) as (network, cluster):
@@ -159,6 +169,8 @@ def second_network_dead(setting: Setting) -> None:
                 time.sleep(3)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def second_network_stalls(setting: Setting) -> None:
     """the job continues while the send queue of a second network stalls"""
     with hosts(setting, 3) as (network, cluster):
@@ -170,6 +182,7 @@ def second_network_stalls(setting: Setting) -> None:
             silences(network, 0)
 
 
+@pytest.mark.case
 def dead_address_is_named(setting: Setting) -> None:
     """the doctor names the addresses of a dead second network, and the journal those that cannot be sent to"""
     with hosts(setting, 3) as (network, cluster):
@@ -184,6 +197,8 @@ def dead_address_is_named(setting: Setting) -> None:
             raise Failed(f"failed sends are not counted and named: {leader.journal[-300:]}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def decree_on_narrow_link(setting: Setting) -> None:
     """a voter behind 2 Mbit/s with a short queue gets a decree of 12 kB, and the next leader is elected with it"""
     with hosts(setting, 3) as (network, cluster):
@@ -196,6 +211,7 @@ def decree_on_narrow_link(setting: Setting) -> None:
             cluster.agreed(cluster.others(leader), above=epoch)
 
 
+@pytest.mark.case
 def decrees_on_narrow_uplink(setting: Setting) -> None:
     """the job survives decrees of 20 kB for five hosts, which leave the leader at 2 Mbit/s"""
     with hosts(setting, 5) as (network, cluster):
@@ -208,6 +224,8 @@ def decrees_on_narrow_uplink(setting: Setting) -> None:
             eventually("all have the decree", lambda: all(host.status()["decree"] >= slot for host in cluster.hosts))
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def restart_without_names(setting: Setting) -> None:
     """three restarted hosts elect a leader while none of their names resolves"""
     with hosts(setting, 3) as (network, cluster):
@@ -232,6 +250,8 @@ def restart_without_names(setting: Setting) -> None:
         cluster.agreed()
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def source_by_route(setting: Setting) -> None:
     """a host with two addresses sends from the one that the route names, even if the other looks nearer"""
     with hosts(setting, 2) as (network, cluster):
@@ -251,6 +271,7 @@ def source_by_route(setting: Setting) -> None:
         cluster.start()
 
 
+@pytest.mark.case
 def carrier_lost(setting: Setting) -> None:
     """with the sysctls of electd(7), the job survives a lost carrier as it survives a silence"""
     with hosts(setting, 3) as (network, cluster):
@@ -281,6 +302,7 @@ time.sleep(4)
 """
 
 
+@pytest.mark.case
 def busy_uplink(setting: Setting) -> None:
     """heartbeats pass five seconds of bulk traffic in a queue of the leader that honours priorities"""
     with hosts(setting, 3) as (network, cluster):
@@ -292,6 +314,8 @@ def busy_uplink(setting: Setting) -> None:
             subprocess.run([*network.inside[0], sys.executable, "-c", BULK, network.addresses[1]], check=True)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def small_mtu_is_named(setting: Setting) -> None:
     """the doctor names a way that drops long datagrams, and then the member that lacks the decree"""
     with hosts(setting, 3) as (network, cluster):
@@ -304,6 +328,7 @@ def small_mtu_is_named(setting: Setting) -> None:
         same(doctor(leader), "way-narrow", "way-behind")
 
 
+@pytest.mark.case
 def candidates_behind_small_mtu(setting: Setting) -> None:
     """the first two candidates get promises, but their long Accepts never arrive; another host is elected"""
     # The two cannot promise afterwards, because a promise contains what they have accepted.
@@ -321,6 +346,8 @@ def candidates_behind_small_mtu(setting: Setting) -> None:
         cluster.agreed(cluster.others(leader), above=epoch)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def firewalls_forget(setting: Setting) -> None:
     """the job survives when the firewalls of both followers, which allow only outgoing flows, lose their state"""
     with hosts(setting, 3) as (network, cluster):
@@ -344,6 +371,7 @@ def firewalls_forget(setting: Setting) -> None:
             time.sleep(lease_of(cluster.hosts[0]) / 1000)
 
 
+@pytest.mark.case
 def mute_member(setting: Setting) -> None:
     """a member that receives but cannot send learns each decree, and follows the leader"""
     with hosts(setting, 3) as (network, cluster):
@@ -358,6 +386,7 @@ def mute_member(setting: Setting) -> None:
         cluster.agreed()
 
 
+@pytest.mark.case
 def foreign_address(setting: Setting) -> None:
     """with ip_nonlocal_bind, the doctor does not take an address behind a NAT for one of this host"""
     with hosts(setting, 1) as (network, cluster):
@@ -367,37 +396,7 @@ def foreign_address(setting: Setting) -> None:
         same(doctor(cluster.start()), "address-absent", "cluster-no-failover")
 
 
-TRIALS: list[Callable[[Setting], None]] = [
-    observers_off,
-    voters_off,
-    second_network_dead,
-    second_network_stalls,
-    dead_address_is_named,
-    decree_on_narrow_link,
-    decrees_on_narrow_uplink,
-    restart_without_names,
-    source_by_route,
-    carrier_lost,
-    busy_uplink,
-    small_mtu_is_named,
-    candidates_behind_small_mtu,
-    firewalls_forget,
-    mute_member,
-    foreign_address,
-]
-
-
-def as_case(trial: Callable[[Setting], None], family: int) -> Callable[[], None]:
-    def case() -> None:
-        trial(Setting(family=family))
-
-    case.__name__, case.__doc__ = trial.__name__ + "_ipv6" * (family == 6), trial.__doc__
-    return case
-
-
+@pytest.mark.case
 def all_observers_off() -> None:
     """the same with 197 observers, as many as a cluster of three voters can have"""
     observers_off(Setting(), 197)
-
-
-CASES = [as_case(trial, family) for trial in TRIALS for family in (4, 6)] + [all_observers_off]

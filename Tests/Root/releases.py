@@ -9,7 +9,7 @@ import signal
 import subprocess
 import tempfile
 
-from cases import Skipped
+import pytest
 from commands import does, expect
 from hosts import ROOT, Cluster, Failed, eventually, free_ports
 from lease_page import boottime
@@ -24,7 +24,7 @@ def unpack(release, directory):
     """Unpacks the programs of an earlier release into the directory."""
     packages = sorted((ROOT / "dist/old" / release).glob("electd_*.deb"))
     if not packages:
-        raise Skipped(f"there is no package of {release}; run 'make old-release'")
+        pytest.skip(f"there is no package of {release}; run 'make old-release'")
     subprocess.run(["dpkg-deb", "-x", packages[-1], directory / "package"], check=True)
     for name in ("sbin/electd", "bin/electctl"):
         shutil.copy(directory / "package/usr" / name, directory)
@@ -42,6 +42,7 @@ def restarted_with(programs, cluster):
         cluster.agreed()
 
 
+@pytest.mark.case
 def back_to_each_earlier_release():
     """a cluster changes to this release, gets a new decree, and goes back, under the same leader and epoch"""
     for release in ("d1de0b7", "d4ef23d", "d61960b2"):
@@ -65,6 +66,7 @@ def back_to(release):
                 raise Failed("the label is lost")
 
 
+@pytest.mark.case
 def voters_of_an_earlier_release():
     """the job ends in the planned way before hosts of an earlier release become the majority of the voters"""
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name, Cluster(PROGRAMS, election="Lease=2s") as cluster:
@@ -92,6 +94,7 @@ def voters_of_an_earlier_release():
             raise Failed(f"{leader.name} no longer leads under epoch 1")
 
 
+@pytest.mark.case
 def commands_during_an_upgrade():
     """labels can be set through an earlier daemon or leader, and a leader inherits the lease of an earlier page"""
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
@@ -117,6 +120,7 @@ def commands_during_an_upgrade():
             does(leader, "wait-leader", "--self", "--timeout", "20s")
 
 
+@pytest.mark.case
 def readiness_among_old_hosts():
     """an old leader ignores that a host is not ready, and an unready leader hands over to an old host"""
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
@@ -144,6 +148,7 @@ def old_cluster(election):
             yield cluster
 
 
+@pytest.mark.case
 def passing_host_among_old_hosts():
     """hosts of both releases lead in turn while a passing one stops and returns"""
     with old_cluster("Lease=2s") as cluster:
@@ -163,6 +168,7 @@ def passing_host_among_old_hosts():
         expect(not any("cannot read a message" in host.journal for host in cluster.hosts), old.journal)
 
 
+@pytest.mark.case
 def control_among_old_hosts():
     """jobs=off names the host to upgrade, and a pause ends with the vote of an old host"""
     with old_cluster("Lease=1s") as cluster:
@@ -195,6 +201,7 @@ def control_among_old_hosts():
         expect(cluster.agreed([old, second]) is old, old.journal)
 
 
+@pytest.mark.case
 def every_command_among_old_hosts():
     """each command that changes the cluster works on hosts of this release and of 0.3.0, under a leader of either"""
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(16)]
@@ -259,14 +266,3 @@ def change_members(asker, leader, token, first, second):
     expect(first.ended() == 77 and first.name not in names(leader), first.journal)
     has_left(second, run(second, "leave", status=None))
     expect(second.name not in names(leader), names(leader))
-
-
-CASES = [
-    back_to_each_earlier_release,
-    voters_of_an_earlier_release,
-    commands_during_an_upgrade,
-    readiness_among_old_hosts,
-    passing_host_among_old_hosts,
-    control_among_old_hosts,
-    every_command_among_old_hosts,
-]

@@ -8,6 +8,7 @@ import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from commands import does, expect
 from hosts import Cluster, Failed, eventually
 from linearizability import Outcome
@@ -55,6 +56,8 @@ def says_unknown(message):
     return "may or may not have been made" in message and "electctl history" in message
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def command_runs_once():
     """a command whose reply is lost does not undo a later one after the leader has restarted"""
     with lab(3, "3s") as (network, cluster, threads):
@@ -76,6 +79,7 @@ def command_runs_once():
         expect(code == 0 or (code in (4, 124) and says_unknown(said)), (code, said))
 
 
+@pytest.mark.case
 def errors_admit_unknown_outcomes():
     """after a change that was made, a timeout, a lost quorum and a lost connection say that the outcome is unknown"""
     with lab(3, "2s") as (network, cluster, threads):
@@ -98,6 +102,7 @@ def errors_admit_unknown_outcomes():
         expect(not wrong, wrong)
 
 
+@pytest.mark.case
 def commands_complete_during_planned_changes():
     """commands on the leader and on a follower succeed during a hand-over, a restart and a stop of the leader"""
     # A command that waits for this lease to expire times out.
@@ -172,6 +177,8 @@ def has_left(host, done):
     expect(files and all(".left." in name for name in files), files)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def leave_after_a_lost_reply():
     """leave succeeds and sets the files aside although the host missed the reply to its removal"""
     with lab(4, "5s") as (network, cluster, threads):
@@ -187,6 +194,8 @@ def leave_after_a_lost_reply():
         has_left(host, leave.result())
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def ephemeral_members_leave_together():
     """ephemeral members that leave at the same time, and miss each other's removals, do not rejoin"""
     with lab(8, "5s") as (network, cluster, threads):
@@ -204,12 +213,3 @@ def ephemeral_members_leave_together():
         for host, done in zip(hosts, results, strict=True):
             has_left(host, done)
         expect(len(names(leader)) == 3, names(leader))
-
-
-CASES = [
-    command_runs_once,
-    errors_admit_unknown_outcomes,
-    commands_complete_during_planned_changes,
-    leave_after_a_lost_reply,
-    ephemeral_members_leave_together,
-]

@@ -4,7 +4,7 @@
 # The tests that need root or a special machine: full and failing disks, cut networks, users without
 # permission. A case that this machine cannot run is skipped with the reason.
 #
-#   Tests/Root/run.sh [CASE...]
+#   Tests/Root/run.sh [-k NAME] [-m MARKER] [OPTION OF PYTEST...]
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -12,4 +12,4 @@ if [ "$(id -u)" -eq 0 ]; then
     Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 fi
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/release}
-exec Tests/Harness/known-environment.sh Tests/Harness/reap.py .venv/bin/python -B Tests/Root/host_tests.py "$@"
+exec Tests/Harness/pytest.sh root Tests/Root --verbose "$@"

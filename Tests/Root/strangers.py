@@ -10,7 +10,7 @@ import subprocess
 import sys
 import time
 
-from cases import Skipped
+import pytest
 from hosts import Cluster, Failed, eventually
 from limits import leads_on
 
@@ -44,6 +44,7 @@ print(sent)
 """
 
 
+@pytest.mark.case
 def garbage_datagrams():
     """a leader renews its lease in time while it gets 100,000 datagrams a second without the cluster key"""
     with Cluster(PROGRAMS) as cluster:
@@ -71,7 +72,7 @@ def garbage_datagrams():
         if "other cluster key" not in leader.journal and "another cluster key" not in leader.journal:
             raise Failed(f"{leader.name} does not say that datagrams were dropped")
         if sent < 9 * RATE:
-            raise Skipped(f"this machine has sent only {sent} datagrams in ten seconds")
+            pytest.skip(f"this machine has sent only {sent} datagrams in ten seconds")
 
 
 def resident(process):
@@ -112,6 +113,8 @@ class Program:
                 self._socket.send(call * 100)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def programs_that_misbehave():
     """programs that send calls without end or never read are disconnected, and cost the daemon little memory"""
     with Cluster(PROGRAMS) as cluster:
@@ -145,6 +148,3 @@ def programs_that_misbehave():
         connections = lambda: len(os.listdir(f"/proc/{leader.process.pid}/fd")) < 40
         eventually("the end of the connections of programs that never read", connections)
         leads_on(leader, epoch)
-
-
-CASES = [garbage_datagrams, programs_that_misbehave]

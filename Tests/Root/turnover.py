@@ -8,7 +8,6 @@ Only `create` and `join` change the members. Each host runs the job and watches 
 
 import contextlib
 import os
-import pathlib
 import random
 import re
 import signal

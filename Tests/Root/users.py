@@ -11,7 +11,7 @@ import resource
 import socket
 import tempfile
 
-from cases import Skipped
+import pytest
 from hosts import Cluster, Failed, eventually
 from limits import leads_on
 from machine import need
@@ -31,7 +31,7 @@ def someone():
     try:
         return pwd.getpwnam("nobody")
     except KeyError:
-        raise Skipped("needs the user 'nobody'") from None
+        pytest.skip("needs the user 'nobody'")
 
 
 def become(user):
@@ -54,6 +54,7 @@ def prepared_for(user):
         yield cluster, host
 
 
+@pytest.mark.case
 def init_by_root_for_another_user():
     """files that `electctl init` creates as root belong to the owner of the parent directory"""
     user = someone()
@@ -84,6 +85,7 @@ def rotates_only_its_own(host, key, secret):
         raise Failed(f"root cannot change the daemon's own key: {text}")
 
 
+@pytest.mark.case
 def daemon_gets_no_key_of_root():
     """`key rotate` by root neither reads nor replaces a file of root to which the daemon's user has made a link"""
     with prepared_for(someone()) as (cluster, host):
@@ -92,6 +94,7 @@ def daemon_gets_no_key_of_root():
         rotates_only_its_own(host, cluster.directory / "cluster.key", cluster.directory / "secret")
 
 
+@pytest.mark.case
 def daemon_gets_no_group_of_root():
     """`key rotate` by root writes to no directory that only one of root's other groups may use"""
     with prepared_for(someone()) as (cluster, host):
@@ -106,6 +109,7 @@ def daemon_gets_no_group_of_root():
             raise Failed("root has kept its groups")
 
 
+@pytest.mark.case
 def link_of_root_leads_to_the_daemon():
     """`key rotate` by root uses no file of root if root's link to the key leads through the daemon's directory"""
     # Every user can write to /tmp, so root would distrust that path anyway.
@@ -124,6 +128,7 @@ def link_of_root_leads_to_the_daemon():
         rotates_only_its_own(host, key, secret)
 
 
+@pytest.mark.case
 def daemon_chooses_no_option():
     """`doctor` by root passes a name from a report that the daemon's user can write as a unit, not as an option"""
     with prepared_for(someone()) as (cluster, host):
@@ -140,6 +145,8 @@ def daemon_chooses_no_option():
             raise Failed(f"systemctl was called with: {calls.read_text()}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def strangers_may_not_ask():
     """`electctl` tells a user outside the socket's group which group is needed, and exits with 5 ("refused")"""
     user = someone()
@@ -211,12 +218,13 @@ class Caller:
         self._socket.close()
 
 
+@pytest.mark.case
 def one_user_keeps_out_nobody_else():
     """a user with 2,048 connections gets no more and is told to close some; other users still connect"""
     user = someone()
     others = [one for one in pwd.getpwall() if one.pw_uid not in (0, user.pw_uid)]
     if not others:
-        raise Skipped("needs a third user")
+        pytest.skip("needs a third user")
     with Cluster(PROGRAMS, ["127.0.0.1:17378"]) as cluster, many_files(), contextlib.ExitStack() as stack:
         host = cluster.start()
         os.chmod(host.socket, 0o666)
@@ -249,6 +257,7 @@ def late_wakes(host):
     return counts["+Inf"] - counts["0.1"]
 
 
+@pytest.mark.case
 def one_user_watches_a_thousand_times():
     """1,000 watchers of one user all get each change, need at most 8 KiB each, and delay no heartbeat"""
     user = someone()
@@ -279,6 +288,7 @@ def one_user_watches_a_thousand_times():
         leads_on(leader, epoch)
 
 
+@pytest.mark.case
 def socket_that_another_user_left():
     """a daemon cannot replace a socket that root's daemon left behind; it reports that and exits"""
     user = someone()
@@ -301,16 +311,3 @@ def socket_that_another_user_left():
         host.socket.unlink()
         host.start()
         cluster.agreed()
-
-
-CASES = [
-    init_by_root_for_another_user,
-    daemon_gets_no_key_of_root,
-    daemon_gets_no_group_of_root,
-    link_of_root_leads_to_the_daemon,
-    daemon_chooses_no_option,
-    strangers_may_not_ask,
-    one_user_keeps_out_nobody_else,
-    one_user_watches_a_thousand_times,
-    socket_that_another_user_left,
-]

@@ -2,13 +2,15 @@
 """electd-address@.service: an address that follows the leader and is never on two hosts."""
 
 import contextlib
-import os
 import statistics
 import time
 
+import pytest
 from fleet import expect, fleet, page
 from hosts import Failed, eventually
 from network_watch import Answers, Holders
+
+pytestmark = pytest.mark.order(30)
 
 ADDRESS = "10.88.0.100"
 UNIT = f"electd-address@{ADDRESS}-24.service"
@@ -74,6 +76,8 @@ def hand_over(heir):
     there_alone(heir)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def address_follows_the_leader():
     """an address that is enabled on each host is only on the leader, and clients reach it by IPv4 and IPv6"""
     with address(UNIT, UNIT_V6) as (leader, _):
@@ -92,6 +96,7 @@ def address_follows_the_leader():
                 expect(statistics.median(spans) < 3, f"{wanted}: no answer for {spans} s")
 
 
+@pytest.mark.case
 def address_frames_the_job():
     """the leader has the address before its other units start, and until they have ended"""
     leader = fleet.ready()
@@ -113,6 +118,7 @@ def address_frames_the_job():
             machine.run("systemctl", "daemon-reload")
 
 
+@pytest.mark.case
 def address_after_a_power_cut():
     """after a power cut of the leader, the next leader answers clients at the address"""
     with address() as (leader, holders), client_asks(ADDRESS) as answers:
@@ -130,6 +136,7 @@ def address_after_a_power_cut():
         holders.follow(leader)
 
 
+@pytest.mark.case
 def address_of_a_leader_that_is_cut_off():
     """a disconnected leader removes the address before the next leader gets it"""
     with address() as (leader, _), client_asks(ADDRESS) as answers:
@@ -145,6 +152,7 @@ def address_of_a_leader_that_is_cut_off():
         fleet.agreed()
 
 
+@pytest.mark.case
 def address_of_a_killed_process():
     """the address does not stay on the host when the process that holds it is killed, stopped or crashes"""
     with address() as (leader, holders):
@@ -171,6 +179,7 @@ def address_of_a_killed_process():
         fleet.agreed()
 
 
+@pytest.mark.case
 def address_that_is_removed():
     """the leader adds the address again when a network manager has removed it or reset the interface"""
     with address() as (leader, _), client_asks(ADDRESS) as answers:
@@ -189,6 +198,7 @@ def address_that_is_removed():
         fleet.agreed()
 
 
+@pytest.mark.case
 def address_without_an_interface():
     """an address with no interface or two in its network needs INTERFACE=, and the error says so"""
     leader = fleet.ready()
@@ -220,7 +230,7 @@ def address_without_an_interface():
             leader.run("ip", "link", "del", name)
 
 
-# Comparison with keepalived: `KEEPALIVED=1 Tests/Systemd/run.sh beside_keepalived`.
+# Comparison with keepalived: `Tests/Systemd/run.sh -m long`.
 
 VRRP = """global_defs {{
     vrrp_garp_master_refresh 0
@@ -250,6 +260,10 @@ COMPARED = {
 }
 
 
+@pytest.mark.case
+@pytest.mark.long
+@pytest.mark.timeout(0)
+@pytest.mark.services(lab="keepalived")
 def beside_keepalived():
     """the floating addresses of electd and keepalived move in the same faults, and the gaps are printed"""
     spans = {}
@@ -293,16 +307,3 @@ def beside_keepalived():
     for (event, name), found in spans.items():
         shown = ", ".join(f"{span:.2f}" for span in sorted(found))
         print(f"  {event:10} {name:27} {shown} s")
-
-
-CASES = [
-    address_follows_the_leader,
-    address_frames_the_job,
-    address_after_a_power_cut,
-    address_of_a_leader_that_is_cut_off,
-    address_of_a_killed_process,
-    address_that_is_removed,
-    address_without_an_interface,
-]
-if os.environ.get("KEEPALIVED"):
-    CASES.append(beside_keepalived)

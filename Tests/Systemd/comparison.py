@@ -6,8 +6,11 @@ The machine's own systemd lists the settings, so a new one needs a value here be
 
 import re
 
+import pytest
 from fleet import expect, fleet
 from unit_cases import UNITS, soon, transferred
+
+pytestmark = pytest.mark.order(190)
 
 PREPARE = """
     mkdir -p /srv/jail/usr /srv/there; ln -sfn usr/lib /srv/jail/lib; ln -sfn usr/lib64 /srv/jail/lib64
@@ -146,6 +149,7 @@ def compare(leader, bodies):
         leader.run("sh", "-c", f"cd {UNITS}; rm -r {' '.join(files)}; systemctl daemon-reload; systemctl reset-failed")
 
 
+@pytest.mark.case
 def members_start_as_plain_units():
     """with each setting and each type, a member starts or fails as a plain unit does, and has no added command"""
     lines = list(settings(fleet.ready()))
@@ -153,6 +157,3 @@ def members_start_as_plain_units():
     started = sum(compare(fleet.ready(), bodies[at : at + 40]) for at in range(0, len(bodies), 40))
     print(f"  {len(bodies)} services: {started} start in both ways, and the others fail in both")
     expect(len(bodies) / 2 < started < len(bodies), "the lab must start most of them, but not all")
-
-
-CASES = [members_start_as_plain_units]

@@ -4,13 +4,15 @@
 import contextlib
 import time
 
+import pytest
 import ticks
-from cases import Skipped
 from fleet import expect, fleet, page
 from following import follow
 from hosts import eventually
 from lease_page import boottime
 from ready_cases import afresh, everywhere
+
+pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(20)]
 
 PACKAGES = ("podman", "crun", "busybox-static")
 
@@ -86,20 +88,23 @@ def survives_the_faults():
     expect(len(found) >= 4, f"the container did not run under four leaders: {found}")
 
 
+@pytest.mark.case
 def container_as_the_job():
     """a container that ignores SIGTERM never runs on two hosts, in a transfer or after a cut, and can return"""
     with container("A container as the job"):
         survives_the_faults()
 
 
+@pytest.mark.case
 def quadlet_as_the_job():
     """the same holds for a container that a quadlet defines"""
     if not (fleet.client.root / "usr/libexec/podman/quadlet").exists():
-        raise Skipped(f"Podman of {fleet.suite} has no quadlets")
+        pytest.skip(f"Podman of {fleet.suite} has no quadlets")
     with container("A quadlet as the job"):
         survives_the_faults()
 
 
+@pytest.mark.case
 def plain_podman_is_a_fault():
     """without --cgroups=split the container does run on two hosts after a cut, and the doctor warns of that"""
     with container("A container as the job", lambda recipe: nested(recipe).replace("run --cgroups=split", "run")):
@@ -111,6 +116,7 @@ def plain_podman_is_a_fault():
         eventually("the old container still works", lambda: ticks.runs([old], since))
 
 
+@pytest.mark.case
 def podman_start_is_a_fault():
     """a container that is created beforehand, as for `podman generate systemd`, leaves its unit too"""
 
@@ -124,6 +130,3 @@ def podman_start_is_a_fault():
         group = leader.run("sh", "-c", "cat /proc/$(podman inspect -f {{.State.Pid}} app)/cgroup", check=True).stdout
         expect("app.service" not in group, f"the container has stayed in its unit: {group}")
         eventually("a finding", lambda: "(podman start)" in leader.run("electctl", "doctor").stdout)
-
-
-CASES = [container_as_the_job, quadlet_as_the_job, plain_podman_is_a_fault, podman_start_is_a_fault]

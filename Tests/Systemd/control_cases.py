@@ -4,12 +4,15 @@
 import re
 import time
 
+import pytest
 import ticks
 from fleet import expect, fleet, status
 from hosts import eventually
 from job_cases import job, runs_on
 from lease_page import boottime
 from ready_cases import DROP_IN
+
+pytestmark = pytest.mark.order(150)
 
 
 def electctl(machine, *words):
@@ -25,6 +28,7 @@ def warnings(machine):
     return machine.journal("-p", "warning", "-u", "electd", "-u", "electd-switch", "-u", "electd-guard")
 
 
+@pytest.mark.case
 def job_stays_off_and_pause_ends():
     """jobs=off outlasts a failover and a reboot, and resume elects a leader after the old one has died"""
     with job(stop=3) as leader:
@@ -53,6 +57,7 @@ def job_stays_off_and_pause_ends():
         runs_on(fleet.agreed())
 
 
+@pytest.mark.case
 def history_has_the_reason():
     """a transfer logs no warning, a failed check is recorded as such, and an ignored line is named with its command"""
     with job() as first:
@@ -78,6 +83,3 @@ def history_has_the_reason():
         finally:
             leader.run("sh", "-c", f"rm {DROP_IN}; systemctl reload electd; electctl set {leader.name} priority=100")
             eventually("all hosts are ready", lambda: not status(third).get("unready"))
-
-
-CASES = [job_stays_off_and_pause_ends, history_has_the_reason]

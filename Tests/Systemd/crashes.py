@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Debian's own services crash on the leader. Each runs again there, or else on another host."""
 
-import pathlib
-import sys
 import time
 
-import cases
 import effects
+import pytest
 from example_cases import example
 from fleet import expect, fleet, page
 from services import add, is_on, write
 from unit_cases import everywhere, soon
+
+pytestmark = pytest.mark.services(lab="crashes")
 
 PACKAGES = ("postgresql", "nginx-light", "isc-dhcp-server", "exim4-base", "exim4-daemon-light", "slapd")
 PROBES = {name: effects.process(name) for name in ("nginx", "dhcpd", "exim4", "slapd")}
@@ -40,6 +40,7 @@ def is_gone(watch, name):
     soon(f"{name} has ended", lambda: not watch.places[name])
 
 
+@pytest.mark.case
 def crashed_services_restart():
     """PostgreSQL, nginx, dhcpd, exim4 and slapd return after SIGKILL, exim4 after an upgrade; a stop by hand lasts"""
     leader = set_up("0")
@@ -63,6 +64,7 @@ def crashed_services_restart():
         expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
 
 
+@pytest.mark.case
 def broken_services_move():
     """PostgreSQL, dhcpd and nginx each move the job if they cannot start again"""
     files = {
@@ -82,10 +84,3 @@ def broken_services_move():
             is_on(leader, watch)
             print(f"  {name}: all ran on the next host after {time.monotonic() - began:.1f} s")
         expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
-
-
-if __name__ == "__main__":
-    fleet.packages = PACKAGES
-    with fleet:
-        fleet.client.cut()
-        sys.exit(cases.run([crashed_services_restart, broken_services_move]))

@@ -9,15 +9,19 @@ import select
 import socket
 import time
 
-import cases
+import pytest
 from fleet import expect, fleet, page, says_unreachable, status
 from hosts import eventually
+
+pytestmark = pytest.mark.order(10)
 
 
 def starts_of(machine):
     return int(machine.show("electd.service", "NRestarts")["NRestarts"])
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def elects_and_runs_the_job():
     """three configured hosts agree on a leader, and only the leader runs the job"""
     leader = fleet.ready()
@@ -34,6 +38,7 @@ def elects_and_runs_the_job():
         expect(state == "running", f"{machine.name} is {state}")
 
 
+@pytest.mark.case
 def who_may_ask():
     """members of the group electd may read but not change; other users are told which group they need"""
     machine = fleet.ready()
@@ -52,6 +57,7 @@ def who_may_ask():
     expect(done.returncode == 0, f"a member of electd-admin may not: {done}")
 
 
+@pytest.mark.case
 def security():
     """`systemd-analyze security` rates electd and electd-switch at 1.5 or less"""
     machine = fleet.ready()
@@ -62,6 +68,7 @@ def security():
         expect(score <= 1.5, f"{unit}: {line}")
 
 
+@pytest.mark.case
 def journal_has_fields():
     """an event in the journal has a message ID, an epoch and a cluster, and the catalog explains it"""
     leader = fleet.ready()
@@ -79,11 +86,12 @@ def journal_has_fields():
     expect("the fencing token" in text, f"the catalog does not explain the event: {text[-500:]}")
 
 
+@pytest.mark.case
 def varlinkctl_speaks_with_it():
     """varlinkctl shows the interface, calls a method, and follows the stream of changes"""
     leader = fleet.ready()
     if leader.run("sh", "-c", "command -v varlinkctl").returncode != 0:
-        raise cases.Skipped(f"{fleet.suite} has no varlinkctl")
+        pytest.skip(f"{fleet.suite} has no varlinkctl")
     socket = "/run/electd/electd.sock"
     text = leader.run("varlinkctl", "introspect", socket, "io.electd", check=True).stdout
     expect("interface io.electd" in text and "method Watch" in text, f"varlinkctl shows {text}")
@@ -115,6 +123,7 @@ def socket_inode(machine):
     return machine.run("stat", "-c", "%i", "/run/electd/electd.sock", check=True).stdout
 
 
+@pytest.mark.case
 def watchdog():
     """systemd kills and restarts a daemon that hangs, and in the meantime another host becomes the leader"""
     leader = fleet.ready()
@@ -128,6 +137,7 @@ def watchdog():
     expect("watchdog" in leader.journal("-u", "electd").lower(), "the journal has no line about the watchdog")
 
 
+@pytest.mark.case
 def killed():
     """a leader whose daemon is killed is back within its lease and still leads, and the job keeps running"""
     leader = fleet.ready()
@@ -169,6 +179,7 @@ ExecStartPost=/usr/bin/prlimit --fsize=1: --pid $MAINPID
         machine.run("systemctl", "restart", "electd.service", check=True)
 
 
+@pytest.mark.case
 def fails_soon_after_each_start():
     """systemd keeps restarting a daemon whose disk fails soon after each start"""
     leader = fleet.ready()
@@ -195,6 +206,8 @@ def fails_soon_after_each_start():
     leader.run("electctl", "set", "max-voters=7", check=True)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def restarted_leader():
     """`systemctl restart` of the leader changes neither leader, epoch, job nor socket; watchers see one gap"""
     leader = fleet.ready()
@@ -238,6 +251,7 @@ def ask(client):
         return json.loads(answer[:-1])["parameters"]
 
 
+@pytest.mark.case
 def raw_client():
     """a restart ends the existing connections, and each new connection is accepted"""
     leader = fleet.ready()
@@ -261,6 +275,7 @@ def raw_client():
     print(f"  {answered} of {asked} connections were answered")
 
 
+@pytest.mark.case
 def restarted_follower():
     """`systemctl restart` of a follower does not start the job there"""
     leader = fleet.ready()
@@ -287,6 +302,7 @@ def started_late(machine, seconds):
         machine.run("systemctl", "daemon-reload", check=True)
 
 
+@pytest.mark.case
 def restarted_slowly():
     """a leader that restarts for longer than its lease keeps its epoch, and the job keeps running"""
     leader = fleet.ready()
@@ -300,6 +316,7 @@ def restarted_slowly():
     fleet.job_went_on(leader, lines)
 
 
+@pytest.mark.case
 def restarted_without_its_lease():
     """a leader that returns after the end of its lease does not lead and does not start the job"""
     leader = fleet.ready()
@@ -315,6 +332,7 @@ def restarted_without_its_lease():
     expect(fleet.job_lines(leader) == [*lines, "stop"], f"the job was started on {leader.name}")
 
 
+@pytest.mark.case
 def stopped_by_a_wrong_configuration():
     """a daemon with a wrong configuration exits with 78 and is not restarted, and electctl exits with 69"""
     leader = fleet.ready()
@@ -333,6 +351,7 @@ def stopped_by_a_wrong_configuration():
     fleet.ready()
 
 
+@pytest.mark.case
 def removed():
     """the daemon of a removed host exits with 77 and is not restarted, and electctl exits with 69"""
     leader = fleet.ready()
@@ -382,6 +401,7 @@ def findings(machine, expected):
     return {one["word"]: one["sentence"] for part in parts for one in part["findings"]}
 
 
+@pytest.mark.case
 def doctor():
     """`electctl doctor` finds nothing on a healthy host, and names a host that does not answer"""
     leader = fleet.ready()
@@ -407,6 +427,8 @@ def doctor():
         away.plug_in()
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def reloaded():
     """a reload refuses a wrong configuration, reports that in the status, and keeps the old one"""
     leader = fleet.ready()
@@ -426,6 +448,8 @@ def reloaded():
     expect(fleet.agreed() is leader and page(leader).epoch == epoch, "the leader has changed")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def reloaded_in_a_stall():
     """a reload of a wrong configuration fails even if the daemon stands still for three seconds"""
     machine = fleet.others(fleet.ready())[0]
@@ -440,6 +464,7 @@ def reloaded_in_a_stall():
         machine.run("systemctl", "reload-or-restart", "electd.service", check=True)
 
 
+@pytest.mark.case
 def reloaded_with_another_file():
     """a reload succeeds or fails by the configuration and the key that a drop-in names"""
     machine = fleet.others(fleet.ready())[0]
@@ -462,6 +487,7 @@ def reloaded_with_another_file():
         machine.run("sh", "-c", f"rm {drop_in} {other}; mv /root/cluster.key /etc/electd; {restart}", check=True)
 
 
+@pytest.mark.case
 def catalog_fits_the_journal():
     """`journalctl -x` finds a value for each field that the catalog uses"""
     fleet.ready()
@@ -473,6 +499,7 @@ def catalog_fits_the_journal():
         expect(not lacking, f"{machine.name} has no value for {lacking}")
 
 
+@pytest.mark.case
 def run_under_a_filter():
     """`electctl run` starts its command in a unit that kills the caller of mlockall"""
     unit = ["systemd-run", "--quiet", "--pipe", "--collect", "-p", "SystemCallFilter=~@memlock"]
@@ -480,11 +507,12 @@ def run_under_a_filter():
     expect((done.returncode, done.stdout) == (0, "on\n"), f"{done}")
 
 
+@pytest.mark.case
 def real_time():
     """with the drop-in for short leases the daemon runs under SCHED_RR with its memory locked"""
     machine = fleet.others(fleet.ready())[0]
     if machine.run("chrt", "--rr", "10", "true").returncode != 0:
-        raise cases.Skipped("SCHED_RR is not allowed here: the cgroup of this test has no cpu.rt_runtime_us")
+        pytest.skip("SCHED_RR is not allowed here: the cgroup of this test has no cpu.rt_runtime_us")
     directory = "/etc/systemd/system/electd.service.d"
     example = "/usr/share/doc/electd/examples/realtime.conf"
     machine.run("sh", "-c", f"mkdir -p {directory}; cp {example} {directory}/", check=True)
@@ -498,7 +526,7 @@ def real_time():
         expect((stat[37], stat[38]) == ("10", "2"), f"priority and policy are {stat[37:39]}")
         limits = machine.run("cat", f"/proc/{pid}/limits", check=True).stdout
         if not re.search(r"Max locked memory +unlimited", limits):
-            raise cases.Skipped("SCHED_RR works, but LimitMEMLOCK= cannot be raised here")
+            pytest.skip("SCHED_RR works, but LimitMEMLOCK= cannot be raised here")
         status_text = machine.run("cat", f"/proc/{pid}/status").stdout
         locked = int(re.search(r"VmLck:\s*(\d+)", status_text)[1])
         expect(locked > 4096, f"only {locked} kB of the memory are locked")
@@ -506,29 +534,3 @@ def real_time():
         machine.run("rm", "-r", directory)
         machine.run("systemctl", "daemon-reload", check=True)
         machine.run("systemctl", "restart", "electd.service", check=True)
-
-
-CASES = [
-    elects_and_runs_the_job,
-    who_may_ask,
-    security,
-    journal_has_fields,
-    varlinkctl_speaks_with_it,
-    watchdog,
-    killed,
-    fails_soon_after_each_start,
-    restarted_leader,
-    raw_client,
-    restarted_follower,
-    restarted_slowly,
-    restarted_without_its_lease,
-    stopped_by_a_wrong_configuration,
-    removed,
-    doctor,
-    reloaded,
-    reloaded_in_a_stall,
-    reloaded_with_another_file,
-    catalog_fits_the_journal,
-    run_under_a_filter,
-    real_time,
-]

@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the examples of the manual pages that need a real systemd, without any change."""
 
-import pathlib
 import re
-import sys
 
+import pytest
 from fleet import expect, fleet
 from hosts import eventually
 
 import pages
+
+pytestmark = pytest.mark.order(130)
 
 
 def example(page, beginning):
@@ -43,6 +44,7 @@ def remove(machine, unit):
     machine.run("systemctl", "daemon-reload", check=True)
 
 
+@pytest.mark.case
 def started_as_the_pages_say():
     """the commands in the pages that start electd succeed, and so does `electctl drain` before maintenance"""
     leader = fleet.ready()
@@ -52,6 +54,7 @@ def started_as_the_pages_say():
     expect(fleet.agreed() is not leader, "a drained host leads")
 
 
+@pytest.mark.case
 def drop_ins_of_the_pages():
     """electd starts with each drop-in that the pages show"""
     machine = fleet.others(fleet.ready())[0]
@@ -70,6 +73,7 @@ def drop_ins_of_the_pages():
         machine.run("systemctl", "daemon-reload", check=True)
 
 
+@pytest.mark.case
 def unit_of_the_leader():
     """the unit in electd-switch(8) runs only on the leader, also after a reboot of the leader"""
     leader = fleet.ready()
@@ -89,6 +93,7 @@ def unit_of_the_leader():
             remove(machine, "the-one-job")
 
 
+@pytest.mark.case
 def units_that_need_a_leader():
     """units that need a leader or its name are started at boot as soon as there is one"""
     machine = fleet.others(fleet.ready())[0]
@@ -107,6 +112,7 @@ def units_that_need_a_leader():
         remove(machine, "needs-one")
 
 
+@pytest.mark.case
 def address_of_the_page():
     """the leader has the addresses in electd-address(8), on the interface that the example file names"""
     leader = fleet.ready()
@@ -133,6 +139,7 @@ def address_of_the_page():
                 machine.run("ip", "address", "delete", address, "dev", "eth0")
 
 
+@pytest.mark.case
 def script_of_keepalived():
     """the script for keepalived in electd(8) has access to electd, and succeeds only on the leader"""
     leader = fleet.ready()
@@ -145,13 +152,3 @@ def script_of_keepalived():
         machine.run("userdel", user)
         wanted = 0 if machine is leader else 3
         expect(done.returncode == wanted, f"on {machine.name} the script exits with {done.returncode}: {done}")
-
-
-CASES = [
-    started_as_the_pages_say,
-    drop_ins_of_the_pages,
-    unit_of_the_leader,
-    units_that_need_a_leader,
-    address_of_the_page,
-    script_of_keepalived,
-]

@@ -8,12 +8,16 @@ import sys
 import tempfile
 import time
 
+import pytest
 from fleet import expect, fleet, page
 from following import follow, removed_afterwards
 from hosts import eventually
 from ready_cases import all_ready, configured, everywhere
 
+pytestmark = [pytest.mark.services(lab="recipes"), pytest.mark.order(10)]
 
+
+@pytest.mark.case
 def notify_scripts_that_fail():
     """a leader that is not ready hands over although its notify scripts fail or hang"""
     with removed_afterwards("notify"), configured("[Ready]\nCommand=test ! -e /run/broken\n"):
@@ -47,6 +51,7 @@ def cloud():
                 mock.kill()
 
 
+@pytest.mark.case
 def cloud_address_is_corrected():
     """the address returns to the leader after a late request of the old one, and errors of the API move nothing"""
 
@@ -78,6 +83,3 @@ def cloud_address_is_corrected():
         expect(lines("calls").count("refused") == 1, "the script does not back off")
         expect(leader.show("cloud-address", "MainPID") == process, "an error of the API has ended the script")
         slow.plug_in()
-
-
-CASES = [notify_scripts_that_fail, cloud_address_is_corrected]

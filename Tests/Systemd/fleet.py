@@ -10,7 +10,7 @@ import pathlib
 import re
 import shutil
 
-from cases import Skipped
+import pytest
 from hosts import Failed, eventually
 from lab import Lab, command, need
 from lease_page import PageFile
@@ -157,6 +157,9 @@ class Fleet:
             said = leader.journal("-u", "electd-switch", "-n", "10")
             raise Failed(f"{failed}: {shown}\n{said}") from None
 
+    def journals(self):
+        return "\n".join(f"{m.name}:\n{m.journal('-n', '60', '-o', 'short-precise')}" for m in self.machines)
+
     def job_lines(self, machine):
         """The starts and stops of the job on a machine."""
         log = machine.root / "var/log/job"
@@ -202,7 +205,9 @@ def package(name, directory=DIST, target="deb"):
     """The newest package of that name, which `make TARGET` has built."""
     found = sorted(directory.glob(f"{name}_*.deb"), key=lambda file: file.stat().st_mtime)
     if not found:
-        raise Skipped(f"there is no {directory.name}/{name}_*.deb: run 'make {target}'")
+        # Without the main package no case can run.
+        end = pytest.fail if (name, directory) == ("electd", DIST) else pytest.skip
+        end(f"there is no {directory.name}/{name}_*.deb: run 'make {target}'")
     return found[-1]
 
 

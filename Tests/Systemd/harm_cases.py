@@ -7,6 +7,7 @@ import re
 import signal
 import time
 
+import pytest
 import ticks
 from address_cases import there_alone
 from example_cases import example
@@ -31,6 +32,8 @@ from unit_cases import (
     transferred,
 )
 
+pytestmark = pytest.mark.order(180)
+
 MOUNT = f"[Mount]\nWhat=tmpfs\nWhere=/srv/data\nType=tmpfs\n{INSTALL}"
 
 
@@ -47,6 +50,8 @@ def without_companion(machine):
         machine.run("sh", "-ec", f"rm {drop_in}; systemctl daemon-reload; systemctl start electd-switch", check=True)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def no_way_to_root():
     """only the job's own commands run with an environment that its user can write, and none as root"""
     own = "User=daemon\nEnvironmentFile=/etc/app.env\nStandardOutput=append:/run/loaded\n"
@@ -66,6 +71,7 @@ def no_way_to_root():
     prints(leader, "stat -c %U:%G:%a /run/electd/electd.sock", "electd:electd:660")
 
 
+@pytest.mark.case
 def failed_start_is_repeated():
     """a job whose directory is missing on the new leader is reported as failing, and starts when it appears"""
     everywhere("mkdir -p /srv/late")
@@ -77,6 +83,8 @@ def failed_start_is_repeated():
         is_ticking(heir, "late")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def restart_behind_the_gate():
     """systemd restarts no service behind a closed gate, and the service starts when the gate opens again"""
     unit = ticks.unit("again", WANTED, service="Restart=always\nRestartSec=1ms\n")
@@ -95,6 +103,7 @@ def restart_behind_the_gate():
         is_ticking(leader, "again")
 
 
+@pytest.mark.case
 def guard_waits_for_systemd():
     """the guard stops the units when systemd answers again, although it hung at the end of the lease"""
     files = {
@@ -115,6 +124,7 @@ def guard_waits_for_systemd():
             soon("the socket is closed", lambda: not leader.is_active("talk.socket"))
 
 
+@pytest.mark.case
 def restarted_promotion_is_killed():
     """the guard does not take a promotion for a demotion if it has started again without the companion"""
     start = f"ExecStart=/bin/sh -c '[ ! -e /run/slow ] || STOP=60 exec {TICKS} promoting'"
@@ -128,6 +138,7 @@ def restarted_promotion_is_killed():
             expect(leader.run("pgrep", "-f", "[t]icks.promoting").returncode == 1, "the promotion outlasts the lease")
 
 
+@pytest.mark.case
 def hidden_subgroup():
     """a job that has moved into a control group which only its user can list ends with the lease"""
     group = "/sys/fs/cgroup$(sed -n s/^0:://p /proc/self/cgroup)/main"
@@ -142,6 +153,7 @@ def hidden_subgroup():
         expect(leader.run("pgrep", "-fx", "sleep 7777").returncode == 1, "the job outlasts the lease")
 
 
+@pytest.mark.case
 def upheld_and_bound():
     """a unit that the target upholds follows the leader; the doctor names a bound unit, a socket and an idle fence"""
     files = {
@@ -162,6 +174,7 @@ def upheld_and_bound():
         is_ticking(transferred(leader), "upheld", "work")
 
 
+@pytest.mark.case
 def instances_share_a_gate():
     """instances that use a mount of the leader cost one file and no further reload, and start on no follower"""
     files = {
@@ -188,6 +201,7 @@ def instances_share_a_gate():
     soon("the gate is gone", lambda: not list((leader.root / UNITS[1:]).glob("*/zz-electd.conf")))
 
 
+@pytest.mark.case
 def special_instance_is_free():
     """an instance whose drop-in takes it off the mount of the leader runs on every host"""
     files = {
@@ -204,6 +218,7 @@ def special_instance_is_free():
         everywhere("systemctl restart task@local; systemctl is-active task@local; systemctl stop task@local")
 
 
+@pytest.mark.case
 def data_on_a_mount():
     """with the lines of the manual, a service waits for a slow or absent disk; without them the doctor finds a fault"""
     order = "db.service.d/disk.conf"
@@ -233,6 +248,8 @@ def data_on_a_mount():
         heir.run("systemctl", "stop", "srv-data.mount", check=True)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def isolated():
     """`init 3` stops no unit of the leader or of a follower, and a leader in rescue mode hands over"""
     address = "electd-address@10.88.0.100-24"
@@ -270,6 +287,7 @@ def isolated():
         leader.run("systemctl", "stop", address, check=True)
 
 
+@pytest.mark.case
 def reboot_without_a_companion():
     """the guard outlasts any job at a shutdown, and kills it before the next leader starts its own"""
     files = {"slow.service": ticks.unit("slow", WANTED, more="DefaultDependencies=no", stop=15)}
@@ -289,6 +307,7 @@ def reboot_without_a_companion():
             fleet.agreed().run("electctl", "set", f"lease={fleet.lease}", check=True)
 
 
+@pytest.mark.case
 def interface_in_a_drop_in():
     """an address outside the host's networks moves if a drop-in names its interface"""
     unit = "electd-address@10.98.0.100-24.service"
@@ -306,6 +325,7 @@ def interface_in_a_drop_in():
         heir.run("systemctl", "stop", unit, check=True)
 
 
+@pytest.mark.case
 def guard_of_a_second_cluster():
     """after a mistake in its configuration, a guard watches its own lease or none, but never that of another cluster"""
     leader = fleet.ready()
@@ -318,6 +338,7 @@ def guard_of_a_second_cluster():
     expect(leader.run(*guard, "/root/web.conf").returncode == 78, "it runs without knowing its cluster")
 
 
+@pytest.mark.case
 def upgrade_removes_the_commands():
     """an upgrade takes the commands of 0.2.0 out of all gates, stops nothing, and keeps a promotion fenced"""
     files = {
@@ -347,22 +368,3 @@ def upgrade_removes_the_commands():
         is_promoted(heir)
         heir.write("/usr/local/bin/before-demotion", "exit 1")
         is_promoted(transferred(heir))
-
-
-CASES = [
-    no_way_to_root,
-    failed_start_is_repeated,
-    restart_behind_the_gate,
-    guard_waits_for_systemd,
-    restarted_promotion_is_killed,
-    hidden_subgroup,
-    upheld_and_bound,
-    instances_share_a_gate,
-    special_instance_is_free,
-    data_on_a_mount,
-    isolated,
-    reboot_without_a_companion,
-    interface_in_a_drop_in,
-    guard_of_a_second_cluster,
-    upgrade_removes_the_commands,
-]

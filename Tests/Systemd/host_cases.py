@@ -8,10 +8,13 @@ import subprocess
 import tempfile
 import time
 
+import pytest
 from example_cases import example
 from fleet import expect, fleet, status
 from hosts import ROOT, eventually
 from unit_cases import soon
+
+pytestmark = pytest.mark.order(110)
 
 KEY = "/etc/electd/cluster.key"
 CONFIGURATION = "/etc/electd/electd.conf"
@@ -60,6 +63,7 @@ def configured(machine, change):
 # The first installation.
 
 
+@pytest.mark.case
 def namesakes_are_told():
     """`electctl status`, `systemctl status` and the journal report that two hosts have the same name"""
     fleet.ready()
@@ -93,6 +97,7 @@ def namesakes_are_told():
 # Starting.
 
 
+@pytest.mark.case
 def electd_brings_its_companion():
     """`systemctl start electd` also starts electd-switch, which starts the job"""
     fleet.ready()
@@ -103,6 +108,7 @@ def electd_brings_its_companion():
     fleet.job_runs_on(fleet.agreed())
 
 
+@pytest.mark.case
 def host_name_comes_late():
     """a member whose host name is not yet set at boot keeps its name in the cluster"""
     machine, leader = follower()
@@ -114,6 +120,7 @@ def host_name_comes_late():
         machine.run("hostname", machine.name, check=True)
 
 
+@pytest.mark.case
 def disk_comes_late():
     """the daemon waits until the disk of its state directory is mounted, and creates no new identity"""
     machine, leader = follower()
@@ -136,6 +143,7 @@ def disk_comes_late():
         reload_units(machine)
 
 
+@pytest.mark.case
 def needs_neither_init_nor_haste():
     """a host without a state directory waits for a cluster, and creates nothing by itself"""
     machine, leader = follower()
@@ -151,6 +159,7 @@ def needs_neither_init_nor_haste():
 # Units that need a leader.
 
 
+@pytest.mark.case
 def waits_for_a_leader():
     """electd-wait-leader.service becomes active once there is a leader, and units that require it wait"""
     fleet.ready()
@@ -214,6 +223,7 @@ WantedBy=multi-user.target
 """
 
 
+@pytest.mark.case
 def leader_comes_late():
     """after a power cut of all hosts, a boot ends without a leader, and units that need one start later"""
     fleet.ready()
@@ -254,6 +264,7 @@ def leader_comes_late():
         machine.run("systemctl", "reset-failed")
 
 
+@pytest.mark.case
 def idle_unit_is_named():
     """status and doctor name a unit of the leader that does not run, with the reason"""
     leader = fleet.ready()
@@ -293,6 +304,7 @@ def drop_in(said):
     return f"{lines[1]}\n{lines[2]}\n"
 
 
+@pytest.mark.case
 def state_and_key_elsewhere():
     """State= and Key= with other paths work after the user adds the lines that the status names"""
     machine, leader = follower()
@@ -324,6 +336,7 @@ def state_and_key_elsewhere():
         reload_units(machine)
 
 
+@pytest.mark.case
 def runtime_directory_removed():
     """a restart after `rm -r /run/electd` creates all its files again"""
     machine, leader = follower()
@@ -348,6 +361,7 @@ FILES = """. /run/electd/status.env
 """
 
 
+@pytest.mark.case
 def boot_id_of_a_container():
     """lease page and status files also work for programs in containers that see another boot ID"""
     leader = fleet.ready()
@@ -369,18 +383,3 @@ def boot_id_of_a_container():
     expect(ids[0] != ids[1], "both programs read the same boot ID")
     done = leader.run(*own, "/root/reader")
     expect(done.returncode == 0, f"by the lease page in another container, the leader does not lead: {done}")
-
-
-CASES = [
-    namesakes_are_told,
-    electd_brings_its_companion,
-    host_name_comes_late,
-    disk_comes_late,
-    needs_neither_init_nor_haste,
-    waits_for_a_leader,
-    leader_comes_late,
-    idle_unit_is_named,
-    state_and_key_elsewhere,
-    runtime_directory_removed,
-    boot_id_of_a_container,
-]

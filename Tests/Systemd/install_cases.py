@@ -3,18 +3,20 @@
 
 import re
 
+import pytest
 from fleet import DIST, expect, fleet, status
 from hosts import ROOT, eventually
 from setup_cases import UNITS, follow_readme, fresh_hosts, job_began_once, serves
 
-from cases import Skipped
+
+pytestmark = pytest.mark.order(60)
 
 
 def newest(pattern, target):
     """The newest file in dist/ with such a name, which `make TARGET` has built."""
     found = sorted(DIST.glob(pattern), key=lambda file: file.stat().st_mtime)
     if not found:
-        raise Skipped(f"there is no dist/{pattern}: run 'make {target}'")
+        pytest.skip(f"there is no dist/{pattern}: run 'make {target}'")
     return found[-1]
 
 
@@ -54,6 +56,8 @@ def whole_life(file, install, upgrade, remove):
                 machine.run("sh", "-s", "purge", given=purge)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def installed_from_the_tar_file():
     """three hosts from the tar file follow README; an upgrade keeps the job, a removal keeps gates and state"""
     install = re.search(r"`(tar xf .*?)`", (ROOT / "README.md").read_text())[1]
@@ -66,12 +70,11 @@ def installed_from_the_tar_file():
     expect("use the package manager" in done.stderr, f"the script overwrites a package: {done}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def installed_from_the_rpm():
     """three hosts from the RPM package follow README; an upgrade keeps the job, a removal keeps gates and state"""
     # The machines have Debian, so the database of rpm knows none of their libraries.
     install = "rpm --install --nodeps electd-*.rpm"
     upgrade = "rpm --reinstall --nodeps electd-*.rpm"
     whole_life(newest("electd-[0-9]*.rpm", "rpm"), install, upgrade, "rpm --erase electd")
-
-
-CASES = [installed_from_the_tar_file, installed_from_the_rpm]

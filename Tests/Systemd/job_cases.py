@@ -8,10 +8,13 @@ import contextlib
 import json
 import time
 
+import pytest
 import ticks
 from fleet import expect, fleet, page
 from hosts import Failed, eventually
 from lease_page import boottime
+
+pytestmark = pytest.mark.order(140)
 
 UNIT = "/etc/systemd/system/ticking.service"
 WANTED = "WantedBy=electd-leader.target"
@@ -69,6 +72,8 @@ def runs_on(leader, unit="ticking.service", machines=None, within=10):
 # The job runs only on the leader.
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def started_everywhere():
     """`systemctl start`, `restart` and `enable --now` succeed on all hosts, but only the leader runs the job"""
     with job() as leader:
@@ -84,6 +89,7 @@ def started_everywhere():
         runs_on(heir)
 
 
+@pytest.mark.case
 def all_kinds_of_units():
     """timers, template units, and units that are added by drop-ins or `systemctl add-wants` follow the leader"""
     units = {
@@ -127,6 +133,7 @@ def all_kinds_of_units():
 # Planned hand-overs.
 
 
+@pytest.mark.case
 def slow_stop():
     """the next leader starts the job only when the old leader's has stopped, even if that takes 4 s"""
     with job(stop=4) as leader:
@@ -136,6 +143,7 @@ def slow_stop():
         runs_on(heir)
 
 
+@pytest.mark.case
 def slow_helpers():
     """a transfer waits for units that depend on the job, also indirectly, and for those started by timers"""
     units = {
@@ -182,6 +190,7 @@ def hold_limit(limit):
         write("")
 
 
+@pytest.mark.case
 def called_off():
     """a transfer that would wait longer than HoldLimit= is refused and names the unit, and the job runs again"""
     with hold_limit("2s"), job(stop=5) as leader:
@@ -193,6 +202,7 @@ def called_off():
         runs_on(leader, within=15)
 
 
+@pytest.mark.case
 def killed_at_the_limit():
     """`systemctl stop electd` kills a job that does not stop within HoldLimit=, and then another host leads"""
     with hold_limit("2s"), job(stop=60, service="TimeoutStopSec=infinity\n") as leader:
@@ -225,6 +235,7 @@ def permitted(machine):
     return machine.run("test", "-e", "/run/electd-switch/permitted").returncode == 0
 
 
+@pytest.mark.case
 def started_in_a_hand_over():
     """during a hand-over, neither `systemctl start` nor Restart=always starts the job on the old leader again"""
     with job(stop=3, service="Restart=always\nRestartSec=10ms\n") as leader:
@@ -234,6 +245,7 @@ def started_in_a_hand_over():
                 leader.run("systemctl", "start", "ticking.service")
 
 
+@pytest.mark.case
 def companion_killed_in_a_hand_over():
     """a hand-over still waits for the job when electd-switch is killed in the meantime"""
     with job(stop=3) as leader:
@@ -241,6 +253,7 @@ def companion_killed_in_a_hand_over():
             leader.run("systemctl", "kill", "-s", "KILL", "electd-switch.service", check=True)
 
 
+@pytest.mark.case
 def rebooted_with_a_slow_helper():
     """in a reboot of the leader, the next leader waits until the units that depend on the job have stopped"""
     units = {"partof.service": ticks.unit("partof", more="PartOf=ticking.service", stop=3)}
@@ -252,6 +265,7 @@ def rebooted_with_a_slow_helper():
         runs_on(heir)
 
 
+@pytest.mark.case
 def vpn_stops_last():
     """with the drop-in in the manual, a VPN stops after electd, so a reboot can hand over"""
     vpn, order = "/etc/systemd/system/vpn.service", "/etc/systemd/system/electd.service.d/vpn.conf"
@@ -277,6 +291,7 @@ def vpn_stops_last():
 # The lease ends.
 
 
+@pytest.mark.case
 def bus_hangs():
     """a disconnected leader ends the job within the lease even if D-Bus hangs and the job ignores SIGTERM"""
     with job(stop=60) as leader:
@@ -289,6 +304,8 @@ def bus_hangs():
             leader.run("systemctl", "kill", "-s", "CONT", "dbus.service")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def all_hang():
     """the guard ends the job within the lease if electd, electd-switch or both hang"""
     for units in (["electd"], ["electd-switch"], ["electd", "electd-switch"]):
@@ -305,6 +322,7 @@ def all_hang():
                     leader.run("systemctl", "kill", "-s", "CONT", unit)
 
 
+@pytest.mark.case
 def guard_hangs():
     """electd-switch ends the job within the lease if the guard hangs"""
     with job(stop=60) as leader:
@@ -318,6 +336,7 @@ def guard_hangs():
             leader.run("systemctl", "kill", "-s", "CONT", "electd-guard")
 
 
+@pytest.mark.case
 def disabled_while_it_runs():
     """a running job ends before a hand-over even if its unit was disabled or its file was removed"""
     for words in (["systemctl", "disable", "ticking"], ["rm", UNIT]):
@@ -329,6 +348,7 @@ def disabled_while_it_runs():
             runs_on(heir)
 
 
+@pytest.mark.case
 def key_away():
     """the job survives a restart of electd-switch without the cluster key, and still ends with the lease"""
     key = "/etc/electd/cluster.key"
@@ -347,6 +367,7 @@ def key_away():
 # The job keeps running.
 
 
+@pytest.mark.case
 def enabled_later():
     """a job that is enabled on the leader without `--now` starts by itself, also beside a unit that cannot start"""
     broken = "/etc/systemd/system/broken.service"
@@ -372,6 +393,7 @@ def enabled_later():
             leader.run("rm", broken)
 
 
+@pytest.mark.case
 def killed_while_it_leads():
     """a job that the guard has killed starts again if the lease of this host goes on after all"""
     with job() as leader:
@@ -381,6 +403,7 @@ def killed_while_it_leads():
         runs_on(leader)
 
 
+@pytest.mark.case
 def crashed():
     """a job that crashes or ends by itself is started again, but not one that an administrator has stopped"""
     with job() as leader:
@@ -393,6 +416,7 @@ def crashed():
         expect(not leader.is_active("ticking"), "the job was started, but an administrator had stopped it")
 
 
+@pytest.mark.case
 def companion_restarted():
     """the job keeps running when electd-switch is killed, or restarted as by needrestart"""
     with job() as leader:
@@ -406,6 +430,7 @@ def companion_restarted():
         expect(not leader.is_active("ticking"), "the job runs without electd-switch")
 
 
+@pytest.mark.case
 def moved_when_it_fails():
     """with MoveAfter=, another host becomes the leader if the job keeps failing on the present one"""
     path = "/etc/electd/electd.conf"
@@ -422,27 +447,3 @@ def moved_when_it_fails():
             leader.write(path, good)
             leader.write(ticks.PROGRAM, ticks.SCRIPT)
             leader.run("systemctl", "restart", "electd-switch", check=True)
-
-
-CASES = [
-    started_everywhere,
-    all_kinds_of_units,
-    slow_stop,
-    slow_helpers,
-    called_off,
-    killed_at_the_limit,
-    started_in_a_hand_over,
-    companion_killed_in_a_hand_over,
-    rebooted_with_a_slow_helper,
-    vpn_stops_last,
-    bus_hangs,
-    all_hang,
-    guard_hangs,
-    disabled_while_it_runs,
-    key_away,
-    enabled_later,
-    killed_while_it_leads,
-    crashed,
-    companion_restarted,
-    moved_when_it_fails,
-]

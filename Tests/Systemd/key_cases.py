@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cluster key under systemd, which passes the key file to the daemon only when it starts."""
 
+import pytest
 from fleet import expect, fleet, page, status
 from host_cases import KEY, follower, moved, says
 from hosts import eventually
 
+pytestmark = pytest.mark.order(120)
 
+
+@pytest.mark.case
 def key_is_only_a_credential():
     """doctor, token and key rotate find a key that only LoadCredential= names, each in its own daemon's unit"""
     machine, _ = follower()
@@ -34,6 +38,7 @@ def key_is_only_a_credential():
         machine.run("sh", "-c", "systemctl daemon-reload && systemctl restart electd")
 
 
+@pytest.mark.case
 def key_comes_late():
     """a missing cluster key does not delay the boot, and the daemon uses the key as soon as it is there"""
     machine, leader = follower()
@@ -49,6 +54,7 @@ def key_comes_late():
     fleet.job_runs_on(leader)
 
 
+@pytest.mark.case
 def key_is_away_for_a_restart():
     """the daemon works again as soon as a cluster key that was missing during a restart is back"""
     machine, leader = follower()
@@ -70,6 +76,7 @@ def lack_the_new_key(*names):
     eventually(f"{machine.name} says that {names} lack the new key", look)
 
 
+@pytest.mark.case
 def key_rotates():
     """the leader stays the same while each host gets a new key by `electctl key rotate` or a restart"""
     leader = fleet.ready()
@@ -102,11 +109,3 @@ def key_rotates():
     # From now on, systemd passes the new key.
     third.reboot()
     fleet.ready()
-
-
-CASES = [
-    key_is_only_a_credential,
-    key_comes_late,
-    key_is_away_for_a_restart,
-    key_rotates,
-]

@@ -15,7 +15,7 @@ import shutil
 import signal
 import subprocess
 
-from cases import Skipped
+import pytest
 from hosts import Failed, eventually
 
 CACHE = pathlib.Path(os.environ.get("ELECTD_LAB_CACHE", "/var/cache/electd-lab"))
@@ -23,8 +23,6 @@ PACKAGES = (
     "systemd,systemd-sysv,libnss-systemd,dbus,polkitd,iproute2,iputils-ping,procps,libcurl4,libsystemd0"
     ",libstdc++6,rpm"
 )
-if os.environ.get("KEEPALIVED"):
-    PACKAGES += ",keepalived"
 NETWORK = "10.88.0"
 ENVIRONMENT = {
     "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
@@ -41,16 +39,16 @@ def command(*words, check=True, **more):
 
 
 def need():
-    """Skips everything if this computer cannot run such machines."""
+    """Skips everything without root. For root, a lab that cannot start is a failure."""
     if os.geteuid() != 0:
-        raise Skipped("needs root")
+        pytest.skip("needs root")
     for program in ("mmdebstrap", "systemd-nspawn", "ip", "nsenter", "setpriv"):
         if not shutil.which(program):
-            raise Skipped(f"needs {program}")
+            raise Failed(f"needs {program}")
     if not any(pathlib.Path("/sys/fs/cgroup").glob("*/cgroup.procs")) and not os.path.exists(
         "/sys/fs/cgroup/cgroup.procs"
     ):
-        raise Skipped("needs writable cgroups")
+        raise Failed("needs writable cgroups")
 
 
 def mirror():
@@ -62,7 +60,7 @@ def mirror():
             found = re.match(r"(?:URIs:|deb(?: \[.*?\])?) *(\S*/debian)/?(?: |$)", line)
             if found:
                 return found[1]
-    raise Skipped("no Debian mirror in /etc/apt")
+    raise Failed("no Debian mirror in /etc/apt")
 
 
 def root_file_system(suite, more=()):
@@ -92,10 +90,11 @@ def root_file_system(suite, more=()):
             suite,
             fresh,
             f"deb {mirror()} {suite} main",
+            env={"http_proxy": os.environ.get("ELECTD_LAB_PROXY", ""), **os.environ},
         )
     except OSError as error:
         shutil.rmtree(fresh, ignore_errors=True)
-        raise Skipped(f"no root file system can be built here: {error}") from None
+        raise Failed(f"no root file system can be built here: {error}") from None
     (fresh / ".done").touch()
     if root.exists():
         shutil.rmtree(fresh)
@@ -164,7 +163,7 @@ class Machine:
         def state():
             if self._nspawn.poll() is not None:
                 text = (self.directory / "console").read_text(errors="replace")[-600:]
-                raise Skipped(f"{self.name} does not boot here: {text}")
+                raise Failed(f"{self.name} does not boot here: {text}")
             said = self.run("systemctl", "is-system-running").stdout.strip()
             return said in ("running", "degraded")
 
@@ -320,7 +319,7 @@ class Lab:
                 machine.boot()
         except OSError as error:
             self.__exit__()
-            raise Skipped(f"no machines here: {error}") from None
+            raise Failed(f"no machines here: {error}") from None
         except BaseException:
             self.__exit__()
             raise

@@ -4,9 +4,12 @@
 import json
 import time
 
+import pytest
 from fleet import expect, fleet, page, says_unreachable
 from hosts import eventually
 from lease_page import boottime
+
+pytestmark = pytest.mark.order(20)
 
 
 def led_since(machine):
@@ -23,6 +26,7 @@ def said_at(machine, beginning, *matches):
     return int(found[-1]["__MONOTONIC_TIMESTAMP"])
 
 
+@pytest.mark.case
 def started_at_once():
     """the job starts within 100 ms after the host has become the leader"""
     leader = fleet.ready()
@@ -61,6 +65,8 @@ def never_at_once(since, runs_on):
             runs_on = None
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def handed_over():
     """in a transfer, the job ends on the old leader before it begins on the new one"""
     leader = fleet.ready()
@@ -76,6 +82,7 @@ def handed_over():
     expect(min(gaps) > 0, "the job ran on two hosts at once")
 
 
+@pytest.mark.case
 def twelve_changes():
     """after twelve quick changes of the leader, the job runs only on the leader"""
     leader = fleet.ready()
@@ -96,6 +103,7 @@ def twelve_changes():
         )
 
 
+@pytest.mark.case
 def told_to_stop_ahead_of_the_end():
     """the job ends before the lease if the lease is not renewed"""
     leader = fleet.ready()
@@ -111,6 +119,7 @@ def told_to_stop_ahead_of_the_end():
     fleet.agreed()
 
 
+@pytest.mark.case
 def stopped_leader():
     """`systemctl stop` of the leader first ends the job and then hands over, and electctl starts no daemon"""
     leader = fleet.ready()
@@ -130,6 +139,7 @@ def stopped_leader():
     expect(fleet.agreed() is heir, "the return of the old leader has changed the leader")
 
 
+@pytest.mark.case
 def without_polkit():
     """the job also follows the leader on hosts without polkit"""
     leader = fleet.ready()
@@ -144,6 +154,7 @@ def without_polkit():
             machine.run("systemctl", "unmask", "polkit.service", check=True)
 
 
+@pytest.mark.case
 def polkit_allows_no_more():
     """polkit allows electd-switch of the last release only to start and stop one target"""
     machine = fleet.ready()
@@ -160,6 +171,8 @@ def polkit_allows_no_more():
     fleet.job_runs_on(machine)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def cable():
     """a disconnected leader stops the job, and another host runs it, also when the old leader is back"""
     leader = fleet.ready()
@@ -172,6 +185,8 @@ def cable():
     fleet.job_runs_on(heir)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def power_cut():
     """after a power cut of the leader another host leads, and the old leader follows after its boot"""
     leader = fleet.ready()
@@ -191,6 +206,7 @@ def votes_again(machine):
     eventually(f"{machine.name} may vote", lambda: time.clock_gettime_ns(time.CLOCK_MONOTONIC) > over)
 
 
+@pytest.mark.case
 def rebooted():
     """a leader hands over before a reboot, and each rebooted host returns to the cluster by itself"""
     fleet.ready()
@@ -207,17 +223,3 @@ def rebooted():
             f"{machine.name}: {found.journal('-u', 'electd', '-n', '12')}",
         )
         fleet.job_runs_on(found)
-
-
-CASES = [
-    started_at_once,
-    handed_over,
-    twelve_changes,
-    told_to_stop_ahead_of_the_end,
-    stopped_leader,
-    without_polkit,
-    polkit_allows_no_more,
-    cable,
-    power_cut,
-    rebooted,
-]

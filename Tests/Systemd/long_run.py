@@ -19,7 +19,6 @@ import threading
 import time
 
 import breakage
-import cases
 import job_cases
 import ticks
 from address_cases import ADDRESS, UNIT
@@ -254,15 +253,12 @@ def main():
     seed = int(os.environ.get("SEED") or random.randrange(1 << 32))
     print(f"SEED={seed} MINUTES={minutes:g}", flush=True)
     run = Run(seed)
-    try:
-        with fleet:
-            try:
-                long_run(run, minutes)
-            except Failed as failed:
-                print(f"FAIL after {run.last}: {failed}\n{journals()}", flush=True)
-                return 1
-    except cases.Skipped as reason:
-        print(f"skip everything: {reason}")
+    with fleet:
+        try:
+            long_run(run, minutes)
+        except Failed as failed:
+            print(f"FAIL after {run.last}: {failed}\n{journals()}", flush=True)
+            return 1
     return 0
 
 

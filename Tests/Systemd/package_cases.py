@@ -7,11 +7,14 @@ import sys
 import tempfile
 import time
 
+import pytest
 import ticks
 from fleet import DIST, expect, fleet, next_release, package, page, says_unreachable
 from hosts import eventually
 from job_cases import UNIT, WANTED, runs_on
 from lab import command
+
+pytestmark = pytest.mark.order(200)
 
 
 def purge(machine, name="electd"):
@@ -27,6 +30,9 @@ def is_running(machine):
     expect(state == "running", f"{machine.name} is {state}: {failed}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
+@pytest.mark.order(0)
 def installed_unconfigured():
     """electd is inactive and not failed after `dpkg -i` without a configuration, and electctl exits with 69"""
     for machine in fleet.machines:
@@ -43,6 +49,8 @@ def installed_unconfigured():
         is_running(machine)
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def upgraded():
     """upgrades of all three hosts, one after another, change neither the leader nor the job"""
     leader = fleet.ready()
@@ -62,6 +70,7 @@ def upgraded():
         fleet.job_went_on(machine, lines[machine.name])
 
 
+@pytest.mark.case
 def upgrade_keeps_the_socket():
     """clients always get an answer during an upgrade, because the socket stays open"""
     machine = fleet.others(fleet.ready())[0]
@@ -82,6 +91,7 @@ def upgrade_keeps_the_socket():
     expect(machine.show("electd.socket", "InvocationID") == before, "the socket was restarted")
 
 
+@pytest.mark.case
 def http_service():
     """electd-http runs right after its installation, on loopback, and waits for a late address at boot"""
     http = package("electd-http", target="http deb")
@@ -132,16 +142,19 @@ def earlier_release(commit):
             machine.run("systemctl", "disable", "--now", "electd-switch-root.socket")
 
 
+@pytest.mark.case
 def upgraded_from_the_first_release():
     """the job keeps running during an upgrade from the first release, and follows the leader after that"""
     upgraded_from("d1de0b7")
 
 
+@pytest.mark.case
 def upgraded_from_the_second_release():
     """the job keeps running during an upgrade from the second release, and follows the leader after that"""
     upgraded_from("d4ef23d")
 
 
+@pytest.mark.case
 def upgraded_from_the_last_release():
     """the job keeps running during an upgrade from the last release, and follows the leader after that"""
     upgraded_from("176cabd3")
@@ -175,6 +188,7 @@ def upgraded_from(commit):
                 machine.run("systemctl", "daemon-reload")
 
 
+@pytest.mark.case
 def key_rotates_after_the_last_upgrade():
     """`electctl key rotate` is refused while a member runs the first release, which supports only one key"""
     with earlier_release("d1de0b7"):
@@ -212,6 +226,8 @@ def get(machine, path, host="127.0.0.1"):
     return command(*words, check=False).stdout
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def removed_and_purged():
     """a removed package leaves its state for the next installation, and a purged one leaves no file"""
     leader = fleet.ready()
@@ -239,6 +255,7 @@ def removed_and_purged():
     expect(not units, f"the package leaves the units {units}")
 
 
+@pytest.mark.case
 def installed_by_apt():
     """`apt install` on a host without polkit installs no other package, and no unit fails"""
     machine = fleet.machines[0]
@@ -249,16 +266,3 @@ def installed_by_apt():
     said = machine.run("apt-get", "install", "--yes", "/root/new.deb", check=True).stdout
     expect("0 upgraded, 1 newly installed" in said, f"apt says {said}")
     is_running(machine)
-
-
-CASES = [
-    upgraded,
-    upgrade_keeps_the_socket,
-    http_service,
-    upgraded_from_the_first_release,
-    upgraded_from_the_second_release,
-    upgraded_from_the_last_release,
-    key_rotates_after_the_last_upgrade,
-    removed_and_purged,
-    installed_by_apt,
-]

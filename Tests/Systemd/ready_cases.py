@@ -6,11 +6,14 @@ import os
 import signal
 import time
 
+import pytest
 from address_cases import there_alone
 from fleet import expect, fleet, page, status
 from hosts import eventually
 from lab import command
 from network_watch import Holders
+
+pytestmark = pytest.mark.order(70)
 
 ADDRESS = "10.0.0.100"
 UNIT = f"electd-address@{ADDRESS}-24.service"
@@ -76,6 +79,7 @@ def configured(text):
         afresh()
 
 
+@pytest.mark.case
 def checks_need_no_second_service():
     """a reload starts the checks, a restart keeps the job, and Strict=yes stops it when no host is ready"""
     leader = fleet.ready()
@@ -105,6 +109,7 @@ def checks_need_no_second_service():
     everywhere("systemctl stop backend", others[1:])
 
 
+@pytest.mark.case
 def once_runs_as_the_service():
     """`check --once` has the user, the environment and the drop-ins of the service; a reload refuses an unknown user"""
     fleet.ready()
@@ -132,6 +137,8 @@ def once_runs_as_the_service():
         expect(leader.is_active("electd-check"), "the old checks have ended")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def address_needs_a_carrier():
     """without any configuration, an address leaves an interface without a carrier, and avoids another such one"""
     leader = fleet.ready()
@@ -153,6 +160,7 @@ def address_needs_a_carrier():
             afresh()
 
 
+@pytest.mark.case
 def failing_job_reaches_the_third_host():
     """with MoveAfter=, a job leaves a host where it restarts at once, and one where its start times out"""
     fleet.ready()
@@ -176,6 +184,7 @@ def failing_job_reaches_the_third_host():
             everywhere(f"systemctl disable --now shaky; rm {path}; systemctl daemon-reload")
 
 
+@pytest.mark.case
 def unready_without_systemd():
     """a follower whose systemd hangs is not ready"""
     follower = fleet.others(fleet.ready())[0]
@@ -185,12 +194,3 @@ def unready_without_systemd():
     finally:
         os.kill(follower.pid(), signal.SIGCONT)
     all_ready()
-
-
-CASES = [
-    checks_need_no_second_service,
-    once_runs_as_the_service,
-    address_needs_a_carrier,
-    failing_job_reaches_the_third_host,
-    unready_without_systemd,
-]

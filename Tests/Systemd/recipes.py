@@ -1,22 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """Follows each recipe of electd-recipes(7) as it is written, with Debian's programs.
 
-The case `checks_beside_keepalived` runs only if it is named. ROUNDS= is how often it repeats each fault.
+The case `checks_beside_keepalived` runs only with `-m long`. ROUNDS= is how often it repeats each fault.
 """
 
 import contextlib
 import json
 import os
-import pathlib
 import random
 import shutil
 import statistics
-import sys
 import time
 
-import cases
-import container_cases
-import failover_cases
+import pytest
 from address_cases import has, there_alone
 from example_cases import example
 from fleet import expect, fleet, page, status
@@ -24,7 +20,9 @@ from following import CURRENT, follow, removed_afterwards
 from hosts import eventually
 from lab import command
 from network_watch import GET, Answers, Holders
-from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says, service_network
+from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says
+
+pytestmark = pytest.mark.services(lab="recipes")
 
 VRRP_ADDRESS = "10.0.0.101"
 VRRP = """vrrp_script haproxy {{
@@ -87,6 +85,7 @@ def outages(fault, leader, addresses):
     return spans
 
 
+@pytest.mark.case
 def haproxy_on_an_address():
     """clients get answers again after HAProxy is killed, hangs or loses its cable; the address is on one host"""
     with haproxy_pair():
@@ -94,6 +93,9 @@ def haproxy_on_an_address():
             print(f"  {fault}: no answer for {outages(fault, all_ready(), [ADDRESS])[0]:.2f} s")
 
 
+@pytest.mark.case
+@pytest.mark.long
+@pytest.mark.timeout(0)
 def checks_beside_keepalived():
     """electd and keepalived follow the same check in the same faults, and the gaps are printed"""
     with haproxy_pair() as pair:
@@ -114,6 +116,7 @@ def checks_beside_keepalived():
                 print(f"  {fault:20} {name:10} {statistics.median(spans):.2f} s ({min(spans):.2f} to {max(spans):.2f})")
 
 
+@pytest.mark.case
 def probe_of_a_hung_job():
     """a job that hangs is restarted, one that keeps failing its probe moves, and the probe runs only beside it"""
 
@@ -145,6 +148,7 @@ def probe_of_a_hung_job():
             everywhere(f"rm {site}")
 
 
+@pytest.mark.case
 def route_with_the_address():
     """the route is only on the leader, returns with its address, and does not delay a move from a dead interface"""
 
@@ -170,6 +174,7 @@ def route_with_the_address():
             everywhere("ip link set eth1 up", [leader])
 
 
+@pytest.mark.case
 def gateway_behind_a_dead_port():
     """the address leaves a port that has a carrier and forwards nothing, and stays if the gateway itself fails"""
 
@@ -198,6 +203,14 @@ def gateway_behind_a_dead_port():
                 port(machine, "master", "br1")
 
 
+def redis(machine, *words):
+    time.sleep(0.1)
+    return machine.run("timeout", "2", "redis-cli", *words).stdout.strip()
+
+
+@pytest.mark.case
+# The last two recipes cut the power of a machine, which then lacks its address in the second network.
+@pytest.mark.order(30)
 def redis_with_promotion():
     """each replicated key survives when Redis, electd or the host fails; only the leader accepts writes"""
     keys = 0
@@ -251,6 +264,7 @@ def redis_with_promotion():
         expect(replicated() is best, "another host is promoted")
 
 
+@pytest.mark.case
 def worker_with_a_fence():
     """the worker moves to the only host where its service is left, and a write with the old epoch is rejected"""
     with removed_afterwards("worker"):
@@ -281,6 +295,7 @@ def second_cluster():
         yield
 
 
+@pytest.mark.case
 def second_job():
     """the job of a second cluster runs on one host, and moves without the job of the first one"""
 
@@ -299,6 +314,7 @@ def second_job():
         fleet.job_went_on(leader, lines)
 
 
+@pytest.mark.case
 def second_address():
     """the address of a second cluster moves after a cut, a hang and a kill, and is never on two hosts"""
     address = "10.0.0.101"
@@ -334,6 +350,8 @@ def listed(machine):
     return {member["name"]: member["up"] for member in status(machine)["members"]}
 
 
+@pytest.mark.case
+@pytest.mark.order(30)
 def autoscaling_group_with_a_hook():
     """an instance joins, is forgotten after its stop and returns; the hook logs that, and a crash"""
 
@@ -361,6 +379,7 @@ def autoscaling_group_with_a_hook():
         fleet.ready()
 
 
+@pytest.mark.case
 def nginx_upstreams():
     """nginx sends requests to the hosts that are up, and keeps its list while there is no majority"""
     h1, h2, h3 = fleet.machines
@@ -386,23 +405,3 @@ def nginx_upstreams():
         expect(servers() == {"h2"}, "nginx has lost its list")
         fleet.ready()
         eventually("both servers answer again", lambda: servers() == {"h2", "h3"})
-
-
-def redis(machine, *words):
-    time.sleep(0.1)
-    return machine.run("timeout", "2", "redis-cli", *words).stdout.strip()
-
-
-CASES = [
-    haproxy_on_an_address, probe_of_a_hung_job, route_with_the_address, gateway_behind_a_dead_port,
-    worker_with_a_fence, second_job, second_address, nginx_upstreams, *failover_cases.CASES, *container_cases.CASES,
-    # These cut the power of a machine, which then lacks its address in the second network.
-    redis_with_promotion, autoscaling_group_with_a_hook,
-]
-
-if __name__ == "__main__":
-    fleet.packages = ("haproxy", "keepalived", "redis-server", "curl", "nginx-light", *container_cases.PACKAGES)
-    with fleet, service_network():
-        # Debian starts it at boot, on the port that HAProxy needs.
-        everywhere("systemctl disable --now nginx")
-        sys.exit(cases.run([*CASES, checks_beside_keepalived] if sys.argv[1:] else CASES))

@@ -6,10 +6,13 @@ import re
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from effects import Effects, process
 from fleet import DIST, expect, fleet, package, status
 from hosts import eventually
 from setup_cases import purge
+
+pytestmark = pytest.mark.order(50)
 
 JOB = "[Service]\nExecStart=/usr/local/bin/the-one-job infinity\n[Install]\nWantedBy=electd-leader.target\n"
 
@@ -101,6 +104,7 @@ def fails_over(leader, watch):
     eventually("the job moves", lambda: watch.places["job"] not in ([], [leader.name]), within=30)
 
 
+@pytest.mark.case
 def hosts_return_after_a_recovery():
     """the survivor runs the job; both hosts return, stop, and follow after join; the job never runs twice"""
     with cluster() as (h1, h2, h3, watch):
@@ -117,6 +121,7 @@ def hosts_return_after_a_recovery():
         fails_over(h1, watch)
 
 
+@pytest.mark.case
 def older_host_returns():
     """a host of the last release gets no vote from the other one, and its join takes the new token"""
     with cluster(old=[2]) as (h1, h2, h3, watch):
@@ -130,6 +135,7 @@ def older_host_returns():
         fails_over(h1, watch)
 
 
+@pytest.mark.case
 def older_host_survives():
     """hosts give way to a survivor of the last release too, and follow with its token"""
     with cluster(old=[1]) as (h1, h2, h3, watch):
@@ -141,6 +147,7 @@ def older_host_survives():
         fails_over(h1, watch)
 
 
+@pytest.mark.case
 def recovery_by_mistake():
     """the majority keeps its job, also after a power cut; both doctors see the fault, and their advice ends it"""
     with cluster(twice=True) as (h1, h2, h3, watch):
@@ -165,6 +172,7 @@ def recovery_by_mistake():
         expect("another cluster" not in h1.run("electctl", "doctor").stdout, "the fault remains")
 
 
+@pytest.mark.case
 def backup_is_restored_elsewhere():
     """the leader's files on a spare host start nothing; after the advice, that host joins as a new one"""
     with cluster() as (h1, _, _, watch):
@@ -180,6 +188,7 @@ def backup_is_restored_elsewhere():
         expect(job_process(h1) == job and status(h1)["role"] == "leader", "the original was disturbed")
 
 
+@pytest.mark.case
 def first_host_is_reinstalled():
     """create refuses while a member of either release sends to the host, and the advice brings it back"""
     for old in ([], [2, 3]):
@@ -192,6 +201,7 @@ def first_host_is_reinstalled():
             expect("1 of 3 hosts may fail" in electctl(h1, "join", token_of(h2)), "h1 is not back")
 
 
+@pytest.mark.case
 def slips_are_corrected():
     """an old token, a name in use, a mistyped cluster and a new name for the leader block no later command"""
     with cluster() as (h1, h2, h3, watch):
@@ -223,14 +233,3 @@ def slips_are_corrected():
         expect(sorted(member["name"] for member in status(h2)["members"]) == ["db1", "h2", "h3"], "a dead voter")
         expect("will not start again" not in h1.run("electctl", "doctor").stdout, "a false fault")
         expect(watch.places["job"] in (["h2"], ["h3"]), f"the job runs on {watch.places}")
-
-
-CASES = [
-    hosts_return_after_a_recovery,
-    older_host_returns,
-    older_host_survives,
-    recovery_by_mistake,
-    backup_is_restored_elsewhere,
-    first_host_is_reinstalled,
-    slips_are_corrected,
-]

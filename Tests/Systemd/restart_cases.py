@@ -4,6 +4,7 @@
 import itertools
 import time
 
+import pytest
 import ticks
 from fleet import expect, fleet, page
 from job_cases import WANTED, hold_limit, job, permitted, runs_on
@@ -21,6 +22,8 @@ from unit_cases import (
     soon,
     transferred,
 )
+
+pytestmark = pytest.mark.order(170)
 
 REPORT = "cat /run/electd-switch/report"
 
@@ -51,6 +54,7 @@ def is_silent(machine, *names, seconds=3):
     expect(not ticked, lambda: f"{ticked} ran: {machine.journal('-n', '30')}")
 
 
+@pytest.mark.case
 def instances_restart():
     """an instance that crashes is started again, unless its Restart= or RestartPreventExitStatus= forbids that"""
     files = instances(plain="", never="Restart=no", prevented="RestartPreventExitStatus=SIGKILL")
@@ -63,6 +67,7 @@ def instances_restart():
         prints(leader, REPORT, "failing db@")
 
 
+@pytest.mark.case
 def stop_stays():
     """`systemctl stop` moves and restarts nothing, even if the unit fails in it and is older than its gate"""
     with installed(instances(clean="", rough="ExecStop=/bin/false"), switch="MoveAfter=1s") as leader:
@@ -80,6 +85,7 @@ def stop_stays():
         doctor_says(leader, "db@rough.service")
 
 
+@pytest.mark.case
 def stop_outlasts_a_call_off():
     """a hand-over that is called off starts the units that ran, but no member or instance that was stopped"""
     files = instances(cold="", warm="") | {
@@ -101,6 +107,7 @@ def stop_outlasts_a_call_off():
         expect(ticked == {"warm", "slow"}, lambda: f"{ticked} ran: {leader.journal('-n', '40')}")
 
 
+@pytest.mark.case
 def scripts_restart():
     """a SysV script is restarted when its daemon dies and then moved, but one without a daemon is left alone"""
     scripts = {
@@ -129,6 +136,7 @@ def scripts_restart():
     afresh()
 
 
+@pytest.mark.case
 def script_without_its_daemon():
     """status names a script that has never left a process, and the lines of the manual make that a failure"""
     files = {
@@ -152,6 +160,7 @@ def script_without_its_daemon():
     afresh()
 
 
+@pytest.mark.case
 def bound_units_return():
     """units that BindsTo= has stopped return after a crash, also if the target has that line, but not after a stop"""
     files = {
@@ -171,6 +180,7 @@ def bound_units_return():
         leader.run("systemctl", "start", "electd-leader.target", check=True)
 
 
+@pytest.mark.case
 def refused_starts_fail():
     """a start that an assertion refuses is a failure, and so is a restart that a condition skips"""
     files = instances(asserted="[Unit]\nAssertPathExists=/absent", skipped="[Unit]\nConditionPathExists=!/run/broken")
@@ -185,6 +195,7 @@ def refused_starts_fail():
         is_ticking(leader, "skipped")
 
 
+@pytest.mark.case
 def failing_everywhere():
     """a job that fails on every host visits each, and then rests for longer after each round"""
     with installed({"broken.service": f"[Service]\nExecStart=/bin/false\n{INSTALL}"}, switch="MoveAfter=1s") as leader:
@@ -198,6 +209,7 @@ def failing_everywhere():
     afresh()
 
 
+@pytest.mark.case
 def failed_stop_is_repeated():
     """an unready leader whose stop command fails hands over within seconds"""
     files = {
@@ -215,6 +227,7 @@ def failed_stop_is_repeated():
     afresh()
 
 
+@pytest.mark.case
 def default_limits():
     """with all defaults, systemd kills a unit that ignores SIGTERM before the transfer is called off"""
     with job(stop=999) as leader:
@@ -223,6 +236,7 @@ def default_limits():
         runs_on(fleet.agreed())
 
 
+@pytest.mark.case
 def transfer_after_a_restart():
     """a transfer reaches a companion that starts after it began; with HoldLimit=0 that one kills the job"""
     for limit, stop in (("20s", 0), ("0", 99)):
@@ -237,6 +251,7 @@ def transfer_after_a_restart():
             runs_on(heir)
 
 
+@pytest.mark.case
 def stop_without_a_companion():
     """if the companion dies as electd stops, promotion and demotion finish before another host promotes"""
     files = {
@@ -257,19 +272,3 @@ def stop_without_a_companion():
             is_ticking(heir, "primary")
         # The clean-up would interrupt the promotion, and leave its primary to the next case.
         prints(heir, "systemctl show -p ActiveState promote", "=active\n")
-
-
-CASES = [
-    instances_restart,
-    stop_stays,
-    stop_outlasts_a_call_off,
-    scripts_restart,
-    script_without_its_daemon,
-    bound_units_return,
-    refused_starts_fail,
-    failing_everywhere,
-    failed_stop_is_repeated,
-    default_limits,
-    transfer_after_a_restart,
-    stop_without_a_companion,
-]

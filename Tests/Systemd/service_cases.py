@@ -5,12 +5,15 @@ import contextlib
 import time
 from subprocess import DEVNULL, PIPE, Popen
 
+import pytest
 from address_cases import UNIT as ADDRESS
 from address_cases import address, there_alone
 from fleet import expect, fleet, package, page
 from hosts import eventually
 from machine import Disk
 from ready_cases import all_ready, configured, everywhere
+
+pytestmark = pytest.mark.order(100)
 
 NAMES = {
     "electd": "electd",
@@ -70,6 +73,7 @@ def is_replaced(machine, unit):
     expect("Watchdog timeout" in machine.journal("-u", unit, "-n", "20"), f"{unit} has ended in another way")
 
 
+@pytest.mark.case
 def one_program_file():
     """all services run from one file, under their released names, and a check of a unit starts no process"""
     with all_services(fleet.lease) as (leader, _):
@@ -85,6 +89,8 @@ def one_program_file():
         expect(stat.split()[10] == "0", f"the checker has started a process: {stat}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def stopped_services_restart():
     """systemd restarts each service that hangs, and the address returns"""
     with all_services(fleet.lease) as (leader, _):
@@ -97,6 +103,7 @@ def stopped_services_restart():
         there_alone(all_ready())
 
 
+@pytest.mark.case
 def stopped_http_restarts():
     """systemd restarts an electd-http that hangs, and its start fails if it cannot listen"""
     machine = fleet.ready()
@@ -109,6 +116,7 @@ def stopped_http_restarts():
         machine.run("sh", "-c", "rm -f /etc/default/electd-http; dpkg -P electd-http")
 
 
+@pytest.mark.case
 def released_command_lines():
     """with the released ExecStart= in a drop-in, checker and address start, feed the watchdog, and are restarted"""
     fleet.ready()
@@ -128,6 +136,7 @@ def released_command_lines():
         everywhere("rm /etc/systemd/system/electd-*.d/old.conf; systemctl daemon-reload")
 
 
+@pytest.mark.case
 def watchdogs_respect_the_silence():
     """if all services stand still for less than the promised silence, the watchdogs end neither job nor address"""
     with all_services("20s") as (leader, holders):
@@ -146,6 +155,7 @@ def watchdogs_respect_the_silence():
         expect(leader.journal("-u", "electd-check").count("Watchdog timeout") == timeouts, "the checker was killed")
 
 
+@pytest.mark.case
 def announcements_continue():
     """a client that has learnt a wrong network card for the address is corrected, also long after a hand-over"""
     with address():
@@ -155,6 +165,7 @@ def announcements_continue():
         eventually("a new entry", lambda: wrong not in fleet.client.run("ip", "neighbour", "show", *entry).stdout)
 
 
+@pytest.mark.case
 def stuck_process_is_named():
     """if a job waits for a hung disk, a refused transfer and the doctor name its process, and the host leads on"""
     fleet.ready()
@@ -178,6 +189,7 @@ def stuck_process_is_named():
                 everywhere(f"systemctl disable --now writer; rm {unit}; systemctl daemon-reload", [leader])
 
 
+@pytest.mark.case
 def unmount_is_spared():
     """an unmount that is still at work when the lease ends is not killed"""
     leader = fleet.ready()
@@ -196,6 +208,7 @@ def unmount_is_spared():
         everywhere(f"mv /usr/bin/umount.real /usr/bin/umount; systemctl disable --now mnt.mount; rm {unit}", [leader])
 
 
+@pytest.mark.case
 def slow_systemd():
     """the job starts on a host whose systemd takes a third of a second for each answer"""
     taker = fleet.others(fleet.ready())[0]
@@ -208,16 +221,3 @@ def slow_systemd():
         eventually("the job starts", lambda: time.sleep(0.1) or fleet.job_lines(taker) != lines, within=120)
     finally:
         everywhere("mv /run/systemd/fast /run/systemd/private; systemctl stop slow", [taker])
-
-
-CASES = [
-    one_program_file,
-    stopped_services_restart,
-    stopped_http_restarts,
-    released_command_lines,
-    watchdogs_respect_the_silence,
-    announcements_continue,
-    stuck_process_is_named,
-    unmount_is_spared,
-    slow_systemd,
-]

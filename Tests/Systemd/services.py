@@ -3,17 +3,18 @@
 
 import pathlib
 import statistics
-import sys
 import time
 
-import cases
 import effects
+import pytest
 import recipes
 from example_cases import example
 from fleet import expect, fleet, page
 from hosts import Failed
 from leader_cases import led_since
 from unit_cases import INSTALL, UNITS, cut_off, doctor_says, everywhere, findings, installed, prints, soon, transferred
+
+pytestmark = pytest.mark.services(lab="services")
 
 PACKAGES = (
     *("postgresql", "postgresql-common", "redis-server", "nginx", "cron", "uuid-runtime"),
@@ -121,6 +122,7 @@ def survive(units, packages, probes, settle=lambda: None):
         expect(not watch.overlaps, f"on two hosts at once: {watch.overlaps}")
 
 
+@pytest.mark.case
 def many_units():
     """measures the cost of an idle PID 1 and the start of the job, alone and beside 50 timers"""
 
@@ -158,6 +160,7 @@ def many_units():
         measure("50 timers more")
 
 
+@pytest.mark.case
 def named_services():
     """PostgreSQL, Redis, nginx on an address, cron, a mount, a socket and a timer are never on two hosts"""
     fleet.ready()
@@ -215,6 +218,7 @@ def named_services():
         everywhere(f"rm -r {UNITS}/electd-leader.target.d; systemctl disable --now {packaged} {own}")
 
 
+@pytest.mark.case
 def more_services():
     """Postfix, Mosquitto, memcached, atd and vsftpd are never on two hosts"""
     fleet.ready()
@@ -230,6 +234,7 @@ def more_services():
         everywhere(f"systemctl disable --now {units}")
 
 
+@pytest.mark.case
 def host_unharmed():
     """sshd and OpenVPN keep their processes although a member reaches them, and the doctor finds `su`"""
     files = {
@@ -249,10 +254,3 @@ def host_unharmed():
             doctor_says(leader, text)
         cut_off(transferred(leader))
         expect("0" not in before and processes() == before, f"{before} became {processes()}")
-
-
-if __name__ == "__main__":
-    fleet.packages = PACKAGES
-    with fleet:
-        fleet.client.cut()
-        sys.exit(cases.run([many_units, named_services, more_services, host_unharmed]))

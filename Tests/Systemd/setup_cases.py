@@ -6,8 +6,11 @@ import re
 import shutil
 import textwrap
 
+import pytest
 from fleet import DIST, expect, fleet, package, status
 from hosts import ROOT, eventually
+
+pytestmark = pytest.mark.order(40)
 
 UNITS = ["one-job", "electd-address@10.0.0.100-24"]
 # Stands in front of systemctl, and kills its caller at the call with this verb.
@@ -95,6 +98,8 @@ def job_began_once(machine):
     expect(len(starts) == 1, lambda: f"the job was interrupted: {machine.journal('-n', '60')}")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def newcomer_follows_the_readme():
     """README's steps lead to a job with an address, which joins do not interrupt and a power cut moves"""
     with fresh_hosts() as (db1, db2, db3):
@@ -113,6 +118,7 @@ def newcomer_follows_the_readme():
         eventually("db1 is back by itself", lambda: status(db1).get("role") == "follower")
 
 
+@pytest.mark.case
 def readme_then_upgrade():
     """after README's steps with the last release, an upgrade interrupts neither job nor address, and both can move"""
     with fresh_hosts(package("electd", DIST / "old/176cabd3", "old-release")) as (db1, db2, db3):
@@ -127,6 +133,7 @@ def readme_then_upgrade():
         serves([db2, db3])
 
 
+@pytest.mark.case
 def two_hosts_and_a_witness():
     """README's steps with a witness; then the first host is reinstalled, and its token founds nothing"""
     with fresh_hosts() as (db1, db2, _):
@@ -143,6 +150,7 @@ def two_hosts_and_a_witness():
         expect(status(db1)["cluster_id"] == status(db2)["cluster_id"], "there are two clusters")
 
 
+@pytest.mark.case
 def setup_meets_obstacles():
     """two addresses, a member that cannot be reached, and SIGKILL before and after each call of systemctl"""
     with fresh_hosts() as (db1, db2, db3):
@@ -167,6 +175,3 @@ def setup_meets_obstacles():
         said = db3.run("electctl", "join", given=token, check=True).stderr
         expect(said.endswith("1 of 3 hosts may fail\n"), said)
         expect(len({status(machine)["cluster_id"] for machine in fleet.machines}) == 1, "there are two clusters")
-
-
-CASES = [newcomer_follows_the_readme, readme_then_upgrade, two_hosts_and_a_witness, setup_meets_obstacles]

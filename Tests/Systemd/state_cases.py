@@ -4,10 +4,13 @@
 import contextlib
 import time
 
+import pytest
 from fleet import expect, fleet, page, status
 from hosts import eventually
 from job_cases import WANTED
 from ready_cases import configured, everywhere
+
+pytestmark = pytest.mark.order(90)
 
 
 def all_say(state, words="", machines=None):
@@ -23,6 +26,7 @@ def doctor_finds(machine, word, exit_status):
     expect(f'"{word}"' in done.stdout and done.returncode == exit_status, f"the doctor of {machine.name}: {done}")
 
 
+@pytest.mark.case
 def followers_know_the_job():
     """a follower says that the job was stopped, has failed, or has a silent companion, and names the outage"""
     leader = fleet.ready()
@@ -52,6 +56,7 @@ def followers_know_the_job():
     all_say("running")
 
 
+@pytest.mark.case
 def host_without_the_job():
     """removing and installing the job host by host moves nothing, and a failover passes a host that lacks it"""
     leader = fleet.ready()
@@ -91,6 +96,8 @@ sleep;
 """
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def blocking_program_is_named():
     """status, doctor and journal name the process of another user that does not let go, also on a follower"""
     leader = fleet.ready()
@@ -142,6 +149,7 @@ def report_ends():
         eventually("the report ends", lambda m=machine: "aborted" not in status(m)["job"]["text"], within=30)
 
 
+@pytest.mark.case
 def aborted_hand_over_stays_visible():
     """while a failing stop command keeps an unready leader in place, all hosts say so between the attempts"""
     with configured("[Ready]\nCommand=test ! -e /run/broken\n") as leader, stubborn_unit(leader):
@@ -150,6 +158,7 @@ def aborted_hand_over_stays_visible():
         report_ends()
 
 
+@pytest.mark.case
 def aborted_change_of_voters_stays_visible():
     """the same holds on a ready leader that must end its job because a new voter does not reply"""
     leader = fleet.ready()
@@ -170,12 +179,3 @@ def aborted_change_of_voters_stays_visible():
         for machine in (silent, other):
             words = ("electctl", "set", machine.name, "role=voter")
             eventually(f"{machine.name} votes again", lambda w=words: leader.run(*w).returncode == 0)
-
-
-CASES = [
-    followers_know_the_job,
-    host_without_the_job,
-    blocking_program_is_named,
-    aborted_hand_over_stays_visible,
-    aborted_change_of_voters_stays_visible,
-]

@@ -6,11 +6,14 @@ import os
 import signal
 import time
 
+import pytest
 from address_cases import there_alone
 from fleet import expect, fleet, page, status
 from hosts import Failed, eventually
 from network_watch import Holders
 from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says, service_network
+
+pytestmark = pytest.mark.order(80)
 
 WRONG = "/etc/electd/electd.conf.d/wrong.conf"
 MISSING = "electd-switch does not report"
@@ -65,6 +68,7 @@ def job_leaves(leader, within=30):
     return taker
 
 
+@pytest.mark.case
 def companion_fails_for_good():
     """without its companion a follower is not ready, and a leader has the guard stop the job after MoveAfter="""
     fleet.ready()
@@ -85,6 +89,7 @@ def companion_fails_for_good():
         fleet.job_runs_on(leader)
 
 
+@pytest.mark.case
 def companion_never_ran():
     """the generator tells electd that it needs a companion; a job without one runs on until it is transferred"""
     leader = fleet.ready()
@@ -103,6 +108,7 @@ def companion_never_ran():
     all_ready()
 
 
+@pytest.mark.case
 def job_and_companion_removed():
     """the last report of a masked companion does not keep a host unready after its job is removed"""
     follower = fleet.others(fleet.ready())[0]
@@ -115,6 +121,7 @@ def job_and_companion_removed():
         everywhere("systemctl unmask electd-switch; systemctl enable job; systemctl start electd-switch", [follower])
 
 
+@pytest.mark.case
 def run_is_full():
     """a new leader with a full /run hands over, and a stop there still lets the job end in order"""
     leader = fleet.ready()
@@ -133,6 +140,7 @@ def run_is_full():
     afresh()
 
 
+@pytest.mark.case
 def systemd_hangs_on_the_leader():
     """if systemd hangs on the leader, the guard kills the job after HoldLimit=, and another host starts it"""
     fleet.ready()
@@ -147,6 +155,7 @@ def systemd_hangs_on_the_leader():
         fleet.job_runs_on(leader)
 
 
+@pytest.mark.case
 def short_carrier_loss():
     """a carrier loss of 0.2 s moves neither job nor address, and a lasting one moves both"""
     fleet.ready()
@@ -169,6 +178,7 @@ def short_carrier_loss():
     afresh()
 
 
+@pytest.mark.case
 def stalled_host():
     """a stall within the promised silence ends no job, even if the daemon wakes before its checker and companion"""
     fleet.ready()
@@ -186,14 +196,3 @@ def stalled_host():
         time.sleep(3)
         expect(all_ready() is leader and page(leader).epoch == epoch, "the leader has changed")
         fleet.job_went_on(leader, lines)
-
-
-CASES = [
-    companion_fails_for_good,
-    companion_never_ran,
-    job_and_companion_removed,
-    run_is_full,
-    systemd_hangs_on_the_leader,
-    short_carrier_loss,
-    stalled_host,
-]

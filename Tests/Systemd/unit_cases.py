@@ -6,12 +6,15 @@ import json
 import pathlib
 import time
 
+import pytest
 import ticks
 from fleet import expect, fleet, page
 from hosts import eventually
 from job_cases import WANTED, handing_over, runs_on
 from lease_page import boottime
 from package_cases import earlier_release
+
+pytestmark = pytest.mark.order(160)
 
 UNITS = "/etc/systemd/system"
 CONFIGURATION = "/etc/electd/electd.conf"
@@ -107,6 +110,8 @@ SHELL = {
 }
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def pulled_in():
     """an instance that a member pulls in gets the epoch and runs on no follower, not even at boot"""
     with installed(SHELL) as leader:
@@ -124,6 +129,8 @@ def pulled_in():
         prints(heir, "electctl metrics", "\nelectd_job_running 0")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def left_behind():
     """processes that KillMode=process leaves end before another host leads, also in an escaped control group"""
     unit = f"[Service]\nExecStart=/bin/sh -c 'STOP=60 {TICKS} child & exec sleep 999'\nKillMode=process\n{INSTALL}"
@@ -134,6 +141,7 @@ def left_behind():
         is_ticking(cut_off(heir), "child")
 
 
+@pytest.mark.case
 def queued_start():
     """a start that is still queued does not survive a hand-over, and the doctor names a timer that repeats"""
     files = {
@@ -151,6 +159,7 @@ def queued_start():
         doctor_says(heir, "unit-timer-repeats: work.timer has OnActiveSec=")
 
 
+@pytest.mark.case
 def calendar_timers():
     """the doctor names a calendar timer of the leader; one that runs on every host repeats no run"""
     timer = "[Timer]\nOnCalendar=*:*:0/10\nAccuracySec=1ms\n"
@@ -178,6 +187,7 @@ def calendar_timers():
         expect("shared.timer" not in findings(leader), "the doctor names the timer of every host")
 
 
+@pytest.mark.case
 def mount_and_socket():
     """a hand-over waits for a busy mount and names it; a reboot ends mounts and sockets, then hands over"""
     files = {
@@ -209,6 +219,7 @@ def mount_and_socket():
         last.run("systemctl", "stop", "srv-data.mount", check=True)
 
 
+@pytest.mark.case
 def gate_in_etc():
     """a member that only systemd knows gets a gate in /etc, which goes when the unit leaves the target"""
     gate = f"{UNITS}/srv-data.mount.d/zz-electd.conf"
@@ -253,6 +264,8 @@ def is_promoted(machine):
     return machine.show("store", "MainPID")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def fenced():
     """Fence= kills the service if its demotion fails or is late, and only then; a late demotion may finish"""
     with installed(STORE, switch="Fence=store.service") as first:
@@ -270,6 +283,7 @@ def fenced():
         prints(first, "cat /run/demotion && rm /run/demotion", "finished")
 
 
+@pytest.mark.case
 def not_demoted():
     """without Fence=, a failed demotion calls a transfer off; a stop of electd continues, and the doctor reports it"""
     files = {"promote.service": f"{ONESHOT}ExecStart=/bin/true\nExecStopPost=/bin/false\n{INSTALL}"}
@@ -287,6 +301,7 @@ def not_demoted():
         prints(leader, "electctl metrics", 'electd_units{state="stray"} 1')
 
 
+@pytest.mark.case
 def promotion_becomes_a_service():
     """a promotion that is changed into an ordinary service while it runs does not call a transfer off"""
     files = {"promote.service": f"{ONESHOT}ExecStart=/bin/true\nExecStop=/bin/true\n{INSTALL}"}
@@ -297,6 +312,8 @@ def promotion_becomes_a_service():
         runs_on(transferred(leader), "promote.service")
 
 
+@pytest.mark.case
+@pytest.mark.ci
 def followers():
     """follower units learn each new leader, continue while their host is unsure, and end before it leads"""
     script = 'trap "" TERM; echo $ELECTD_LEADER $ELECTD_LEADER_HOST $ELECTD_LEADER_ADDRESS >/run/followed; sleep 999'
@@ -324,6 +341,7 @@ def followers():
         expect(leader.show("follow", "MainPID", "ActiveState") == process, "the unit was stopped")
 
 
+@pytest.mark.case
 def vital_units():
     """a VPN of electd and a mount of the boot are never gated or stopped, and the doctor names them"""
     files = {
@@ -343,6 +361,7 @@ def vital_units():
         everywhere("systemctl is-active vpn; umount /srv/boot")
 
 
+@pytest.mark.case
 def blocked_without_the_package():
     """a removal of the package names the units that stay blocked, and they do not start at the next boot"""
     with installed(SHELL) as leader:
@@ -355,6 +374,7 @@ def blocked_without_the_package():
         soon("no gate is left in /etc", lambda: not list((machine.root / UNITS[1:]).glob("*/zz-electd.conf")))
 
 
+@pytest.mark.case
 def upgrade_stops_nothing():
     """units that the second release let run on followers survive the upgrade, and the doctor names them"""
     idle = "[Service]\nExecStart=sleep 999\n"
@@ -378,20 +398,3 @@ def upgrade_stops_nothing():
         for machine in fleet.others(leader):
             doctor_says(machine, "(electd-leader.target > db.service > db@main.service), and has run here since")
         expect("0" not in before and processes() == before, f"{before} became {processes()}")
-
-
-CASES = [
-    pulled_in,
-    left_behind,
-    queued_start,
-    calendar_timers,
-    mount_and_socket,
-    gate_in_etc,
-    fenced,
-    not_demoted,
-    promotion_becomes_a_service,
-    followers,
-    vital_units,
-    blocked_without_the_package,
-    upgrade_stops_nothing,
-]

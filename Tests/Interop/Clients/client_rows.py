@@ -8,14 +8,13 @@ import dataclasses
 import pathlib
 import re
 import subprocess
-import sys
 import textwrap
 import typing
 
 import pages
+import pytest
 import situations
 import swift_program
-from cases import Skipped
 from hosts import ROOT
 from trial import PROGRAMS, expect
 
@@ -162,7 +161,7 @@ RELEASES = ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2"]
 def git(*words):
     done = subprocess.run(["git", "-C", ROOT, *words], capture_output=True)
     if done.returncode != 0:
-        raise Skipped(f"needs the history of the repository: {done.stderr.decode().strip()}")
+        pytest.skip(f"needs the history of the repository: {done.stderr.decode().strip()}")
     return done.stdout
 
 

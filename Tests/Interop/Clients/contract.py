@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the table of clients and situations; see run.sh. client_rows.py has the clients, and situations.py the columns."""
+"""Runs the table of clients and situations. client_rows.py has the clients, and situations.py the columns."""
 
 import concurrent.futures
 import os
 import pathlib
 import signal
 import subprocess
-import sys
 import tempfile
 
-import cases
 import client_rows as rows
+import pytest
 from hosts import Cluster, Failed
 from trial import Trial
+
+# The situations cut hosts off with a firewall.
+pytestmark = pytest.mark.usefixtures("own_namespaces")
 
 
 def play(number, row, command):
@@ -45,6 +47,7 @@ def run_table(chosen):
         raise Failed("\n".join(failures))
 
 
+@pytest.mark.case
 def no_call_outlasts_its_timeout():
     """while electd hangs, each call of Python returns in time, with threads, gevent and eventlet"""
     with Cluster(rows.PROGRAMS, election="Lease=2s") as cluster:
@@ -55,11 +58,13 @@ def no_call_outlasts_its_timeout():
             subprocess.run([rows.PYTHON, "-Bc", patch + TIMEOUTS], env=names, check=True, timeout=30)
 
 
+@pytest.mark.case
 def every_client_keeps_the_contract():
     """no client's job runs on two hosts, or stays away for long, in any situation"""
     run_table(rows.CURRENT)
 
 
+@pytest.mark.case
 def earlier_releases_still_work():
     """released programs work with today's libraries, and released Python modules with today's electd"""
     run_table(rows.earlier())
@@ -77,8 +82,3 @@ for call in calls:
         pass
     assert 0.2 <= time.monotonic() - began < 1, f"{call} took {time.monotonic() - began} s"
 """
-
-
-if __name__ == "__main__":
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    sys.exit(cases.run([no_call_outlasts_its_timeout, every_client_keeps_the_contract, earlier_releases_still_work]))

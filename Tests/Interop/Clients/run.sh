@@ -3,7 +3,7 @@
 #
 # Tests every published client against the contract of electd-socket(7), on the debug build.
 #
-#   Tests/Interop/Clients/run.sh [CASE...]
+#   Tests/Interop/Clients/run.sh [-k NAME] [-m MARKER] [OPTION OF PYTEST...]
 #
 # ELECTD_ROWS="gevent Go" selects rows of the table.
 set -euo pipefail
@@ -12,13 +12,4 @@ cd "$(dirname "$0")/../../.."
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/debug}
 Packaging/need.sh git golang-go iproute2 nftables nodejs python3-apscheduler python3-eventlet python3-gevent util-linux
 
-# The test cuts hosts off with a firewall, so it needs a network of its own.
-unshare=(unshare --net)
-[ "$(id -u)" -eq 0 ] || unshare+=(--map-root-user)
-if ! "${unshare[@]}" true; then
-    echo "skip everything: no namespaces can be made here"
-    exit 0
-fi
-# Debian's libraries belong to Debian's Python.
-PATH=$PATH:/usr/sbin exec Tests/Harness/known-environment.sh Tests/Harness/reap.py "${unshare[@]}" \
-    .venv/bin/python -B Tests/Interop/Clients/contract.py "$@"
+PATH=$PATH:/usr/sbin exec Tests/Harness/pytest.sh clients Tests/Interop/Clients --verbose --capture=no "$@"

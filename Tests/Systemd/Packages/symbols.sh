@@ -10,6 +10,7 @@ later() { [ "$(printf '%s\n' "$1" "$2" | sort -V | tail -n 1)" != "$2" ]; } # TH
 # The headers of glibc 2.38 rename functions such as strtoul.
 if later "$(getconf GNU_LIBC_VERSION)" "glibc 2.37"; then
     echo "skip symbols: programs that are built here need a newer glibc; build releases on Debian 12"
+    [ -z "${CI:-}" ] || exit 1
     exit 0
 fi
 

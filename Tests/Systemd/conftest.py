@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Boots the machines that the cases share. The marker `services` selects machines with further packages."""
+
+import contextlib
+
+import container_cases
+import crashes
+import pytest
+import recipes
+import services
+from fleet import fleet
+
+PACKAGES = {
+    "plain": (),
+    "services": services.PACKAGES,
+    "crashes": crashes.PACKAGES,
+    "recipes": ("haproxy", "keepalived", "redis-server", "curl", "nginx-light", *container_cases.PACKAGES),
+    "keepalived": ("keepalived",),
+}
+
+
+def pytest_generate_tests(metafunc):
+    marker = metafunc.definition.get_closest_marker("services")
+    metafunc.parametrize("lab", [marker.kwargs["lab"] if marker else "plain"], indirect=True, ids=[pytest.HIDDEN_PARAM])
+
+
+@pytest.fixture(scope="session", autouse=True)
+def lab(request):
+    """pytest keeps the machines until a case asks for another lab."""
+    fleet.packages = PACKAGES[request.param]
+    with fleet, contextlib.ExitStack() as extras:
+        if request.param in ("services", "crashes"):
+            fleet.client.cut()
+        if request.param == "recipes":
+            extras.enter_context(recipes.service_network())
+            # Debian starts it at boot, on the port that HAProxy needs.
+            recipes.everywhere("systemctl disable --now nginx")
+        yield fleet

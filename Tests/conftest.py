@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: Apache-2.0
+"""How pytest finds the cases, orders them, and reports their failures."""
+
+import ctypes
+import inspect
+import os
+import pathlib
+import signal
+import subprocess
+
+import pytest
+
+CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWNET = 0x20000, 0x10000000, 0x40000000
+
+
+def pytest_configure():
+    # Like Ctrl-C, SIGTERM unwinds the case and its fixtures, which remove their daemons, mounts and machines.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+
+
+def pytest_ignore_collect(collection_path):
+    """Leaves out the files without cases, because some are programs that would start when they are imported."""
+    if collection_path.suffix == ".py" and "\n@pytest.mark.case\n" not in collection_path.read_text():
+        return True
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_pycollect_makeitem(obj):
+    if not inspect.isfunction(obj) or pytest.mark.case.mark not in getattr(obj, "pytestmark", []):
+        return []
+
+
+def place(item):
+    """Cases run in the order of their definitions, and those that share a lab run together."""
+    lab = item.get_closest_marker("services")
+    order = item.get_closest_marker("order")
+    return "own_namespaces" in item.fixturenames, lab.kwargs["lab"] if lab else "", order.args[0] if order else 0
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config, items):
+    if "long" not in config.option.markexpr:
+        long = [item for item in items if item.get_closest_marker("long")]
+        config.hook.pytest_deselected(items=long)
+        items[:] = [item for item in items if item not in long]
+    items.sort(key=place)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item):
+    """Adds the logs of shared daemons to a failure. A cluster that belongs to one case prints its logs itself."""
+    report = yield
+    if report.failed and report.when == "call":
+        for fixture in item.funcargs.values():
+            if hasattr(fixture, "journals"):
+                report.sections.append(("Journals", fixture.journals()))
+    return report
+
+
+@pytest.fixture(scope="session")
+def own_namespaces():
+    """Gives this process its own network and mounts. There is no way back, so the cases that need them run last."""
+    user, group = os.geteuid(), os.getegid()
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | CLONE_NEWNET | (CLONE_NEWUSER if user else 0)) != 0:
+        pytest.skip(f"no namespaces can be made here: {os.strerror(ctypes.get_errno())}")
+    if user:
+        for file, text in (("setgroups", "deny"), ("uid_map", f"0 {user} 1"), ("gid_map", f"0 {group} 1")):
+            pathlib.Path("/proc/self", file).write_text(text)
+    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
