@@ -50,9 +50,12 @@ struct Startup {
 
     mutating func open(_ settings: RunSettings) throws(StartupError) -> Server {
         ignoreSIGPIPE()
-        lockMemory()
         // Do this before any thread exists, because threads inherit the signal mask.
         let signals = try takeSignals()
+        // Looking up a group loads the modules of nsswitch.conf, and code that is loaded after the
+        // lock stays on the disk until its first use.
+        let rights = try lookUpAdminRights()
+        lockMemory()
         let state = try OpenedState(
             at: configuration.stateDirectory,
             name: configuration.nodeName,
@@ -62,7 +65,7 @@ struct Startup {
         let runtime = try openRuntimeDirectory()
         let listener = try listen()
         do throws(SystemError) {
-            return try open(settings, signals, state, runtime, listener)
+            return try open(settings, rights, signals, state, runtime, listener)
         } catch {
             throw .refused(error)
         }
@@ -71,6 +74,15 @@ struct Startup {
     private func takeSignals() throws(StartupError) -> SignalSource {
         do throws(SystemError) {
             return try SignalSource(Server.signalNumbers)
+        } catch {
+            throw .refused(error)
+        }
+    }
+
+    private func lookUpAdminRights() throws(StartupError) -> AdminRights {
+        do throws(SystemError) {
+            let group = try groupID(named: AdminRights.groupName)
+            return AdminRights(ownUser: effectiveUser(), group: group)
         } catch {
             throw .refused(error)
         }
@@ -112,6 +124,7 @@ struct Startup {
 
     private func open(
         _ settings: RunSettings,
+        _ rights: AdminRights,
         _ signals: consuming SignalSource,
         _ state: consuming OpenedState,
         _ runtime: consuming Directory,
@@ -183,10 +196,6 @@ struct Startup {
             )
         }
         let loop = try EventLoop()
-        let rights = AdminRights(
-            ownUser: effectiveUser(),
-            group: try groupID(named: AdminRights.groupName)
-        )
         let control = ControlServer(
             listener: listener,
             mayChange: { rights.allow($0) },

@@ -19,12 +19,13 @@ def children(process):
     return pathlib.Path(f"/proc/{process}/task/{process}/children").read_text().split()
 
 
-def is_locked(process):
-    """Whether all code that the process has mapped from files is in memory, and locked there."""
+def unlocked_code(process):
+    """The files whose code the process has mapped, but not wholly read into memory and locked there."""
     text = pathlib.Path(f"/proc/{process}/smaps").read_text()
-    code = re.findall(r"(?s)r-xp [^\n]* /[^\n]*\nSize: +(\d+).*?Rss: +(\d+).*?VmFlags:([^\n]*)", text)
+    code = re.findall(r"(?s)r-xp [^\n]* (/[^\n]*)\nSize: +(\d+).*?Rss: +(\d+).*?VmFlags:([^\n]*)", text)
     expect(code, text)
-    return all(size == resident and "lo" in flags.split() for size, resident, flags in code)
+    # With `lf`, pages are locked only at their first use, so such a file is resident only by chance.
+    return [file for file, size, resident, flags in code if size != resident or " lo" not in flags or " lf" in flags]
 
 
 @pytest.mark.case
@@ -37,8 +38,9 @@ def memory_is_locked():
             hears(run, b"on")
             (guard,) = children(run.pid)
             for process in (host.process.pid, run.pid, guard):
-                expect(is_locked(process) != bool(inside), (inside, process))
-            expect(not is_locked(children(guard)[0]), "the command has inherited the lock")
+                files = unlocked_code(process)
+                expect(bool(files) == bool(inside), (inside, process, files))
+            expect(unlocked_code(children(guard)[0]), "the command has inherited the lock")
             expect(("memory-not-locked" in findings(host)) == bool(inside), findings(host))
 
 
