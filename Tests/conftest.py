@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """How pytest finds the cases, orders them, and reports their failures."""
 
+import contextlib
 import ctypes
 import inspect
 import os
@@ -20,14 +21,15 @@ def pytest_configure():
 
 def pytest_ignore_collect(collection_path):
     """Leaves out the files without cases, because some are programs that would start when they are imported."""
-    if collection_path.suffix == ".py" and "\n@pytest.mark.case\n" not in collection_path.read_text():
+    if collection_path.suffix == ".py" and "\n@pytest.mark." not in collection_path.read_text():
         return True
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_pycollect_makeitem(obj):
-    if not inspect.isfunction(obj) or pytest.mark.case.mark not in getattr(obj, "pytestmark", []):
+    if not inspect.isfunction(obj) or not hasattr(obj, "pytestmark"):
         return []
+    assert pytest.mark.case.mark in obj.pytestmark, f"{obj.__name__} has markers, but not the marker `case`"
 
 
 def place(item):
@@ -52,7 +54,8 @@ def pytest_runtest_makereport(item):
     report = yield
     if report.failed and report.when == "call":
         for fixture in item.funcargs.values():
-            if hasattr(fixture, "journals"):
+            # Most fixtures have no logs, and an error in reading them must not hide the failure.
+            with contextlib.suppress(Exception):
                 report.sections.append(("Journals", fixture.journals()))
     return report
 

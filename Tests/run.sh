@@ -18,7 +18,9 @@ mkdir -p "$reports"
 # Prints one line for a suite that passes, and its output only after a failure. The command must end with the option
 # that names its report.
 suite() { # NAME COMMAND...
-    local name=$1 files=$reports/${1//\//-} began=$SECONDS
+    local name=$1 began=$SECONDS files
+    files=$(mktemp "$reports/${name//\//-}-XXXX" --suffix=.xml)
+    files=${files%.xml}
     shift
     if Tests/Harness/known-environment.sh Tests/Harness/reap.py "$@" "$files.xml" >"$files.log" 2>&1 </dev/null; then
         echo "ok   $name, $((SECONDS - began)) s"
@@ -40,7 +42,7 @@ swift_suites() { # FOLDER; reads the beginnings of the names of tests
 }
 
 python_suites() {
-    grep -lx @pytest.mark.case Tests/Loopback/*.py | while read -r file; do
+    grep -l ^@pytest.mark.case Tests/Loopback/*.py | while read -r file; do
         echo "${file#Tests/} .venv/bin/python -B -m pytest $file --junitxml"
     done
 }

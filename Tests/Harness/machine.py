@@ -53,7 +53,7 @@ class Network:
         try:
             self._add(self._switch)
         except OSError as error:
-            pytest.skip(f"no network namespaces here: {error}")
+            pytest.fail(f"no network namespaces here: {error}")
         try:
             command("ip", "-n", self._switch, "link", "add", "br0", "type", "bridge")
             command("ip", "-n", self._switch, "link", "set", "br0", "up")
@@ -207,7 +207,7 @@ class Network:
         try:
             command(*self.inside[index], "nft", "add", "table", "inet", "cut")
         except OSError as error:
-            pytest.skip(f"no packet filter here: {error}")
+            pytest.fail(f"no packet filter here: {error}")
         lines = [
             "table inet cut {",
             "chain cut {",
@@ -278,7 +278,7 @@ class Disk:
         try:
             self.mount()
         except OSError as error:
-            pytest.skip(f"no loop device here: {error}")
+            pytest.fail(f"no loop device here: {error}")
         return self
 
     def __exit__(self, *_):

@@ -55,4 +55,4 @@ if wanted a_store_refuses_late_writes; then
     Packaging/need.sh iproute2 libicu72 libldap-2.5-0 libpq5 libxslt1.1 util-linux
     unpack "lib/postgresql/*/bin/initdb" postgresql-15 postgresql-client-15
 fi
-exec "${pytest[@]}" --verbose "$@"
+exec "${pytest[@]}" -vs "$@"

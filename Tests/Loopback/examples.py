@@ -466,8 +466,10 @@ def simulator():
 
 
 @pytest.mark.case
-def none_is_forgotten():
+def none_is_forgotten(request):
     """every example of every page is run by a test"""
+    if request.config.option.keyword:
+        pytest.skip("needs all other cases of this file, and -k may have left some out")
     for example, where in ELSEWHERE.items():
         lines = text(*example).split("\n")
         if where != "a drawing":

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The tests that need root or a special machine: full and failing disks, cut networks, users without
-# permission. A case that this machine cannot run is skipped with the reason.
+# permission. A case is skipped with the reason if it lacks root, or an optional feature of the kernel.
 #
 #   Tests/Root/run.sh [-k NAME] [-m MARKER] [OPTION OF PYTEST...]
 set -euo pipefail
@@ -12,4 +12,4 @@ if [ "$(id -u)" -eq 0 ]; then
     Packaging/need.sh python3 iproute2 nftables e2fsprogs util-linux
 fi
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/release}
-exec Tests/Harness/pytest.sh root Tests/Root --verbose "$@"
+exec Tests/Harness/pytest.sh root Tests/Root -vs "$@"

@@ -150,6 +150,7 @@ def compare(leader, bodies):
 
 
 @pytest.mark.case
+@pytest.mark.timeout(1800)
 def members_start_as_plain_units():
     """with each setting and each type, a member starts or fails as a plain unit does, and has no added command"""
     lines = list(settings(fleet.ready()))

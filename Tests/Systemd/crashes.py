@@ -10,7 +10,7 @@ from fleet import expect, fleet, page
 from services import add, is_on, write
 from unit_cases import everywhere, soon
 
-pytestmark = pytest.mark.services(lab="crashes")
+pytestmark = [pytest.mark.services(lab="crashes"), pytest.mark.timeout(1800)]
 
 PACKAGES = ("postgresql", "nginx-light", "isc-dhcp-server", "exim4-base", "exim4-daemon-light", "slapd")
 PROBES = {name: effects.process(name) for name in ("nginx", "dhcpd", "exim4", "slapd")}

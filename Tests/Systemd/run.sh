@@ -20,6 +20,6 @@ export ELECTD_LAB_PROXY=${http_proxy:-}
 status=0
 for suite in bookworm ${ALL:+trixie}; do
     echo "systemd tests on $suite"
-    ELECTD_LAB_SUITE=$suite Tests/Harness/pytest.sh "systemd-$suite" Tests/Systemd --verbose "$@" || status=1
+    ELECTD_LAB_SUITE=$suite Tests/Harness/pytest.sh "systemd-$suite" Tests/Systemd -vs "$@" || status=1
 done
 exit "$status"

@@ -14,7 +14,7 @@ from hosts import Failed
 from leader_cases import led_since
 from unit_cases import INSTALL, UNITS, cut_off, doctor_says, everywhere, findings, installed, prints, soon, transferred
 
-pytestmark = pytest.mark.services(lab="services")
+pytestmark = [pytest.mark.services(lab="services"), pytest.mark.timeout(1800)]
 
 PACKAGES = (
     *("postgresql", "postgresql-common", "redis-server", "nginx", "cron", "uuid-runtime"),

@@ -12,4 +12,4 @@ cd "$(dirname "$0")/../../.."
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/debug}
 Packaging/need.sh git golang-go iproute2 nftables nodejs python3-apscheduler python3-eventlet python3-gevent util-linux
 
-PATH=$PATH:/usr/sbin exec Tests/Harness/pytest.sh clients Tests/Interop/Clients --verbose --capture=no "$@"
+PATH=$PATH:/usr/sbin exec Tests/Harness/pytest.sh clients Tests/Interop/Clients -vs "$@"
