@@ -6,9 +6,9 @@ import contextlib
 import container_cases
 import crashes
 import pytest
-import recipes
 import services
 from fleet import fleet
+from ready_cases import everywhere, service_network
 
 PACKAGES = {
     "plain": (),
@@ -32,7 +32,7 @@ def lab(request):
         if request.param in ("services", "crashes"):
             fleet.client.cut()
         if request.param == "recipes":
-            extras.enter_context(recipes.service_network())
+            extras.enter_context(service_network())
             # Debian starts it at boot, on the port that HAProxy needs.
-            recipes.everywhere("systemctl disable --now nginx")
+            everywhere("systemctl disable --now nginx")
         yield fleet
