@@ -66,6 +66,8 @@ def containers_follow_the_manual():
 
         def on(number, script):
             """Runs lines of the manual with the name, the network and the two directories of a host."""
+            settings = example("electd.8", "ELECTD_CONF_").replace("10.0.0.1", network.addresses[0])
+            (directory / "electd.env").write_text(settings.replace("10.0.0.2", network.addresses[number]))
             script = example("electd.8", "install -d ") + script
             script = re.sub(r"(?<!:)/var/lib/electd", f"{directory}/db{number}", script)
             script = re.sub(r"(?<!:)/run/electd", f"{memory}/db{number}", script)
@@ -76,14 +78,12 @@ def containers_follow_the_manual():
         def leader_on(number):
             return on(number, "podman run --rm $options electd electctl wait-leader --timeout 20s")
 
-        settings = example("electd.8", "ELECTD_CONF_").replace("10.0.0.1", network.addresses[0])
-        (directory / "electd.env").write_text(settings)
         create, join, start = example("electd.8", "podman run ").splitlines()
         containers = [on(number, f"{join if number else create}\n{start}") for number in range(3)]
         eventually("three voters", lambda: "1 of 3 hosts may fail" in on(2, f"exec 2>&1\n{join}"))
         assert leader_on(1) == "db0"
         doctor = subprocess.run([*engine, "exec", containers[1], "electctl", "doctor"], capture_output=True, text=True)
-        assert "db1, voter of prod-db" in doctor.stdout, doctor
+        assert "db1, voter of prod-db" in doctor.stdout and "has no address" not in doctor.stdout, doctor
 
         def process(container):
             return int(command(*engine, "inspect", "--format={{.State.Pid}}", container))
@@ -106,3 +106,6 @@ def containers_follow_the_manual():
         eventually("the job has moved", lambda: jobs() in ([1], [2]))
         on(0, start)
         assert leader_on(0) == leader_on(1)
+        [old] = eventually("the job runs", jobs)
+        command(*engine, "rm", "--force", "--time=0", apps[old])
+        eventually("the job leaves a healthy host whose application is gone", jobs)
