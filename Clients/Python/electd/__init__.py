@@ -418,12 +418,16 @@ class Hold(_Holder):
     """Runs a job only while this host leads. electd waits for this program before a planned hand-over.
 
     with electd.Hold(program="app") as hold:
-        for notice in hold:
-            if notice.state == "held":
-                start(notice.epoch)
-            else:
+        notices = iter(hold)
+        for held in notices:
+            start(held.epoch)
+            try:
+                next(notices, None)  # let_go or lost
+            finally:
                 stop()
-                hold.let_go()
+            hold.let_go()
+
+    Leaving `with` lets another host begin, so `finally` stops the job first, even after Ctrl-C or `sys.exit`.
 
     With `program`, the hold waits for an electd that has not started yet, and states that this program is ready
     until the hold is closed. Add `Program=app` to `[Ready]` in electd.conf, so that leadership moves to another

@@ -59,7 +59,8 @@ def loop_of_the_docstring(source):
 GEVENT = "import gevent.monkey; gevent.monkey.patch_all()"
 EVENTLET = "import eventlet; eventlet.monkey_patch()"
 THREAD = "from job import start, stop"
-SCHEDULER = "from job import start_scheduler as start, stop_scheduler as stop"
+# The import is slow, and must not count as a gap of the job.
+SCHEDULER = "import apscheduler.schedulers.background; from job import start_scheduler as start, stop_scheduler as stop"
 README_LOOP = listing("README.md", "import electd")
 DOCSTRING_LOOP = loop_of_the_docstring((MODULE / "electd/__init__.py").read_text())
 
@@ -153,6 +154,12 @@ CURRENT = [
     Row("Swift", in_swift),
     Row("Go", in_go, outlasts_a_restart=False),
     Row("Node", in_node, outlasts_a_restart=False),
+]
+
+INTERRUPTED = [
+    Row("README", lambda _: python(THREAD, README_LOOP), situations=situations.INTERRUPTED),
+    Row("threads", lambda _: python(THREAD, DOCSTRING_LOOP), situations=situations.INTERRUPTED),
+    Row("asyncio", with_asyncio, situations=situations.INTERRUPTED),
 ]
 
 RELEASES = ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2"]

@@ -10,6 +10,7 @@ import tempfile
 
 import client_rows as rows
 import pytest
+import swift_program
 from hosts import Cluster, Failed
 from trial import Trial
 
@@ -33,6 +34,8 @@ def play(number, row, command):
 def run_table(chosen):
     names = os.environ.get("ELECTD_ROWS", "").split()
     chosen = [row for row in chosen if not names or row.name in names]
+    if not chosen:
+        pytest.skip("ELECTD_ROWS selects no row of this table")
     with tempfile.TemporaryDirectory(dir="/var/tmp") as place:
         # Compilers would disturb the timing, so they all end before the first cluster starts.
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
@@ -49,19 +52,27 @@ def run_table(chosen):
 
 @pytest.mark.case
 def no_call_outlasts_its_timeout():
-    """while electd hangs, each call of Python returns in time, with threads, gevent and eventlet"""
+    """while electd hangs, each call of Python and Swift returns in time, also under gevent and eventlet"""
     with Cluster(rows.PROGRAMS, election="Lease=2s") as cluster:
         host = cluster.start()
         host.send(signal.SIGSTOP)
         names = {**os.environ, "ELECTD_SOCKET": str(host.socket), "PYTHONPATH": str(rows.MODULE)}
         for patch in ("", rows.GEVENT, rows.EVENTLET):
             subprocess.run([rows.PYTHON, "-Bc", patch + TIMEOUTS], env=names, check=True, timeout=30)
+        program = swift_program.build(SWIFT_TIMEOUTS, cluster.directory / "timeouts", rows.PROGRAMS)
+        subprocess.run([program], env=names, check=True, timeout=30)
 
 
 @pytest.mark.case
 def every_client_keeps_the_contract():
     """no client's job runs on two hosts, or stays away for long, in any situation"""
     run_table(rows.CURRENT)
+
+
+@pytest.mark.case
+def an_exception_stops_the_job():
+    """after Ctrl-C, each listing for Python ends its job before another host begins"""
+    run_table(rows.INTERRUPTED)
 
 
 @pytest.mark.case
@@ -81,4 +92,22 @@ for call in calls:
     except electd.Error:
         pass
     assert 0.2 <= time.monotonic() - began < 1, f"{call} took {time.monotonic() - began} s"
+"""
+
+SWIFT_TIMEOUTS = r"""
+import ElectClient
+
+let limit = Duration.milliseconds(200)
+func check(_ name: String, _ call: () throws -> Any?) {
+    let time = ContinuousClock().measure { _ = try? call() }
+    precondition(.milliseconds(200) <= time && time < .seconds(1), "\(name) took \(time)")
+}
+var hold = Hold(program: "app")
+var electd = try Electd()
+electd.timeout = limit
+check("next") { try hold.next(timeout: limit) }
+check("waitLeader") { try Electd.waitLeader(WaitLeader(.thisHost), timeout: limit) }
+check("transfer") { try electd.transfer(timeout: limit) }
+check("make") { try electd.make(.removeMember(name: "n2"), timeout: limit) }
+check("leader") { try electd.leader() }
 """

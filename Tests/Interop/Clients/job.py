@@ -11,7 +11,8 @@ running = []
 
 
 def note(epoch, state):
-    with open(os.environ["JOB_LOG"], "a") as log:
+    # A job of `electctl run` is still stopping while its trial is removed, and must not create the log again.
+    with open(os.open(os.environ["JOB_LOG"], os.O_WRONLY | os.O_APPEND), "a") as log:
         log.write(f"{time.time()} {os.environ['HOST']} {epoch} {state}\n")
 
 
@@ -34,7 +35,7 @@ def work(epoch, must_stop):
 def start(epoch):
     assert not running, "started twice"
     told = threading.Event()
-    thread = threading.Thread(target=work, args=(epoch, told.is_set), daemon=True)
+    thread = threading.Thread(target=work, args=(epoch, told.is_set))
     thread.start()
     running.append((told, thread))
 

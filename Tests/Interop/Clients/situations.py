@@ -114,6 +114,12 @@ def killed_program(trial):
     trial.wait_for_job("works", above=trial.epoch)
 
 
+def interrupted_program(trial):
+    """An exception ends the hold, but Python keeps running as long as the thread of the job does."""
+    trial.interrupt_program(trial.leader)
+    trial.wait_for_job("works", above=trial.epoch)
+
+
 # For an election and the start of a job on a busy machine. It is well below the lease, so that a planned move
 # cannot pass by waiting for an expiry.
 SLACK = 4
@@ -135,4 +141,5 @@ ALL = {
     "killed daemon": (killed_daemon, LEASE + SLACK),
     "killed program": (killed_program, SLACK),
 }
+INTERRUPTED = {"no daemon yet": ALL["no daemon yet"], "interrupted program": (interrupted_program, SLACK)}
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}

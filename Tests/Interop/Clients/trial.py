@@ -41,6 +41,7 @@ class Trial:
         self.cluster = Cluster(PROGRAMS, endpoints, election=settings)
         self._log = self.cluster.directory / "job.log"
         self._lines, self._programs = [], {}
+        self._interrupted = None
 
     def __enter__(self):
         self.cluster.prepare()
@@ -73,6 +74,11 @@ class Trial:
             os.killpg(program.pid, signal.SIGKILL)
         program.wait()
 
+    def interrupt_program(self, host):
+        """Like Ctrl-C. The program may exit from now on."""
+        self._interrupted = host
+        self._programs[host].send_signal(signal.SIGINT)
+
     @contextlib.contextmanager
     def cut_off(self, host):
         address = host.endpoint.split(":")[0]
@@ -95,7 +101,8 @@ class Trial:
         end = time.monotonic() + 3 * LEASE
         while not (seen := is_so()):
             for host, program in self._programs.items():
-                expect(program.poll() is None, f"the program on {host.name} has exited with {program.returncode}")
+                is_fine = program.poll() is None or host is self._interrupted
+                expect(is_fine, f"the program on {host.name} has exited with {program.returncode}")
             expect(time.monotonic() < end, f"{what}: not within {3 * LEASE} s")
             time.sleep(0.05)
         return seen
