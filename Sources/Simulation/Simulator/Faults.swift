@@ -3,7 +3,7 @@
 import Election
 
 /// Each seed selects a random subset, because faults hide each other if all of them happen at once
-/// (swarm testing).
+/// (swarm testing). Add new kinds at the end, because the number of a kind selects its dice.
 package enum Fault: Int, CaseIterable, Sendable {
     case loss
     case duplication

@@ -7,27 +7,29 @@ import Paxos
 package struct Plan: Sendable {
     package let seed: UInt64
     /// The number of founders and the milliseconds for faults, if they were given.
-    package let nodes: Int?
-    private let milliseconds: Int?
-    let founders: Int
+    package private(set) var nodes: Int?
+    private var milliseconds: Int?
+    /// The file that the plan was read from; nil if the seed has drawn it.
+    private var path: String?
+    package private(set) var founders: Int
     let spares: Int
     let profile: Profile
     let faults: [Fault]
     /// The faults that may happen; nil for all.
-    let only: Selection?
+    private(set) var only: Selection?
     let settings: Settings
     private(set) var limits = Limits()
     let delay: ClosedRange<Int64>
     let sync: ClosedRange<Int64>
-    let links: [NarrowLink]
+    private(set) var links: [NarrowLink]
     let lossPPM: Int
     let duplicationPPM: Int
     /// How long faults may happen, in true time.
-    let safety: Int64
+    private(set) var safety: Int64
     /// The largest error of a clock rate.
     let clockPPM: Int64
     /// The founders' entries for the first decree.
-    let ordinary: [Member]
+    private(set) var ordinary: [Member]
     /// How many machines may get a copied disk.
     let copies: Int
     /// Whether sessions are real, not sketched.
@@ -140,6 +142,25 @@ package struct Plan: Sendable {
         ordinary = Array(repeating: Member(id: .nobody), count: shape.members)
     }
 
+    /// A saved plan. Nothing is drawn here, so it stays the same when the generator above changes.
+    package init(seed: UInt64, file: PlanFile) throws(PlanFile.Mistake) {
+        (self.seed, path) = (seed, file.path)
+        profile = try file.row("profile").choice()
+        (isSealed, isForgetful) = (profile.isSealed, profile == .canary)
+        faults = try file.faults()
+        bits = Fault.allCases.map { [faults] in faults.contains($0) }
+        (settings, limits) = (try file.settings(), try file.limits())
+        (ordinary, links) = (try file.founders(), try file.links())
+        founders = ordinary.count
+        spares = try file.row("spares").number(in: 0...15)
+        copies = try file.row("copies").number(in: 0...15)
+        (delay, sync) = (try file.row("delay-ns").times(), try file.row("sync-ns").times())
+        lossPPM = try file.row("loss-ppm").number(in: 0...1_000_000)
+        duplicationPPM = try file.row("duplication-ppm").number(in: 0...500_000)
+        clockPPM = try file.row("clock-ppm").number(in: 1...ClockBound.slewed.ppm)
+        safety = try file.row("safety-ms").number(in: 1...1_000_000) * 1_000_000
+    }
+
     func has(_ fault: Fault) -> Bool { bits[fault.rawValue] }
 
     /// Whether leaders run a job. In the other half of the worlds a hand-over waits for nothing.
@@ -160,20 +181,26 @@ package struct Plan: Sendable {
         only: Selection? = nil,
         safety: Int? = nil
     ) -> Plan {
-        Plan(
-            seed: seed,
-            nodes: nodes ?? self.nodes,
-            profile: profile,
-            only: only ?? self.only,
-            safety: safety ?? milliseconds
-        )
+        let (nodes, only, safety) = (nodes ?? self.nodes, only ?? self.only, safety ?? milliseconds)
+        guard path != nil else {
+            return Plan(seed: seed, nodes: nodes, profile: profile, only: only, safety: safety)
+        }
+        var plan = self
+        (plan.nodes, plan.only, plan.milliseconds) = (nodes, only, safety)
+        if let safety { plan.safety = Int64(safety) * 1_000_000 }
+        if let nodes, nodes < founders {
+            (plan.founders, plan.ordinary) = (nodes, Array(ordinary.prefix(nodes)))
+            plan.links = links.filter { $0.host < nodes }
+        }
+        return plan
     }
 
     /// The options of `electsim` that select this plan, without the seed.
     package var options: String {
         var words = ""
         if let nodes { words += " --nodes \(nodes)" }
-        if profile != .swarm { words += " --profile \(profile.rawValue)" }
+        if let path { words += " --plan \(path)" }
+        if path == nil, profile != .swarm { words += " --profile \(profile.rawValue)" }
         if let only { words += " --only \(only)" }
         if let milliseconds { words += " --safety \(milliseconds)" }
         return words

@@ -26,6 +26,9 @@ struct ReplayCommand: ParsableCommand {
     )
     var tla: String?
 
+    @Option(help: ArgumentHelp("Write the plan into this file, for --plan.", valueName: "file"))
+    var save: String?
+
     func validate() throws {
         if let tla, !tla.hasSuffix(".tla") {
             throw ValidationError("--tla needs a file name that ends in .tla")
@@ -34,7 +37,8 @@ struct ReplayCommand: ParsableCommand {
 
     func run() throws {
         Crash.arm()
-        let plan = world.plan(seed)
+        let plan = try world.plan(seed)
+        if let save { try write(plan.fileText, to: save) }
         Crash.name(plan.command + " --trace")
         say(plan.table)
         say("")
@@ -98,7 +102,7 @@ struct ShrinkCommand: ParsableCommand {
     }
 
     func run() throws {
-        let first = world.plan(seed)
+        let first = try world.plan(seed)
         // A trap would end this process, so the first run has a process of its own.
         let traps = Trapping.traps(first)
         var tried = 0

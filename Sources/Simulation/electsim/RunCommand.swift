@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import Glibc
+import Linux
 package import Simulator
 
 /// `3..2000`, both ends included.
@@ -50,7 +51,9 @@ struct RunCommand: ParsableCommand {
     func run() throws {
         Crash.arm()
         let began = clock()
-        var tally = isParallel && part == nil ? spread() : runPart()
+        // Report a wrong file once, and not in each process.
+        _ = try world.plan(seeds.first)
+        var tally = try isParallel && part == nil ? spread() : runPart()
         if part != nil { return say(tally.line) }
         let seconds = Double(clock() - began) / Double(CLOCKS_PER_SEC)
         if situations {
@@ -74,11 +77,11 @@ struct RunCommand: ParsableCommand {
         say(String(repeating: " ", count: max(0, 7 - number.count)) + "\(number)  \(text)")
     }
 
-    private func runPart() -> Tally {
+    private func runPart() throws -> Tally {
         var tally = Tally()
         let total = seeds.last - seeds.first + 1
         for seed in seeds.first...seeds.last where Int(seed % UInt64(parts)) == part ?? 0 {
-            let plan = world.plan(seed)
+            let plan = try world.plan(seed)
             Crash.name(plan.command)
             let run = Run(plan)
             tally.add(run)
@@ -149,6 +152,12 @@ struct WorldOptions: ParsableArguments {
     var profile: Profile = .swarm
 
     @Option(
+        name: .customLong("plan"),
+        help: ArgumentHelp("Use a plan that 'replay --save' has written.", valueName: "file")
+    )
+    var planPath: String?
+
+    @Option(
         help: ArgumentHelp(
             "Let only these faults happen, as crash.1,loss.4-6; or none.",
             valueName: "list"
@@ -168,13 +177,31 @@ struct WorldOptions: ParsableArguments {
         if let nodes, !(1...15).contains(nodes) {
             throw ValidationError("--nodes must be from 1 to 15")
         }
+        if planPath != nil, profile != .swarm {
+            throw ValidationError("a plan names its own profile, so leave out --profile")
+        }
         if let safety, !(1...1_000_000).contains(safety) {
             throw ValidationError("--safety must be from 1 to 1000000")
         }
     }
 
-    func plan(_ seed: UInt64) -> Plan {
-        Plan(seed: seed, nodes: nodes, profile: profile, only: only, safety: safety)
+    func plan(_ seed: UInt64) throws -> Plan {
+        guard let planPath else {
+            return Plan(seed: seed, nodes: nodes, profile: profile, only: only, safety: safety)
+        }
+        let saved: Plan
+        do {
+            let text = String(decoding: try File.contents(planPath, limit: 1 << 16), as: UTF8.self)
+            saved = try Plan(seed: seed, file: PlanFile(path: planPath, text: text))
+        } catch let mistake as PlanFile.Mistake {
+            throw Failure("\(planPath): \(mistake.message)")
+        } catch {
+            throw Failure("\(error)")
+        }
+        if let nodes, nodes > saved.founders {
+            throw ValidationError("--nodes must be at most \(saved.founders) with this plan")
+        }
+        return saved.reduced(nodes: nodes, only: only, safety: safety)
     }
 }
 

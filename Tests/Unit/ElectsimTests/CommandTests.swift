@@ -22,7 +22,7 @@ func electsim(_ arguments: String) throws -> [String] {
         arguments: [
             "walk", "run", "run --seeds 9..3", "replay", "replay 1 --nodes 16",
             "replay 1 --only rain.1", "replay 1 --tla trace.txt", "shrink 1 --tries 0",
-            "explore nowhere", "scenario nowhere",
+            "explore nowhere", "scenario nowhere", "replay 1 --plan saved --profile calm",
         ]
     )
     func usage(arguments: String) throws {
@@ -42,6 +42,18 @@ func electsim(_ arguments: String) throws -> [String] {
         let said = try electsim("scenario everything-works --svg /nowhere/at/all.svg")
         #expect(said.contains("electsim: /nowhere/at/all.svg: No such file or directory"))
         #expect(said.last == "exit 1")
+    }
+
+    @Test("--plan repeats the world that --save has written, and refuses an empty file")
+    func savedPlan() throws {
+        let path = FileManager.default.temporaryDirectory.path + "/\(UUID()).plan"
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let said = try electsim("replay 5 --profile canary --save \(path)")
+        #expect(said.last == "exit 1")
+        #expect(try electsim("replay 5 --plan \(path)") == said)
+        try Data().write(to: URL(filePath: path))
+        let refusal = "electsim: \(path): the line 'profile' is missing"
+        #expect(try electsim("run --seeds 1..2 -j --plan \(path)") == [refusal, "exit 1"])
     }
 
     @Test("a failed seed prints a command that repeats the failure")

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+/// A plan as text, which preserves a world when its seed comes to mean another one. Each line has a
+/// name and its values, and `#` begins a line of comment.
+package struct PlanFile {
+    package struct Mistake: Error, Equatable {
+        package let message: String
+    }
+
+    let path: String
+    private let rows: [Row]
+
+    package init(path: String, text: String) {
+        self.path = path
+        rows = text.split(separator: "\n").compactMap { line in
+            let words = line.split(separator: " ").map(String.init)
+            return words.first.map { Row(name: $0, values: Array(words.dropFirst())) }
+        }
+    }
+
+    func row(_ name: String) throws(Mistake) -> Row {
+        if let row = rows.first(where: { $0.name == name }) { return row }
+        throw Mistake(message: "the line '\(name)' is missing")
+    }
+
+    func faults() throws(Mistake) -> [Fault] {
+        let row = try row("faults")
+        return try row.values.indices.map { at throws(Mistake) in try row.choice(at) }
+    }
+
+    func settings() throws(Mistake) -> Settings {
+        var settings = Settings()
+        settings.leaseMilliseconds = try row("lease-ms").number()
+        settings.heartbeatMilliseconds = try row("heartbeat-ms").number()
+        settings.driftPPM = try row("drift-ppm").number(in: 1...100_000)
+        settings.downAfterMilliseconds = try row("down-after-ms").number()
+        settings.maxVoters = try row("max-voters").number()
+        if let objection = settings.objection { throw Mistake(message: objection) }
+        return settings
+    }
+
+    func limits() throws(Mistake) -> Limits {
+        var limits = Limits()
+        limits.room = try row("room-bytes").number(in: 1...limits.room)
+        limits.newNames = try row("new-names").number(in: 1...1000)
+        limits.strangers = try row("strangers").number(in: 1...1000)
+        limits.placeKept = .milliseconds(try row("place-kept-ms").number() as UInt32)
+        return limits
+    }
+
+    func founders() throws(Mistake) -> [Member] {
+        var members: [Member] = []
+        for row in rows where row.name == "founder" {
+            var member = Member(id: .nobody)
+            (member.role, member.priority) = (try row.choice(0), try row.number(1))
+            for at in row.values.indices.dropFirst(2) {
+                guard member.labels.count < Member.labelLimit else { throw row.mistake(at) }
+                let length = try row.number(at, in: 0...Member.labelLength - 4)
+                let value = String(repeating: "v", count: length)
+                member.labels.append(Label(key: "k\(member.labels.count)", value: value))
+            }
+            members.append(member)
+        }
+        if (1...15).contains(members.count) { return members }
+        throw Mistake(message: "a plan needs 1 to 15 lines 'founder'")
+    }
+
+    func links() throws(Mistake) -> [NarrowLink] {
+        try rows.filter { $0.name == "uplink" || $0.name == "downlink" }
+            .map { row throws(Mistake) in
+                NarrowLink(
+                    host: try row.number(0, in: 1...15) - 1,
+                    isUplink: row.name == "uplink",
+                    bitsPerSecond: try row.number(1, in: 1000...Int64.max),
+                    queueBytes: try row.number(2, in: 1...100_000_000)
+                )
+            }
+    }
+
+    struct Row {
+        let name: String
+        let values: [String]
+
+        func number<Number: FixedWidthInteger>(
+            _ at: Int = 0,
+            in range: ClosedRange<Number> = 0...Number.max
+        ) throws(Mistake) -> Number {
+            guard at < values.count, let number = Number(values[at]), range.contains(number) else {
+                throw mistake(at)
+            }
+            return number
+        }
+
+        func choice<Choice: CaseIterable>(_ at: Int = 0) throws(Mistake) -> Choice {
+            guard at < values.count,
+                let choice = Choice.allCases.first(where: { "\($0)" == values[at] })
+            else { throw mistake(at) }
+            return choice
+        }
+
+        /// The shortest and the longest time, in nanoseconds.
+        func times() throws(Mistake) -> ClosedRange<Int64> {
+            let minute: Int64 = 60_000_000_000
+            let shortest = try number(0, in: 1...minute)
+            return try shortest...number(1, in: shortest...minute)
+        }
+
+        func mistake(_ at: Int) -> Mistake {
+            Mistake(message: "value \(at + 1) of the line '\(name)' is missing or not allowed")
+        }
+    }
+}
+
+extension Plan {
+    /// The text that `PlanFile` reads.
+    package var fileText: String {
+        var text = """
+            profile \(profile)
+            faults\(faults.map { " \($0)" }.joined())
+            safety-ms \(safety / 1_000_000)
+            spares \(spares)
+            copies \(copies)
+            delay-ns \(delay.lowerBound) \(delay.upperBound)
+            sync-ns \(sync.lowerBound) \(sync.upperBound)
+            loss-ppm \(lossPPM)
+            duplication-ppm \(duplicationPPM)
+            clock-ppm \(clockPPM)
+            lease-ms \(settings.leaseMilliseconds)
+            heartbeat-ms \(settings.heartbeatMilliseconds)
+            drift-ppm \(settings.driftPPM)
+            down-after-ms \(settings.downAfterMilliseconds)
+            max-voters \(settings.maxVoters)
+            room-bytes \(limits.room)
+            new-names \(limits.newNames)
+            strangers \(limits.strangers)
+            place-kept-ms \(limits.placeKept.millisecondsUp)
+            # role, priority, and the length of each label
+
+            """
+        for member in ordinary {
+            let lengths = member.labels.map { " \($0.value.utf8.count)" }.joined()
+            text += "founder \(member.role) \(member.priority)\(lengths)\n"
+        }
+        if !links.isEmpty { text += "# host, bits per second, and bytes in the queue\n" }
+        for link in links {
+            let name = link.isUplink ? "uplink" : "downlink"
+            text += "\(name) \(link.host + 1) \(link.bitsPerSecond) \(link.queueBytes)\n"
+        }
+        return text
+    }
+}
