@@ -15,7 +15,13 @@ package struct Run: Sendable {
     package let faults: [InjectedFault]
     package let situations: Set<Situation>
     /// Why the job was allowed to stay down after the faults.
-    package let excuse: Excuse?
+    package let excuses: Set<Excuse>
+    package let waivers: Set<Waiver>
+    /// How long the job was down without that counting as an outage, in nanoseconds.
+    package let uncountedOutage: Int64
+    /// The time of the election, or of the job's last outage in the profile `jobs`, in hundredths of
+    /// a lease. Nil if the world is excused, or if the leader or the job has outlasted the faults.
+    package let failover: Int?
     /// The limit for `election`, in nanoseconds.
     package let bound: Int64
 
@@ -29,7 +35,8 @@ package struct Run: Sendable {
         self.plan = plan
         violation = world.violation
         situations = world.situations
-        excuse = world.jobWatch.progress.excuse
+        let progress = world.jobWatch.progress
+        (excuses, waivers, uncountedOutage) = (progress.excuses, world.waivers, progress.waited)
         hash = world.trace.hash
         events = world.events
         steps = world.steps
@@ -38,6 +45,13 @@ package struct Run: Sendable {
         election = world.agreedAt.flatMap { at in world.calmSince.map { at - $0 } }
         bound = world.bound
         faults = world.faultFilter.struck
+        let outage = progress.excuse == nil && progress.outage > 0 ? progress.outage : nil
+        failover = (world.wasLeaderless ? election : outage).map { Int($0 * 100 / plan.lease) }
+    }
+
+    /// Whether the world did not have to get a leader, or a running job.
+    package var isExcused: Bool {
+        !excuses.isEmpty || !waivers.isDisjoint(with: [.copies, .lostFounder, .lostMajority])
     }
 
     package var hashText: String {

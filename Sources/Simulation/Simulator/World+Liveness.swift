@@ -129,9 +129,9 @@ extension World {
     }
 
     mutating func observe() {
-        guard let calmSince, agreedAt == nil, !hasCopies, plan.profile != .jobs, agree else {
-            return
-        }
+        guard let calmSince, agreedAt == nil, !hasCopies, plan.profile != .jobs else { return }
+        if leader == nil { wasLeaderless = true }
+        guard agree else { return }
         agreedAt = now
         trace.note(
             now,
@@ -151,6 +151,7 @@ extension World {
         // A leader that restarts before a new address is written does not find that member, and may
         // lose its lease.
         if !agree, !addressesAreWritten, isElectable, now < (calmSince ?? 0) + 30_000_000_000 {
+            waive(.newAddress)
             return queue.plan(.settled, at: now + plan.lease)
         }
         if waitsForMembers() { return queue.plan(.settled, at: now + plan.lease) }
@@ -167,12 +168,13 @@ extension World {
     }
 
     mutating func missed() {
-        if hasCopies {
+        if waive(.copies, if: hasCopies) {
             isOver = true
             return livingCopiesAreFound()
         }
         guard agreedAt == nil else { return }
         guard isElectable || plan.has(.turnover) else {
+            waive(history.newest == nil ? .lostFounder : .lostMajority)
             isOver = true
             return
         }
@@ -199,30 +201,41 @@ extension World {
     mutating func stillAgreed() {
         let slot = histories.reduce(0) { $0 + $1.highest }
         if isElectable, !agree, slot > slotLooked, looks < 8 {
+            waive(.newDecree)
             (looks, slotLooked) = (looks + 1, slot)
             queue.plan(.end, at: now + plan.lease)
             return
         }
-        // New addresses are written after some seconds, and a removed host asks ever less often.
-        let isLate = !addressesAreWritten || remainingHost != nil
-        // A leader that sometimes loses its lease makes it longer after a while.
-        let isAdapting = plan.profile == .far && !agree
-        // Hosts that meet a survivor without a leader give way only after a second (R25).
-        let isGivingWay = histories.count > 1 && !agree && now < settledAt + 1_000_000_000
-        if isElectable, isLate || isAdapting || isGivingWay, now < settledAt + 30_000_000_000 {
+        if isElectable, now < settledAt + 30_000_000_000, let reason = reasonToWait {
+            waive(reason)
             queue.plan(.end, at: now + plan.lease)
             return
         }
         isOver = true
-        guard isElectable else { return }
+        if waive(.lateLoss, if: !isElectable) { return }
+        waive(.lostCluster, if: !histories.indices.allSatisfy { isElectable($0) })
+        waive(.unwrittenAddress, if: !hasRoom(for: 16) && hosts.contains { $0.move != 0 })
         movedHostsAreWrittenDown()
         leadershipIsStable()
         if !agree { violate("leadershipIsStable", "all hosts agreed, and no longer do") }
         removedHostsLeave()
         if histories.count == 1, history.highest == slotsAgreed[0], plan.profile != .far {
             idleIsCheap(for: now - settledAt)
+        } else {
+            waive(.notIdle)
         }
         beginReturnTrial()
+    }
+
+    private var reasonToWait: Waiver? {
+        // New addresses are written after some seconds, and a removed host asks ever less often.
+        if !addressesAreWritten { return .newAddress }
+        if remainingHost != nil { return .removal }
+        guard !agree else { return nil }
+        // A leader that sometimes loses its lease makes it longer after a while.
+        if plan.profile == .far { return .longerLease }
+        // Hosts that meet a survivor without a leader give way only after a second (R25).
+        return histories.count > 1 && now < settledAt + 1_000_000_000 ? .givingWay : nil
     }
 
     /// The leader changes only if `preempt-after` is set and the new one has a higher priority.
@@ -237,9 +250,9 @@ extension World {
         for decree in history.chosen where decree.slot > since {
             // A command from before the idle time may be recovered and decided now.
             guard let before = history.chosen(decree.slot - 1), decree.leader != before.leader,
-                ![.transfer, .stop, .drain].contains(decree.state.cause),
+                !waive(.lateCommand, if: [.transfer, .stop, .drain].contains(decree.state.cause)),
                 // Over a long way a leader may lose its lease until the lease is long enough.
-                plan.profile != .far || decree.state.cause != .expired
+                !waive(.shortLease, if: plan.profile == .far && decree.state.cause == .expired)
             else { continue }
             let (old, new) = (
                 before.state.member(before.leader)?.priority ?? 0,
@@ -260,36 +273,38 @@ extension World {
     /// A removed host leaves if a majority of the next voters is up (R22). A host whose disk never
     /// had a decree with it as a member may ask to join instead.
     mutating func removedHostsLeave() {
+        waive(.strandedHost, if: hosts.contains { removal(of: $0) != nil && !mustLeave($0) })
         guard let node = remainingHost else { return }
         violate("removedHostsLeave", "\(node) was removed and does not exit")
     }
 
-    /// A host that was forgotten asks to join again, which `hostsGetIn` checks.
-    var remainingHost: NodeID? {
-        for host in hosts where host.process != nil && !plan.has(.turnover) {
-            let node = host.node
-            guard let record = host.record,
-                record.promised > .zero || record.decided?.state.member(node) != nil
-            else { continue }
-            let own = cluster(of: host.index)
-            let history = histories[own]
+    var remainingHost: NodeID? { hosts.first(where: mustLeave)?.node }
+
+    /// The decree that has removed a host that still runs. A host that was forgotten asks to join
+    /// again, which `hostsGetIn` checks.
+    private func removal(of host: Host) -> Decree? {
+        let (node, history) = (host.node, histories[cluster(of: host.index)])
+        guard host.process != nil, !plan.has(.turnover), let record = host.record,
+            record.promised > .zero || record.decided?.state.member(node) != nil,
+            history.newest?.state.member(node) == nil,
+            let last = history.chosen.last(where: { $0.state.member(node) != nil })
+        else { return nil }
+        return history.chosen(last.slot + 1)
+    }
+
+    private func mustLeave(_ host: Host) -> Bool {
+        let own = cluster(of: host.index)
+        guard let removal = removal(of: host), let newest = histories[own].newest,
             // After a recovery, the cluster that was left may have no majority for this.
-            guard histories.count == 1 || isElectable(own),
-                let newest = history.newest, newest.state.member(node) == nil,
-                let last = history.chosen.last(where: { $0.state.member(node) != nil }),
-                let after = history.chosen(last.slot + 1),
-                after.quorum.isMet(where: { voter in
-                    hosts.contains {
-                        $0.node == voter && $0.process != nil && cluster(of: $0.index) == own
-                    }
-                })
-            else { continue }
-            // The members no longer contact the removed host, so it must find one of them.
-            guard !plan.has(.move) || hosts.contains(where: { isFound($0, by: host, in: newest) })
-            else { continue }
-            return node
-        }
-        return nil
+            histories.count == 1 || isElectable(own),
+            removal.quorum.isMet(where: { voter in
+                hosts.contains {
+                    $0.node == voter && $0.process != nil && cluster(of: $0.index) == own
+                }
+            })
+        else { return false }
+        // The members no longer contact the removed host, so it must find one of them.
+        return !plan.has(.move) || hosts.contains { isFound($0, by: host, in: newest) }
     }
 
     private func isFound(_ member: Host, by host: Host, in newest: Decree) -> Bool {

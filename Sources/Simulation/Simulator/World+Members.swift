@@ -122,7 +122,12 @@ extension World {
 
     /// Returns whether the members still change, and may.
     mutating func waitsForMembers() -> Bool {
-        guard plan.has(.turnover), let wrong = unfinishedChange else { return false }
+        guard plan.has(.turnover) else { return false }
+        guard let wrong = unfinishedChange else {
+            let outside = hosts.filter { history.newest?.state.member($0.node) == nil }
+            waive(.unreachedLeader, if: outside.contains { $0.process != nil })
+            return false
+        }
         if now > (agreedAt ?? 0) + 30_000_000_000 + plan.lease * 40 {
             violate(wrong.property, wrong.detail + "; " + activities)
         }

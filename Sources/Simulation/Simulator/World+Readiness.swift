@@ -46,9 +46,12 @@ extension World {
     }
 
     mutating func readyHostLeads() {
-        guard isElectable, let ready = readyCandidates.first(where: readyAtAgreement.contains),
-            !hosts.indices.contains(where: { hosts[$0].isReady && leads($0) })
-        else { return }
+        if hosts.indices.contains(where: { hosts[$0].isReady && leads($0) }) { return }
+        guard isElectable, let ready = readyCandidates.first(where: readyAtAgreement.contains)
+        else {
+            waive(.noReadyHost)
+            return
+        }
         violate("readyHostLeads", "\(ready) is ready, and no ready host leads; " + activities)
     }
 }

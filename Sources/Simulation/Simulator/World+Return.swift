@@ -136,8 +136,8 @@ extension World {
         guard let host = trial.others.first(where: { hosts[$0].staysDown }) else { return }
         // An election can finish an old change that leaves the survivor as the only candidate.
         let state = (histories[0].newest ?? trial.newest).state
-        guard trial.others.contains(where: { state.member(hosts[$0].node)?.mayLead ?? false })
-        else { return }
+        let hasCandidate = trial.others.contains { state.member(hosts[$0].node)?.mayLead ?? false }
+        if waive(.onlySurvivor, if: !hasCandidate) { return }
         violate(
             "mistakesStopNoMajority",
             "\(hosts[host].node) gave way, although its cluster had a leader; " + activities
@@ -169,9 +169,9 @@ extension World {
 
     /// Hosts that have returned beside a survivor elect no leader.
     mutating func checkLeader(_ host: Int) {
-        guard let trial = returnTrial, !trial.mayElect, mustGiveWay(host, in: trial) else {
-            return
-        }
+        guard let trial = returnTrial, !trial.isMistaken, mustGiveWay(host, in: trial),
+            !waive(.stoppedClocks, if: trial.mayElect)
+        else { return }
         violate("returningHostsGiveWay", "\(hosts[host].node) leads beside the survivor")
     }
 }

@@ -43,12 +43,15 @@ struct World {
     var commands = CommandRecords()
     var violation: Violation?
     var situations: Set<Situation> = []
+    var waivers: Set<Waiver> = []
     /// Whether a disk was copied or restored. Then only the properties in `CopyChecks` hold.
     var hasCopies = false
     /// When the faults ended; nil before that.
     var calmSince: Moment?
     /// When all hosts agreed for the first time after that.
     var agreedAt: Moment?
+    /// Whether there was a moment without a leader between these two times.
+    var wasLeaderless = false
     /// The members that were ready then, and to which the leader could hand over.
     var readyAtAgreement: [NodeID] = []
     /// The newest slot of each cluster at the beginning of the idle time.

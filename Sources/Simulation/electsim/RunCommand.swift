@@ -65,6 +65,10 @@ struct RunCommand: ParsableCommand {
         for (count, excuse) in zip(tally.excused, Excuse.allCases) where count > 0 {
             row("\(count)", "no job: \(excuse.rawValue)")
         }
+        for (count, waiver) in zip(tally.waived, Waiver.allCases) where count > 0 {
+            row("\(count)", waiver.rawValue)
+        }
+        for line in tally.progressLines { say(line) }
         say(tally.text)
         let digits = String(tally.hash, radix: 16)
         let pace = isParallel ? "" : ", \(Int(Double(tally.events) / max(seconds, 0.001))) events/s"

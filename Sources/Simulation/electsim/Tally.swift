@@ -14,9 +14,15 @@ struct Tally {
     /// The slowest election, in thousandths of its bound.
     var slowest = 0
     var hash: UInt64 = 0
-    /// The number of seeds for each situation, and for each excuse.
+    /// The number of seeds for each situation, excuse and waiver.
     var reached = Situation.allCases.map { _ in 0 }
     var excused = Excuse.allCases.map { _ in 0 }
+    var waived = Waiver.allCases.map { _ in 0 }
+    var excusedSeeds = 0
+    /// The longest `Run.uncountedOutage`, in milliseconds.
+    var longestUncounted = 0
+    /// In hundredths of a lease.
+    var failovers: [Int] = []
 
     mutating func add(_ run: Run) {
         seeds += 1
@@ -29,7 +35,11 @@ struct Tally {
         reached = zip(reached, Situation.allCases).map {
             $0 + (run.situations.contains($1) ? 1 : 0)
         }
-        excused = zip(excused, Excuse.allCases).map { $0 + (run.excuse == $1 ? 1 : 0) }
+        excused = zip(excused, Excuse.allCases).map { $0 + (run.excuses.contains($1) ? 1 : 0) }
+        waived = zip(waived, Waiver.allCases).map { $0 + (run.waivers.contains($1) ? 1 : 0) }
+        excusedSeeds += run.isExcused ? 1 : 0
+        longestUncounted = max(longestUncounted, Int(run.uncountedOutage / 1_000_000))
+        if let failover = run.failover { failovers.append(failover) }
         if let election = run.election {
             elections += 1
             slowest = max(slowest, Int(election * 1000 / max(run.bound, 1)))
@@ -48,6 +58,10 @@ struct Tally {
         hash = hash &+ other.hash
         reached = zip(reached, other.reached).map { $0 + $1 }
         excused = zip(excused, other.excused).map { $0 + $1 }
+        waived = zip(waived, other.waived).map { $0 + $1 }
+        excusedSeeds += other.excusedSeeds
+        longestUncounted = max(longestUncounted, other.longestUncounted)
+        failovers += other.failovers
     }
 
     var text: String {
@@ -56,25 +70,47 @@ struct Tally {
             + "\(jobsEnded) jobs were ended under the same leader"
     }
 
+    /// `Tests/Search/Seeds/seeds.sh` reads the figures in these lines.
+    var progressLines: [String] {
+        var lines = ["excused: \(excusedSeeds) of \(seeds) seeds did not have to make progress"]
+        if longestUncounted > 0 {
+            lines.append("the clock of an outage was stopped for up to \(longestUncounted) ms")
+        }
+        guard !failovers.isEmpty else { return lines }
+        let sorted = failovers.sorted()
+        func percentile(_ percent: Int) -> String {
+            let time = sorted[(sorted.count * percent + 99) / 100 - 1]
+            return "\(time / 100).\(time / 10 % 10)\(time % 10) leases"
+        }
+        return lines + [
+            "failovers: \(sorted.count), median \(percentile(50)), 99th percentile \(percentile(99))"
+        ]
+    }
+
+    private static var numbers: [WritableKeyPath<Tally, Int>] {
+        [
+            \.seeds, \.failed, \.events, \.steps, \.decrees, \.elections, \.slowest, \.jobsEnded,
+            \.excusedSeeds, \.longestUncounted,
+        ]
+    }
+
     /// The result for the parent process.
     var line: String {
-        "TALLY \(seeds) \(failed) \(events) \(steps) \(decrees) \(elections) \(slowest) "
-            + "\(jobsEnded) \(hash)" + (reached + excused).map { " \($0)" }.joined()
+        let lists = [Self.numbers.map { self[keyPath: $0] }, reached, excused, waived, failovers]
+        let fields = lists.map { $0.map(String.init).joined(separator: " ") }
+        return "TALLY;\(hash);" + fields.joined(separator: ";")
     }
 
     init() {}
 
-    init?(line: some StringProtocol) {
-        let words = line.split(separator: " ")
-        guard words.first == "TALLY", words.count == 10 + reached.count + excused.count else {
+    init?(line: String) {
+        let fields = line.split(separator: ";", omittingEmptySubsequences: false)
+        guard fields.count == 7, fields[0] == "TALLY", let hash = UInt64(fields[1]) else {
             return nil
         }
-        let numbers = words.dropFirst().compactMap { Int($0) }
-        guard let hash = UInt64(words[9]), numbers.count >= 8 else { return nil }
-        (seeds, failed, events, steps) = (numbers[0], numbers[1], numbers[2], numbers[3])
-        (decrees, elections, slowest, jobsEnded) = (numbers[4], numbers[5], numbers[6], numbers[7])
         self.hash = hash
-        reached = numbers.dropLast(excused.count).suffix(reached.count)
-        excused = numbers.suffix(excused.count)
+        let lists = fields.dropFirst(2).map { $0.split(separator: " ").compactMap { Int($0) } }
+        for (path, number) in zip(Self.numbers, lists[0]) { self[keyPath: path] = number }
+        (reached, excused, waived, failovers) = (lists[1], lists[2], lists[3], lists[4])
     }
 }

@@ -100,8 +100,9 @@ func electsim(_ arguments: String) throws -> [String] {
         let alone = try electsim("run --seeds 1..12 --profile calm")
         let together = try electsim("run --seeds 1..12 --profile calm -j")
         #expect(alone.last == "exit 0")
-        #expect(together.first == alone.first)
-        let hash = alone[1].split(separator: ",").first
-        #expect(together[1].split(separator: ",").first == hash)
+        #expect(together.dropLast(3) == alone.dropLast(3))
+        #expect(alone.contains { $0.hasPrefix("failovers: ") })
+        let hash = try #require(together.first { $0.hasPrefix("hash ") })
+        #expect(alone.contains { $0.hasPrefix(hash + ",") })
     }
 }

@@ -16,6 +16,8 @@ struct JobProgress {
     var up: (host: Int, since: Moment)?
     /// How long the job has been down since the last fault, without the waits that electd(7) allows.
     var outage: Moment = 0
+    /// How long those waits have stopped the clock of all outages.
+    var waited: Moment = 0
     var lastFaultAt: Moment = 0
     var isLastFaultDue = false
     /// When random faults last had a hand-over called off, and the longest pause after that.
@@ -27,6 +29,8 @@ struct JobProgress {
     var wasLeftDown = false
     /// Why the outage may be longer than its bound.
     var excuse: Excuse?
+    /// The excuses of both outages.
+    var excuses: Set<Excuse> = []
     /// For each host that says that the job runs although it does not, since when.
     var wrongSince: [Int: Moment] = [:]
 }
@@ -135,10 +139,16 @@ extension World {
             return
         }
         if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
-        if !mayWait, !allCandidatesYield { jobWatch.progress.outage += Self.look }
+        if let reason = waitOfUnreadyLeader ?? (allCandidatesYield ? .candidatesYield : nil) {
+            waive(reason)
+            jobWatch.progress.waited += Self.look
+        } else {
+            jobWatch.progress.outage += Self.look
+        }
         guard jobWatch.progress.outage > jobBound else { return }
         if let excuse = jobWatch.progress.excuse ?? presentExcuse {
             jobWatch.progress.excuse = excuse
+            jobWatch.progress.excuses.insert(excuse)
             return awaitReports(of: excuse, isLate: jobWatch.progress.outage > jobBound * 2)
         }
         let bound = Span(nanoseconds: jobBound)
@@ -175,16 +185,17 @@ extension World {
 
     /// An unready leader may wait for a host that has failed before, and after a hand-over that was
     /// called off.
-    private var mayWait: Bool {
+    private var waitOfUnreadyLeader: Waiver? {
         guard let leader, hosts[leader].process?.jobs.readiness.reasons.isEmpty == false else {
-            return false
+            return nil
         }
         let (callOff, lastFaultAt) = (jobWatch.progress.callOff, jobWatch.progress.lastFaultAt)
-        if now - callOff.at < callOff.pause * 11 / 10 { return true }
+        if now - callOff.at < callOff.pause * 11 / 10 { return .abortedHandOver }
         // A relapse doubles the time of `MoveAfter=`, so all earlier ones together were as long.
         let verdict = setup.moveAfter > .zero ? setup.moveAfter.nanoseconds * 11 + lastFaultAt : 0
         let longestUnready = max(Readiness.waits.upperBound.nanoseconds, verdict)
-        return now - lastFaultAt < longestUnready * 11 / 10
-            && !ableHosts.contains { $0.process?.jobs.readiness.reasons.isEmpty == true }
+        guard now - lastFaultAt < longestUnready * 11 / 10 else { return nil }
+        let isAnyReady = ableHosts.contains { $0.process?.jobs.readiness.reasons.isEmpty == true }
+        return isAnyReady ? nil : .noReadySuccessor
     }
 }

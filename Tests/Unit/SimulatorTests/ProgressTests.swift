@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+import Testing
+
+@testable import Simulator
+
+@Suite("the progress that worlds demand") struct ProgressTests {
+    @Test("a world either elects a leader, or is counted as excused", arguments: UInt64(1)...3)
+    func counted(seed: UInt64) {
+        for profile in [Profile.storm, .clones] {
+            let run = Run(Plan(seed: seed, nodes: 2, profile: profile, safety: 1500))
+            #expect(run.isExcused == (run.election == nil), "\(run.plan.command)")
+        }
+    }
+
+    @Test("the founding is measured in leases, and a leader that stays is not measured")
+    func failover() throws {
+        let early = Run(Plan(seed: 1, nodes: 2, profile: .calm, safety: 1))
+        let election = try #require(early.election)
+        #expect(early.failover == Int(election * 100 / early.plan.lease))
+        let late = Run(Plan(seed: 1, nodes: 2, profile: .calm))
+        #expect(late.election == 0 && late.failover == nil)
+    }
+
+    @Test("a wait that stops the clock of the job's outage is counted")
+    func stoppedClock() {
+        var world = World(Plan(seed: 1, nodes: 1, profile: .jobs))
+        world.choose(world.decree(slot: 1, epoch: 1, leader: 0))
+        world.watchJob()
+        let outage = world.jobWatch.progress.outage
+        #expect(outage > 0 && world.waivers.isEmpty)
+        world.noteAbdication(of: 0)
+        world.watchJob()
+        #expect(world.waivers == [.candidatesYield])
+        #expect(world.jobWatch.progress.outage == outage)
+        #expect(world.jobWatch.progress.waited == outage)
+    }
+}
