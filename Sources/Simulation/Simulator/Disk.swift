@@ -305,6 +305,19 @@ extension World {
 
     var hasLostDisks: Bool { hosts.contains { $0.incarnation > 0 } }
 
+    /// Whether the plan lets a fault destroy the record of this host now.
+    func mayLoseDisk(_ host: Int) -> Bool {
+        guard plan.keepsMajority else { return true }
+        guard history.newest != nil else { return false }
+        var without = self
+        without.hosts[host].staysDown = true
+        // A host whose record has rotted runs on, and notices the loss only at its next start.
+        for other in hosts where without.hosts[other.index].drive.durable(other.node) == nil {
+            without.hosts[other.index].staysDown = true
+        }
+        return without.isElectable(cluster(of: host))
+    }
+
     /// Damages the older copy or, if both are equal, either one or sometimes both.
     ///
     /// The newest copy is never damaged alone while the other one is older: no protocol survives a
@@ -315,7 +328,7 @@ extension World {
             let b = hosts[host].drive.number(.b, of: node)
         else { return }
         hosts[host].isRotten = true
-        if a == b, faultDice.one(in: 6) {
+        if a == b, faultDice.one(in: 6), mayLoseDisk(host) {
             for side in Side.allCases { hosts[host].drive.rot(side, &faultDice) }
             return trace.note(now, host, 26, 2, "BOTH COPIES ROT")
         }

@@ -36,6 +36,8 @@ package struct Plan: Sendable {
     let isSealed: Bool
     /// Whether a crash loses promises, which must be reported.
     let isForgetful: Bool
+    /// Whether faults destroy a disk only if its cluster can elect a leader without it.
+    let keepsMajority: Bool
 
     private let bits: [Bool]
 
@@ -61,6 +63,8 @@ package struct Plan: Sendable {
         founders = nodes ?? (isLongest ? 15 : profile == .narrow ? max(any, 3) : any)
         links = profile == .narrow ? NarrowLink.some(hosts: founders, &wide) : []
         let labels = isLongest ? Member.labelLimit : wide.below(Member.labelLimit + 1)
+        // With all faults at once, half of the worlds would otherwise end without a majority.
+        keepsMajority = profile == .storm && !wide.one(in: 5)
         faults = profile.faults(&dice)
         // An error in the arithmetic of clocks shows only if the lease is long, the clocks are bad
         // and the network is fast.
@@ -137,7 +141,7 @@ package struct Plan: Sendable {
         // Years: `Shape` stops the world.
         safety = 1 << 60
         clockPPM = 100
-        (isSealed, isForgetful) = (false, false)
+        (isSealed, isForgetful, keepsMajority) = (false, false, false)
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
         ordinary = Array(repeating: Member(id: .nobody), count: shape.members)
     }
@@ -147,6 +151,7 @@ package struct Plan: Sendable {
         (self.seed, path) = (seed, file.path)
         profile = try file.row("profile").choice()
         (isSealed, isForgetful) = (profile.isSealed, profile == .canary)
+        keepsMajority = try file.row("keeps-majority").number(in: 0...1) == 1
         faults = try file.faults()
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
         (settings, limits) = (try file.settings(), try file.limits())

@@ -120,6 +120,7 @@ extension Plan {
         var text = """
             profile \(profile)
             faults\(faults.map { " \($0)" }.joined())
+            keeps-majority \(keepsMajority ? 1 : 0)
             safety-ms \(safety / 1_000_000)
             spares \(spares)
             copies \(copies)

@@ -206,9 +206,9 @@ extension World {
 
     private mutating func wipe(_ host: Int) {
         // Without a decree an operator would have to found the cluster again.
-        guard history.newest != nil, !isIdle(host), hosts[host].process?.isStarted ?? true else {
-            return
-        }
+        guard history.newest != nil, !isIdle(host), hosts[host].process?.isStarted ?? true,
+            mayLoseDisk(host)
+        else { return }
         crash(host, power: faultDice.one(in: 2))
         _ = takeNewIdentity(host)
         trace.note(now, host, 16, hosts[host].incarnation, "DISK LOST, a new identity")

@@ -2,6 +2,7 @@
 
 import Election
 import Paxos
+import Storage
 import Testing
 
 @testable import Simulator
@@ -22,6 +23,24 @@ import Testing
         #expect(early.failover == Int(election * 100 / early.plan.lease))
         let late = Run(Plan(seed: 1, nodes: 2, profile: .calm))
         #expect(late.election == 0 && late.failover == nil)
+    }
+
+    @Test("most storms spare the disks of founders and of a majority, and the others spare none")
+    func majority() throws {
+        let plans = (UInt64(1)...100).map { Plan(seed: $0, nodes: 3, profile: .storm) }
+        let careful = plans.filter { $0.keepsMajority }
+        try #require((66...95).contains(careful.count))
+        #expect(World(plans.filter { !$0.keepsMajority }[0]).mayLoseDisk(0))
+        let voting = careful.first { plan in plan.ordinary.allSatisfy { $0.mayLead } }
+        var world = World(try #require(voting).reduced(only: Selection([])))
+        #expect(!world.mayLoseDisk(0))
+        for spare in 3..<world.plan.hosts { world.hosts[spare].staysDown = true }
+        _ = world.pass(world.plan.lease * 10)
+        try #require(world.history.newest?.quorum.voters.count == 3)
+        #expect(world.mayLoseDisk(0))
+        for side in Side.allCases { world.hosts[1].drive.rot(side, &world.faultDice) }
+        #expect(!world.mayLoseDisk(0))
+        #expect(world.mayLoseDisk(1))
     }
 
     @Test("a wait that stops the clock of the job's outage is counted")
