@@ -326,6 +326,20 @@ extension CheckerTests {
         #expect(world.violation?.property == property)
     }
 
+    @Test("a blank host belongs to a cluster before its first decree is on disk")
+    mutating func clusterBeforeSync() throws {
+        let foreign = Message(cluster: Digest(high: 9, low: 9), slot: 2, body: .canvass(Canvass()))
+        world = World(Plan(seed: 1, nodes: 1, profile: .calm))
+        while world.hosts[0].process?.inspect({ $0.learnedCluster }) == nil {
+            let soonest = world.queue.next()
+            let next = try #require(soonest)
+            world.happen(next.event, at: next.at)
+        }
+        world.hosts[0].record = Record(node: world.hosts[0].node, origin: .join)
+        world.histories.append(GlobalHistory())
+        #expect(world.isForeign(foreign, to: 0))
+    }
+
     @Test("a grant to a node of another cluster is reported")
     mutating func foreignWord() {
         _ = start(0)
