@@ -93,7 +93,7 @@ release: ## packages, programs, notes and checksums of a release, into dist/
 
 ##@ Simulation, proofs and checks of the code
 
-simulate: release-electsim ## 2,000 simulated worlds and a new one with each commit; they must reach each rare situation
+simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit
 	@Tests/Search/Seeds/seeds.sh
 
 explore: release-electsim ## visit every state of small worlds

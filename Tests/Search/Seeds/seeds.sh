@@ -1,18 +1,61 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs seeds 1 to 2000, which must pass and reach each rare situation. Some seeds, and one that changes with every
-# commit, must have the same hash in two processes. Then the canary, whose hosts forget their promises, must fail.
+# Runs the ranges of ranges.txt, which must pass, demand progress, and fail over about as fast as recorded. Some seeds,
+# and one that changes with every commit, must have the same hash in two processes. Then come the worlds that once
+# failed, and the canary, whose hosts forget their promises and must be reported.
+#
+#   seeds.sh --record    runs only the ranges, and writes their figures into ranges.txt
 set -eu
 cd "$(dirname "$0")/../../.."
 
-electsim=.build/release/electsim
+case "$*" in
+    '' | --record) mode=${1:-check} ;;
+    *) echo "usage: $0 [--record]" >&2; exit 2 ;;
+esac
+
+electsim=${ELECTSIM:-.build/release/electsim}
+here=Tests/Search/Seeds
 fresh=$(git rev-parse --short=7 HEAD 2>/dev/null || echo 1)
 fresh=$((0x$fresh + 1000000))
 
 hash_of() { sed -n 's/^hash \([0-9a-f]*\).*/\1/p'; }
 
-"$electsim" run --seeds 1..2000 -j --situations
+status=0
+complain() { echo "seeds: $*" >&2; status=1; }
+
+compare() { # WHAT MEASURED RECORDED
+    if [ "$3" = - ]; then
+        return
+    elif [ -z "$2" ]; then
+        complain "$1 is missing, because no world had a failover"
+    elif [ "$mode" = check ] && awk "BEGIN { exit !($2 >= 1.5 * $3) }"; then
+        complain "$1 has grown from $3 to $2 leases; if that is intended, run $here/seeds.sh --record"
+    fi
+}
+
+table=$(grep '^#' $here/ranges.txt)
+while read -r profile seeds excusable old_median old_tail options; do
+    case $profile in '' | '#'*) continue ;; esac
+    echo "seeds: $seeds of $profile"
+    # shellcheck disable=SC2086
+    said=$("$electsim" run --seeds "$seeds" --profile "$profile" -j $options) || { echo "$said"; exit 1; }
+    echo "$said"
+    excused=$(echo "$said" | awk '/^excused:/ { print int(100 * $2 / $4) }')
+    [ "$excused" -le "$excusable" ] || complain "$profile: $excused % of the worlds are excused; the limit is $excusable %"
+    median=$(echo "$said" | sed -n 's/^failovers:.* median \([0-9.]*\) .*/\1/p')
+    tail=$(echo "$said" | sed -n 's/^failovers:.* percentile \([0-9.]*\) .*/\1/p')
+    compare "$profile: the median" "$median" "$old_median"
+    compare "$profile: the 99th percentile" "$tail" "$old_tail"
+    [ "$old_median" != - ] || median=- tail=-
+    table=$(printf '%s\n%-9s %-8s %7s %7s %7s%s' "$table" "$profile" "$seeds" "$excusable" "$median" "$tail" "${options:+  $options}")
+done <$here/ranges.txt
+[ "$status" -eq 0 ] || exit 1
+
+if [ "$mode" = --record ]; then
+    echo "$table" >$here/ranges.txt
+    exit
+fi
 
 for seeds in 1..200 "$fresh..$fresh"; do
     echo "seeds: $seeds"
@@ -25,24 +68,31 @@ for seeds in 1..200 "$fresh..$fresh"; do
     fi
 done
 
-echo "seeds: 1..300 with changing readiness"
-"$electsim" run --seeds 1..300 --profile ready
-
-echo "seeds: 1..200 with the faults of jobs"
-"$electsim" run --seeds 1..200 -j --profile jobs
-
-echo "seeds: 1..30 with narrow links"
-"$electsim" run --seeds 1..30 -j --profile narrow
-
-echo "seeds: 1..200 with hosts that come and go"
-"$electsim" run --seeds 1..200 -j --profile passing
+for plan in "$here"/plans/*.plan; do
+    seeds=$(sed -n 's/^# seeds: //p' "$plan")
+    expected=$(sed -n 's/^# breaks: //p' "$plan")
+    broken=nothing
+    said=$("$electsim" run --seeds "$seeds" --plan "$plan") ||
+        broken=$(echo "$said" | sed -n 's/^FAILED seed [0-9]*: \([A-Za-z]*\):.*/\1/p')
+    if [ -z "$broken" ] || [ "$broken" != "$expected" ]; then
+        echo "$said"
+        echo "seeds: $plan should break $expected, but breaks ${broken:-the simulator}" >&2
+        exit 1
+    fi
+    echo "seeds: ${plan##*/} breaks $expected, as expected"
+done
 
 while read -r seed profile nodes what; do
     case $seed in '' | '#'*) continue ;; esac
     [ "$nodes" = - ] && nodes= || nodes="--nodes $nodes"
     # shellcheck disable=SC2086
-    "$electsim" run --seeds "$seed" --profile "$profile" $nodes || { echo "seeds: this error is back: $what" >&2; exit 1; }
-done <Tests/Search/Seeds/seeds.txt
+    if ! said=$("$electsim" run --seeds "$seed" --profile "$profile" $nodes); then
+        echo "$said"
+        echo "seeds: this error is back: $what" >&2
+        exit 1
+    fi
+done <$here/seeds.txt
+echo "seeds: the seeds that once failed pass"
 
 if "$electsim" run --seeds 1..50 --profile canary >/dev/null 2>&1; then
     echo "seeds: hosts that forget their promises were not reported" >&2
