@@ -26,15 +26,14 @@ final class NodeUnderTest {
     /// - Parameters:
     ///   - name: its name; `db1` founds a cluster by itself, any other host joins one.
     ///   - versions: the protocol versions of its release.
-    ///   - port: the port on which it listens; 0 is any.
     ///   - join: the addresses of Join=.
-    ///   - settings: the settings of the cluster that it founds.
+    ///   - settings: the settings of the cluster that it founds. By default, the lease outlasts
+    ///     any stall of the machine.
     init(
         _ name: String = "db1",
         versions: ClosedRange<UInt8> = 1...1,
-        port: UInt16 = 0,
         join: [String] = [],
-        settings: Settings = Settings()
+        settings: Settings = Settings(leaseMilliseconds: 60_000)
     ) throws {
         temporary = try TemporaryDirectory()
         loop = try EventLoop()
@@ -64,7 +63,7 @@ final class NodeUnderTest {
         node = Node(
             NodeSettings(join: join, holdLimit: .milliseconds(5000), versions: versions),
             network: try Network(
-                listen: [SocketAddress(ipv4: (127, 0, 0, 1), port: port)],
+                listen: [SocketAddress(ipv4: (127, 0, 0, 1), port: 0)],
                 sessions: sessions,
                 lookUp: systemLookUp
             ),
@@ -144,7 +143,7 @@ struct NodeTests {
     func hangingDisk() throws {
         let host = try NodeUnderTest()
         try host.disk.gate.withLock { _ in
-            for _ in 0..<5 { try host.turn() }
+            for _ in 0..<5 { try host.turn(limit: .milliseconds(100)) }
             #expect(host.node.leader(at: .now()).role == .unsure)
             #expect(try host.page().answer == .unsure)
             #expect(try host.page().epoch == 0)
@@ -196,7 +195,7 @@ struct NodeTests {
     func endlessFirstSync() throws {
         // With a short lease the host would step back by itself, since its own grant waits
         // for its disk.
-        let host = try NodeUnderTest(settings: Settings(leaseMilliseconds: 60_000))
+        let host = try NodeUnderTest()
         host.node.settings.diskPatience = .milliseconds(50)
         host.disk.state.withLock { $0.hangs = { record in record.decided != nil } }
         host.disk.gate.withLock { _ in
@@ -223,7 +222,7 @@ struct NodeTests {
         #expect(host.node.leader(at: .now()).role == .unsure)
         #expect(try host.page().answer == .unsure)
         let written = host.disk.state.withLock { $0.written.count }
-        for _ in 0..<3 { try host.turn() }
+        for _ in 0..<3 { try host.turn(limit: .milliseconds(100)) }
         #expect(host.disk.state.withLock { $0.written.count } == written)
     }
 
@@ -231,7 +230,7 @@ struct NodeTests {
         "a leader that wakes after its lease withdraws the page before anything else (R16, no cached answer)"
     )
     func waking() throws {
-        let host = try NodeUnderTest()
+        let host = try NodeUnderTest(settings: Settings(leaseMilliseconds: 500))
         while host.node.leader(at: .now()).role != .leader { try host.turn() }
         // The process stands still, as after SIGSTOP, and the page still has the expired answer.
         while Instant.now() <= host.node.reporter.publisher.published.validUntil { usleep(1_000) }

@@ -10,22 +10,15 @@ import Testing
 
 @Suite("releases with different protocol versions")
 struct VersionTests {
-    private let port: UInt16
-
-    init() throws {
-        let loopback = SocketAddress(ipv4: (127, 0, 0, 1), port: 0)
-        port = try UDPSocket(bind: loopback).local.port
-    }
-
     /// A cluster of one, and a host that wants to join it.
     private func hosts(
         _ cluster: ClosedRange<UInt8>,
         _ joiner: ClosedRange<UInt8>
     ) throws -> (cluster: NodeUnderTest, joiner: NodeUnderTest) {
-        let cluster = try NodeUnderTest(versions: cluster, port: port)
+        let cluster = try NodeUnderTest(versions: cluster)
         while cluster.node.leader(at: .now()).role != .leader { try cluster.turn() }
-        let address = "127.0.0.1:\(port)"
-        return (cluster, try NodeUnderTest("db2", versions: joiner, join: [address]))
+        let addresses = cluster.node.network.listening
+        return (cluster, try NodeUnderTest("db2", versions: joiner, join: addresses))
     }
 
     /// Runs both hosts until the condition is true.

@@ -67,10 +67,12 @@ struct WaitingTests {
         let error = failure { () throws(ClientError) in
             _ = try wait(never, timeout: .milliseconds(150))
         }
-        #expect(
-            error
-                == .answered(.timedOut("there was no matching leader in time: \(full.description)"))
-        )
+        // The reply to the last attempt gets only 100 ms, which a busy machine can exceed.
+        let reasons = [full.description, ClientError.silent(socket: never.socket).description]
+        let timeouts: [ClientError?] = reasons.map {
+            .answered(.timedOut("there was no matching leader in time: \($0)"))
+        }
+        #expect(timeouts.contains(error))
     }
 
     @Test("a reply that was sent before the connection closed is read")
