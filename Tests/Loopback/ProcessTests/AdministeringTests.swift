@@ -21,13 +21,13 @@ extension ProcessTests {
             let cluster = try Cluster(["n1"])
             _ = try cluster.startAll()
             let host = cluster.hosts[0]
-            #expect(try host.run("electctl", ["set", "lease=300ms"]).status == 0)
+            #expect(try host.run("electctl", ["set", "lease=20s"]).status == 0)
             #expect(try host.run("electctl", ["set", "n1", "priority=7"]).status == 0)
             #expect(try causes(host) == ["elected", "settings", "settings"])
             let page = try host.run("electctl", ["history", "-n", "2"])
             #expect(page.status == 0)
             #expect(
-                page.text.contains("settings  n1        lease 200ms to 300ms\n"),
+                page.text.contains("settings  n1        lease 10s to 20s\n"),
                 "\(page.text)"
             )
             #expect(
@@ -83,17 +83,17 @@ extension ProcessTests {
             let cluster = try Cluster()
             let old = try cluster.startAll()
             let host = try #require(cluster.hosts.first { $0.name != old.leader })
-            let set = ["set", "lease=300ms", "heartbeat=60ms"]
+            let set = ["set", "lease=20s", "heartbeat=60ms"]
             #expect(try host.run("electctl", set).status == 0)
             var electd = try Electd(socket: host.socket)
             let timing = try electd.timing()
-            #expect(timing.lease == 300 && timing.heartbeat == 60)
+            #expect(timing.lease == 20_000 && timing.heartbeat == 60)
             #expect(timing.bounds.map(\.name) == ["failover", "restart", "healing", "transfer"])
             #expect(try cluster.agreed().epoch == old.epoch, "the leader stays the same")
             let page = try host.run("electctl", ["timing"])
             #expect(page.status == 0)
             #expect(
-                page.text.hasPrefix("Settings  lease 300 ms, heartbeat 60 ms, drift 1000 ppm\n")
+                page.text.hasPrefix("Settings  lease 20000 ms, heartbeat 60 ms, drift 1000 ppm\n")
             )
         }
 

@@ -9,21 +9,39 @@ import Synchronization
 
 /// A cluster on one machine. Each host has its own directories and port, and all have one key.
 final class Cluster {
+    /// The lease of a cluster, in milliseconds. A busy machine can stall a daemon for a second.
+    enum Lease: UInt32 {
+        /// For a test that never waits for a lease, or the hold-off after a start, to expire.
+        case long = 10_000
+        /// For a test that waits for an expiry, but needs a stable leader before or after it.
+        case expiring = 2_000
+        /// For a test that passes however often the leader changes.
+        case short = 100
+
+        var microseconds: UInt32 { rawValue * 1_000 }
+
+        /// Joins and commands wait for heartbeats, so these stay frequent with any lease.
+        var lines: String { "Lease=\(rawValue)ms\nHeartbeat=\(min(rawValue / 5, 100))ms" }
+    }
+
     let directory: String
     let hosts: [Host]
     /// The number of hosts that found the cluster. The others may join it.
     private let founders: Int
+    private let block: PortBlock
 
     /// - Parameters:
     ///   - names: the names of the hosts.
     ///   - founders: the number of hosts that found the cluster; nil is all.
-    ///   - election: the lines of `[Election]` on every host.
+    ///   - lease: the lease with which the cluster is created.
+    ///   - election: further lines of `[Election]` on every host, which override `lease`.
     ///   - host: the host in the members' addresses, which may be a name.
     ///   - listening: the address to listen on.
     init(
         _ names: [String] = ["n1", "n2", "n3"],
         founders: Int? = nil,
-        election: String = "Lease=200ms",
+        lease: Lease = .long,
+        election: String = "",
         host: String = "127.0.0.1",
         listening: String = "127.0.0.1"
     ) throws {
@@ -33,8 +51,8 @@ final class Cluster {
             atPath: directory,
             withIntermediateDirectories: true
         )
-        let numeric = listening.filter { $0 != "[" && $0 != "]" }
-        let ports = try Self.freePorts(names.count, on: numeric)
+        block = try PortBlock.reserve()
+        let ports = block.ports
         self.founders = founders ?? names.count
         let members = zip(names, ports).prefix(founders ?? names.count)
             .map { "\($0)=\(host):\($1)" }
@@ -45,7 +63,7 @@ final class Cluster {
                 directory: directory,
                 listen: "\(listening):\(port)",
                 members: members,
-                election: election
+                election: "\(lease.lines)\n\(election)"
             )
         }
         for host in hosts { try host.writeConfiguration() }
@@ -54,25 +72,6 @@ final class Cluster {
     deinit {
         for host in hosts { host.program = nil }
         try? FileManager.default.removeItem(atPath: directory)
-    }
-
-    /// Finds free ports. All sockets stay open until the last port is known, so the ports differ.
-    private static func freePorts(_ count: Int, on host: String) throws -> [UInt16] {
-        guard let address = SocketAddress(numericHost: host, port: 0) else {
-            throw Failure("\(host) is not an address")
-        }
-        return try hold(count, address, [])
-    }
-
-    private static func hold(
-        _ count: Int,
-        _ address: SocketAddress,
-        _ held: [UInt16]
-    ) throws -> [UInt16] {
-        guard count > 0 else { return held }
-        let socket = try UDPSocket(bind: address)
-        defer { _ = socket.local }
-        return try hold(count - 1, address, held + [socket.local.port])
     }
 
     subscript(_ name: String) -> Host {
@@ -105,16 +104,26 @@ final class Cluster {
         let running = hosts.filter { $0.program?.isRunning ?? false }
         // The leader may change between two questions, so repeat them until all replies
         // are the same.
-        for _ in 0..<100 {
+        return try eventually("the hosts agree on a leader") {
             let answers = try running.map { try $0.waitForLeader(after: epoch) }
             guard let first = answers.first else { throw Failure("no host runs") }
             let isAgreed = answers.allSatisfy {
                 $0.epoch == first.epoch && $0.leader == first.leader
             }
-            if isAgreed { return first }
+            return isAgreed ? first : nil
         }
-        throw Failure("the hosts do not agree on a leader")
     }
+}
+
+/// Calls `poll` until it returns a value, and returns that value.
+@discardableResult
+func eventually<Value>(_ what: String, _ poll: () throws -> Value?) throws -> Value {
+    let deadline = Instant.now() + .milliseconds(Program.patience)
+    while .now() < deadline {
+        if let value = try poll() { return value }
+        usleep(10_000)
+    }
+    throw Failure("timed out waiting until \(what)")
 }
 
 /// A client at the socket that can send any bytes.
@@ -123,7 +132,7 @@ final class Caller {
     private var heard: [UInt8] = []
 
     init(_ socket: String) throws {
-        stream = try UnixStream.connect(socket, until: .now() + .seconds(5))
+        stream = try UnixStream.connect(socket, until: .now() + .milliseconds(Program.patience))
     }
 
     private var deadline: Instant { .now() + .milliseconds(Program.patience) }
@@ -166,8 +175,8 @@ final class Caller {
 /// Reads the lease pages of all hosts during a test, because no two hosts may ever lead at
 /// the same time.
 ///
-/// It reads one page, then another, and then the first again. If the first host leads both times,
-/// it also led when the second page was read.
+/// It reads all pages in rounds. A host that leads in two consecutive rounds also led between them,
+/// so there must never be two such hosts.
 final class LeaseWatch: Sendable {
     private struct State {
         var looks = 0
@@ -188,35 +197,43 @@ final class LeaseWatch: Sendable {
         pthread_detach(thread)
     }
 
-    /// Stops reading. Returns the number of comparisons, and the hosts that led at the same time.
+    /// Stops reading. Returns the number of rounds with a leader, and the hosts that led together.
+    @discardableResult
     func end() -> (looks: Int, overlaps: [String]) {
         state.withLock { $0.isToEnd = true }
-        while !state.withLock({ $0.hasEnded }) { sched_yield() }
+        while !state.withLock({ $0.hasEnded }) { usleep(1_000) }
         return state.withLock { ($0.looks, $0.overlaps) }
     }
 
     fileprivate func run() {
+        let pages = pages.map(WatchedPage.init)
+        var before: [String] = []
         while !state.withLock({ $0.isToEnd }) {
-            for one in pages {
-                for other in pages where other != one { look(one, other) }
+            let leaders = pages.compactMap { $0.leadership() }
+            let lasting = leaders.filter(before.contains)
+            state.withLock {
+                if !lasting.isEmpty { $0.looks += 1 }
+                if lasting.count > 1 { $0.overlaps += lasting }
             }
-            usleep(100)
+            before = leaders
+            usleep(1_000)
         }
         state.withLock { $0.hasEnded = true }
     }
+}
 
-    private func look(_ one: String, _ other: String) {
-        // Skip a page that does not exist yet.
-        guard var first = try? LeasePageReader(path: one),
-            var second = try? LeasePageReader(path: other)
-        else { return }
-        state.withLock { $0.looks += 1 }
-        guard let before = first.lease(), let between = second.lease(),
-            let after = first.lease(), before.epoch == after.epoch
-        else { return }
-        state.withLock {
-            $0.overlaps.append("\(one) under \(before.epoch), \(other) under \(between.epoch)")
-        }
+/// A lease page that may not exist yet.
+private final class WatchedPage {
+    private let path: String
+    private var reader: LeasePageReader?
+
+    init(_ path: String) { self.path = path }
+
+    /// Names the page and its epoch if its host leads.
+    func leadership() -> String? {
+        if reader == nil { reader = try? LeasePageReader(path: path) }
+        guard let lease = reader?.lease() else { return nil }
+        return "\(path) under \(lease.epoch)"
     }
 }
 

@@ -15,7 +15,7 @@ extension ProcessTests {
             "a copied disk is detected once both copies are heard: both end, and the host returns"
         )
         func copiedDisk() throws {
-            let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3)
+            let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3, lease: .expiring)
             let first = try cluster.startAll()
             let original = try #require(
                 cluster.hosts.prefix(3).first { $0.name != first.leader }
@@ -40,8 +40,8 @@ extension ProcessTests {
             let sentence = "two copies of \(original.name) are running"
             #expect(logs.contains { $0.contains(sentence) }, "\(logs)")
             #expect(try leader.leader().epoch == first.epoch)
-            // The other hosts count neither until one has been silent for a second.
-            usleep(1_000_000)
+            // The other hosts count neither until one has been silent for two leases.
+            usleep(Cluster.Lease.expiring.microseconds * 5 / 2)
             // The service manager starts the original again. The copy has a new identity by then.
             try original.start()
             #expect(try original.waitForLeader().leader == leader.name)
@@ -49,7 +49,7 @@ extension ProcessTests {
 
         @Test("a copy of the leader's disk is detected: both give up, and another host leads")
         func copiedLeader() throws {
-            let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3)
+            let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3, lease: .expiring)
             let first = try cluster.startAll()
             let (original, copy) = (try cluster[first.leader ?? ""], try cluster["n4"])
             let others = cluster.hosts.prefix(3).filter { $0.name != original.name }

@@ -18,8 +18,8 @@ extension ProcessTests {
 
         @Test("all round trips of three hosts are measured, and no fault is found")
         func healthy() throws {
-            // The lease is long enough for a busy machine.
-            let cluster = try Cluster(election: "Lease=5s")
+            // The doctor reports a daemon that was ever late by more than a heartbeat.
+            let cluster = try Cluster(election: "Heartbeat=3s")
             _ = try cluster.startAll()
             for host in cluster.hosts {
                 let (status, text) = try doctor(host)
@@ -41,7 +41,7 @@ extension ProcessTests {
 
         @Test("a missing member is named, also in the JSON output")
         func silent() throws {
-            let cluster = try Cluster(election: "Lease=5s")
+            let cluster = try Cluster()
             let leader = try cluster.startAll().leader
             let follower = try #require(cluster.hosts.first { $0.name != leader })
             try follower.crash()
@@ -55,7 +55,7 @@ extension ProcessTests {
             "for a founder that waits for another one, the doctor says that there is no leader, and why"
         )
         func waiting() throws {
-            let cluster = try Cluster(election: "Lease=5s")
+            let cluster = try Cluster()
             try cluster.prepare()
             let host = cluster.hosts[0]
             try host.start()
@@ -76,7 +76,7 @@ extension ProcessTests {
             "without a daemon the doctor checks state, socket and disk, and exits with 69"
         )
         func down() throws {
-            let cluster = try Cluster(["n1"], election: "Lease=5s")
+            let cluster = try Cluster(["n1"])
             _ = try cluster.startAll()
             let host = cluster.hosts[0]
             try host.crash()
@@ -91,7 +91,7 @@ extension ProcessTests {
 
         @Test("a daemon that does not answer is found by its lock and socket")
         func hanging() throws {
-            let cluster = try Cluster(["n1"], election: "Lease=5s")
+            let cluster = try Cluster(["n1"])
             _ = try cluster.startAll()
             let host = cluster.hosts[0]
             let missing = try host.run(

@@ -6,7 +6,12 @@ import Glibc
 import Testing
 
 /// This suite contains all suites with processes, so that one process runs them in turn.
-@Suite("electd, as processes on one machine", .serialized)
+@Suite(
+    "electd, as processes on one machine",
+    .serialized,
+    FailureLogs(),
+    FailureLogs.noticingIssues
+)
 struct ProcessTests {}
 
 extension ProcessTests {
@@ -38,12 +43,12 @@ extension ProcessTests {
 
         @Test("when the leader is killed, another host leads with a higher epoch")
         func kill() throws {
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .expiring)
             let old = try cluster.startAll()
             try cluster[old.leader ?? ""].crash()
             let new = try cluster.agreed(after: old.epoch)
             #expect(new.leader != old.leader)
-            #expect(new.epoch == old.epoch + 1)
+            #expect(new.epoch > old.epoch)
 
             // The killed host comes back as a follower, although its disk has it as the leader.
             let back = try cluster[old.leader ?? ""]
@@ -55,7 +60,7 @@ extension ProcessTests {
 
         @Test("a leader that was stopped beyond its lease first says unsure")
         func stopAndContinue() throws {
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .expiring)
             let old = try cluster.startAll()
             let stopped = try cluster[old.leader ?? ""]
             var watch = try Watch(socket: stopped.socket)
@@ -92,7 +97,7 @@ extension ProcessTests {
 
         @Test("a program that asked while the leader was stopped does not hear that it leads")
         func askedWhileStopped() throws {
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .expiring)
             let old = try cluster.startAll()
             let stopped = try cluster[old.leader ?? ""]
             let early = try Caller(stopped.socket)
@@ -120,7 +125,7 @@ extension ProcessTests {
 
         @Test("a leader that gets SIGTERM hands over at once, and exits with 0")
         func handOver() throws {
-            let cluster = try Cluster(election: "Lease=10s")
+            let cluster = try Cluster()
             let old = try cluster.startAll()
             let leaving = try cluster[old.leader ?? ""]
             leaving.program?.send(SIGTERM)

@@ -60,7 +60,7 @@ extension ProcessTests {
 
         @Test("a late founder with another list joins, and both sides say what differs")
         func lateFounder() throws {
-            let cluster = try Cluster(["n1", "n2", "n3"], founders: 2)
+            let cluster = try Cluster(["n1", "n2", "n3"], founders: 2, lease: .expiring)
             _ = try cluster.startAll()
             let late = try cluster["n3"]
             let members = cluster.hosts.flatMap { ["--member", "\($0.name)=\($0.listen)"] }

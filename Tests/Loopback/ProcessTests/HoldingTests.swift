@@ -28,17 +28,19 @@ extension ProcessTests {
             }
             #expect(reply.epoch == epoch)
             #expect(try #require(reply.letGoBy) > UInt64(BootClock.now()))
-            // After the end that the page has now, the host still leads, so the lease was renewed.
-            let end = try host.pageFields().validUntil
-            while UInt64(BootClock.now()) <= end { usleep(1_000) }
-            let page = try host.pageFields()
+            // A hand-over that did not wait would end the renewals within a few heartbeats.
+            let renewed = try host.pageFields().validUntil + 300_000_000
+            let page = try eventually("the lease is renewed") {
+                let page = try host.pageFields()
+                return page.validUntil > renewed ? page : nil
+            }
             #expect(page.answer == .leader && page.epoch == epoch)
             #expect(page.validUntil > UInt64(BootClock.now()))
         }
 
         @Test("leadership comes to the host whose program states that it is ready")
         func ready() throws {
-            let cluster = try Cluster(election: "Lease=2s\n[Ready]\nProgram=app")
+            let cluster = try Cluster(election: "[Ready]\nProgram=app")
             let first = try cluster.startAll()
             let host = try #require(cluster.hosts.last { $0.name != first.leader })
             var electd = try Electd(socket: host.socket)
@@ -154,7 +156,7 @@ extension ProcessTests {
             arguments: [false, true]
         )
         func restart(thenStopped: Bool) throws {
-            let cluster = try Cluster(["n1"], election: "Lease=2s")
+            let cluster = try Cluster(["n1"])
             let old = try cluster.startAll()
             let host = cluster.hosts[0]
             var hold = try Hold(socket: host.socket)

@@ -170,6 +170,7 @@ final class Host {
 /// end of the process closes its standard input, which no other process has.
 final class Program {
     let pid: pid_t
+    private let command: String
     private let input: Pipe
     private let output: Pipe
     private let errors: Pipe
@@ -177,7 +178,7 @@ final class Program {
     private var status: Int32?
 
     /// The longest wait for anything, in milliseconds. The machine may be busy.
-    static let patience: Int32 = 20_000
+    static let patience: Int32 = 60_000
 
     /// The directory of the programs that were built with these tests.
     static let directory: String = {
@@ -201,6 +202,7 @@ final class Program {
         hasJournal: Bool = false
     ) throws {
         let path = name.contains("/") ? name : "\(Self.directory)/\(name)"
+        command = ([name] + arguments).joined(separator: " ")
         (input, output, errors) = (try Pipe(), try Pipe(), try Pipe())
         var actions = unsafe posix_spawn_file_actions_t()
         unsafe posix_spawn_file_actions_init(&actions)
@@ -234,9 +236,12 @@ final class Program {
     }
 
     deinit {
-        guard status == nil else { return }
-        kill(pid, SIGKILL)
-        waitpid(pid, nil, 0)
+        if status == nil {
+            kill(pid, SIGKILL)
+            waitpid(pid, nil, 0)
+        }
+        while let more = errors.read(within: 0), !more.isEmpty { heard += more }
+        FailureLogs.keep(String(decoding: heard, as: UTF8.self), of: command)
     }
 
     func send(_ signal: Int32) { kill(pid, signal) }

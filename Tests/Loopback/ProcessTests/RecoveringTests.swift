@@ -31,7 +31,7 @@ extension ProcessTests {
 
         @Test("without a majority the state can be read, and the status says what is missing")
         func quorumLost() throws {
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .short)
             let (left, _, old) = try bereft(cluster)
             let status = try left.wait("no quorum") { $0.cause == "no_quorum" }
             #expect(status.answer.role == .unsure)
@@ -55,7 +55,7 @@ extension ProcessTests {
 
         @Test("one survivor starts a new cluster, the others follow, and all settings are kept")
         func whole() throws {
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .expiring)
             let (left, lost, old) = try bereft(cluster)
             let before = try left.status()
             let locked = try recover(left, "--keep", "n1,n2", "--yes")
@@ -117,7 +117,7 @@ extension ProcessTests {
 
         @Test("two separate recoveries give two clusters with different names, and growing epochs")
         func twice() throws {
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .short)
             _ = try cluster.startAll()
             for host in cluster.hosts { try host.crash() }
             var seen: [(epoch: UInt64, cluster: String)] = []
@@ -133,13 +133,13 @@ extension ProcessTests {
 
         @Test("a frozen majority gives way to the former leader, and elects none of its own")
         func frozenMajority() throws {
-            let cluster = try Cluster(election: "Lease=1s")
+            let cluster = try Cluster(lease: .expiring)
             let old = try cluster.startAll()
             let survivor = try cluster[old.leader ?? ""]
             let frozen = cluster.hosts.filter { $0.name != survivor.name }
             for host in frozen { host.program?.send(SIGSTOP) }
             // R25 takes a host for frozen if it is ten seconds late.
-            sleep(12)
+            sleep(13)
             survivor.program?.send(SIGTERM)
             #expect(try survivor.program?.waitForEnd() == 0)
             #expect(try recover(survivor, "--keep", "n1,n2,n3", "--yes").0 == 0)

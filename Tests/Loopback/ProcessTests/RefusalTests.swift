@@ -67,8 +67,8 @@ extension ProcessTests {
             for arguments in [[], ["--check-config"]] {
                 let ended = try host.startInVain(arguments)
                 #expect(ended.status == 78)
-                #expect(ended.text.contains("\(host.configuration):13: "), "\(ended.text)")
                 #expect(ended.text.contains("\(host.configuration):15: "), "\(ended.text)")
+                #expect(ended.text.contains("\(host.configuration):17: "), "\(ended.text)")
             }
             try host.writeConfiguration()
             #expect(try host.startInVain(["--check-config"]).status == 0)
@@ -109,7 +109,7 @@ extension ProcessTests {
             let host = cluster.hosts[0]
             try host.writeConfiguration(more: "[Node]\nPrioritiy=0")
             host.program?.send(SIGHUP)
-            #expect(try host.program?.says("\(host.configuration):13: ") == true)
+            #expect(try host.program?.says("\(host.configuration):15: ") == true)
             #expect(try host.program?.says("the old one stays in force") == true)
             try host.writeConfiguration(more: "[Node]\nName=n9")
             host.program?.send(SIGHUP)
@@ -155,7 +155,7 @@ extension ProcessTests {
             #expect(try full.run("/usr/bin/prlimit", ["--pid", pid, "--fsize=0"]).status == 0)
             // The next decree has to be written.
             let next = try #require(cluster.hosts.first { $0.name != old.leader })
-            _ = try next.run("electctl", ["transfer", "--to", next.name, "--timeout", "1s"])
+            _ = try next.run("electctl", ["transfer", "--to", next.name])
             #expect(try full.program?.waitForEnd() == 1)
             let text = try full.program?.everything() ?? ""
             #expect(text.contains("cannot write the record"), "\(text)")
@@ -182,10 +182,11 @@ extension ProcessTests {
                         bytes[1] = UInt8(turn / 2)
                     }
                     _ = socket.send(bytes, to: address)
+                    // When the daemon answers this later call, it has read the datagram. Without
+                    // the call, a slow daemon would lose datagrams to a full receive buffer.
+                    #expect(try host.leader().epoch == before.epoch)
                 }
             }
-            // When the daemon answers this later call, it has read the datagrams.
-            #expect(try host.leader().epoch == before.epoch)
             var buffer = [UInt8](repeating: 0, count: 2048)
             let answer = try socket.receive(into: &buffer)
             #expect(answer == nil)

@@ -106,10 +106,7 @@ extension ProcessTests {
 
         @Test("each command is refused with the status and text of the table, and changes nothing")
         func page() throws {
-            let cluster = try Cluster(
-                ["db1", "db2", "db3"],
-                election: "Lease=500ms\nHeartbeat=100ms"
-            )
+            let cluster = try Cluster(["db1", "db2", "db3"], lease: .expiring)
             _ = try cluster.startAll()
             try lead(cluster)
             let db1 = try cluster["db1"]

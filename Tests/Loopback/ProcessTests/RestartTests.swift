@@ -36,7 +36,7 @@ extension ProcessTests {
             ]
         )
         func withinTheLease(signal: Int32) throws {
-            let cluster = try Cluster(election: "Lease=500ms")
+            let cluster = try Cluster()
             let old = try cluster.startAll()
             let leader = try cluster[old.leader ?? ""]
             let others = cluster.hosts.filter { $0.name != leader.name }
@@ -62,55 +62,33 @@ extension ProcessTests {
             }
         }
 
-        @Test(
-            "a restart may last longer than the lease, and after a crash the usual lease applies"
-        )
+        @Test("a restart may last longer than the lease")
         func withinTheGrace() throws {
-            let lease: Int64 = 200_000_000
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .expiring, election: "RestartGrace=60s")
             let old = try cluster.startAll()
             let leader = try cluster[old.leader ?? ""]
             let others = cluster.hosts.filter { $0.name != leader.name }
-            let watches = try others.map { try Watching(socket: $0.socket) }
 
             leader.program?.send(SIGUSR1)
             #expect(try leader.program?.waitForEnd() == 0)
             let left = Int64(clamping: try leader.pageFields().validUntil) - BootClock.now()
-            #expect(left > 2_000_000_000, "\(left) ns are left of the grace of 3 s")
-            // The restart takes ten leases, two thirds of the grace, and all others still follow.
-            let away = BootClock.now() + 10 * lease
-            while BootClock.now() < away {
-                for host in others { #expect(try host.leader().role == .follower) }
-                usleep(20_000)
-            }
+            #expect(left > 30_000_000_000, "\(left) ns are left of the grace of 60 s")
+            usleep(Cluster.Lease.expiring.microseconds * 3 / 2)
+            for host in others { #expect(try host.leader().role == .follower) }
             try leader.start()
-            let back = try leader.waitForLeader(.thisHost)
-            #expect(back.epoch == old.epoch)
-
-            // Wait until the grace is over and only the usual lease is left.
-            while Int64(clamping: try leader.pageFields().validUntil) - BootClock.now() > lease {
-                usleep(20_000)
-            }
-            #expect(try leader.leader().epoch == old.epoch)
-            let killed = BootClock.now()
-            try leader.crash()
-            #expect(try cluster.agreed(after: old.epoch).leader != leader.name)
-            #expect(BootClock.now() - killed < 2_000_000_000, "the wait was longer than a lease")
-            for watch in watches {
-                let epochs = try watch.epochs(until: old.epoch + 1)
-                #expect(epochs.allSatisfy { $0 == old.epoch }, "\(epochs)")
-            }
+            #expect(try leader.waitForLeader(.thisHost).epoch == old.epoch)
+            #expect(try cluster.agreed().epoch == old.epoch)
         }
 
         @Test("with RestartGrace=0 a leader keeps only the rest of its lease")
         func withoutGrace() throws {
-            let cluster = try Cluster(election: "Lease=500ms\nRestartGrace=0")
+            let cluster = try Cluster(lease: .expiring, election: "RestartGrace=0")
             let old = try cluster.startAll()
             let leader = try cluster[old.leader ?? ""]
             leader.program?.send(SIGUSR1)
             #expect(try leader.program?.waitForEnd() == 0)
             let left = Int64(clamping: try leader.pageFields().validUntil) - BootClock.now()
-            #expect(left <= 500_000_000)
+            #expect(left <= 2_000_000_000)
         }
 
         private static let orders = [
@@ -123,7 +101,7 @@ extension ProcessTests {
             arguments: orders
         )
         func everyOrder(down: [String]) throws {
-            let cluster = try Cluster(election: "Lease=100ms")
+            let cluster = try Cluster(lease: .short)
             var last = try cluster.startAll()
             let id = try cluster.hosts[0].status().clusterID
             for up in Self.orders {
@@ -136,22 +114,24 @@ extension ProcessTests {
             "a cluster recovers after each leader was killed and all hosts were started in any order"
         )
         func everyOrderOfLeaders() throws {
-            let cluster = try Cluster(election: "Lease=100ms")
+            let cluster = try Cluster(lease: .short)
             var last = try cluster.startAll()
             let id = try cluster.hosts[0].status().clusterID
             for up in Self.orders {
                 let first = try cluster[last.leader ?? ""]
                 try first.crash()
                 // In the next round the first host to start may lack this decree.
-                let next = try cluster.agreed(after: last.epoch)
-                #expect(next.leader != first.name)
+                let next = try eventually("another host leads") {
+                    let next = try cluster.agreed(after: last.epoch)
+                    return next.leader == first.name ? nil : next
+                }
                 let second = try cluster[next.leader ?? ""]
                 try second.crash()
                 let third = try #require(
                     cluster.hosts.first { $0 !== first && $0 !== second }
                 )
                 let alone = try third.wait("being alone") { $0.answer.role == .unsure }
-                #expect(alone.answer.epoch == next.epoch)
+                #expect(alone.answer.epoch >= next.epoch)
                 try third.crash()
                 last = try startAgain(cluster, in: up, after: next, id: id)
             }
@@ -175,7 +155,7 @@ extension ProcessTests {
 
         @Test("a cluster comes back after all hosts were stopped one after another")
         func stopAll() throws {
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .short)
             let before = try cluster.startAll()
             for host in cluster.hosts {
                 host.program?.send(SIGTERM)

@@ -34,14 +34,11 @@ extension ProcessTests {
 
         @Test("without a majority every host says unsure: status 4, not 3")
         func noQuorum() throws {
-            let cluster = try Cluster()
+            let cluster = try Cluster(lease: .expiring)
             let before = try cluster.startAll()
             let last = try cluster[before.leader ?? ""]
-            var watch = try Watch(socket: last.socket)
             for host in cluster.hosts where host.name != last.name { try host.crash() }
-            while let notice = try watch.next(timeout: .seconds(20)) {
-                if case .event(let event) = notice, event.status.answer.role == .unsure { break }
-            }
+            try last.wait("the end of its lease") { $0.answer.role == .unsure }
             #expect(try last.run("electctl", ["is-leader"]).status == 4)
             #expect(try last.pageFields().answer == .unsure)
             let refused = try last.run("electctl", ["transfer", "--timeout", "1s"])
