@@ -4,8 +4,11 @@
 Every wait has a deadline, and every process ends with the cluster.
 """
 
+import contextlib
+import itertools
 import json
 import pathlib
+import random
 import shutil
 import socket
 import subprocess
@@ -16,6 +19,13 @@ from lease_page import PageFile, boottime
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PATIENCE = 30.0
+# Some suites measure times with `eventually`. Tests/Loopback does not, and raises this limit.
+LONGEST_POLL_INTERVAL = 0.0005
+
+# A busy machine can stall a daemon for a second, so use the long lease unless the test waits for an expiry.
+# Joins and commands wait for heartbeats, which therefore stay frequent.
+LONG_LEASE = "Lease=10s\nHeartbeat=100ms"
+EXPIRING_LEASE = "Lease=2s\nHeartbeat=100ms"
 
 
 class Failed(Exception):
@@ -25,13 +35,15 @@ class Failed(Exception):
 def eventually(what, look, within=PATIENCE):
     """Calls `look` until it returns something, and returns that. Fails after `within` seconds."""
     end = time.monotonic() + within
+    interval = 0.0005
     while True:
         seen = look()
         if seen:
             return seen
         if time.monotonic() > end:
             raise Failed(f"{what}: not within {within:g} s")
-        time.sleep(0.0005)
+        time.sleep(interval)
+        interval = min(2 * interval, LONGEST_POLL_INTERVAL)
 
 
 def journals(directory):
@@ -213,13 +225,34 @@ class Cluster:
         return [host for host in self.hosts if host not in those]
 
 
-def free_ports(count):
-    """Finds free UDP ports. Each is kept open until all are known, so that they differ."""
-    sockets = [socket.socket(socket.AF_INET, socket.SOCK_DGRAM) for _ in range(count)]
+def bound_socket(port):
+    one = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     try:
-        for one in sockets:
-            one.bind(("127.0.0.1", 0))
-        return [one.getsockname()[1] for one in sockets]
-    finally:
-        for one in sockets:
-            one.close()
+        one.bind(("127.0.0.1", port))
+    except OSError:
+        one.close()
+        raise
+    return one
+
+
+def reserve_ports():
+    """Yields UDP ports below those that the kernel assigns by itself.
+
+    A block of ports belongs to the process that has bound its first port. PortBlock.swift follows the same rule."""
+    blocks = range(20_000, 32_000, 16)
+    with contextlib.ExitStack() as claims:
+        for first in random.Random().sample(blocks, len(blocks)):
+            with contextlib.suppress(OSError):
+                claims.enter_context(bound_socket(first))
+                for port in range(first + 1, first + blocks.step):
+                    bound_socket(port).close()
+                    yield port
+    raise Failed("no block of UDP ports is free")
+
+
+reserved_ports = reserve_ports()
+
+
+def free_ports(count):
+    """UDP ports that no other test takes, even while their daemons are down."""
+    return list(itertools.islice(reserved_ports, count))

@@ -57,7 +57,10 @@ class PageFile:
     def read(self):
         """Reads the page; None if it stays half written for 10 ms."""
         give_up_at = boottime() + 10_000_000
-        while boottime() < give_up_at:
+        is_last = False
+        while not is_last:
+            # If this process was stalled meanwhile, it still reads the page once more.
+            is_last = boottime() >= give_up_at
             before = self._bytes[8:12]
             copy = self._bytes[:SIZE]
             if before == self._bytes[8:12] and not before[0] & 1:

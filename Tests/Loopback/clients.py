@@ -18,7 +18,7 @@ import pytest
 import varlink
 from asyncvarlink.serviceinterface import InterfaceNotFound, VarlinkServiceInterface
 
-from hosts import PATIENCE, ROOT, Cluster, Failed, eventually
+from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, Failed, eventually
 from lease_page import boottime
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
@@ -30,7 +30,7 @@ Wanted = typing.Literal["any", "self", "not_self", "host"]
 @pytest.fixture(scope="module", autouse=True)
 def shared_cluster():
     global cluster, leader
-    with Cluster(PROGRAMS) as cluster:
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         yield cluster
 
@@ -406,9 +406,9 @@ def holds_leadership():
                 break
         expect(words == ["held", "let_go"], f"it is told {words}")
         expect(word["epoch"] == epoch, f"of epoch {word['epoch']}")
-        # The lease is renewed past the end that the page has now.
-        end = leader.page().valid_until
-        eventually("the end of that lease", lambda: boottime() > end)
+        # A hand-over that did not wait would end the renewals within a few heartbeats.
+        renewed = leader.page().valid_until + 300_000_000
+        eventually("the lease is renewed", lambda: leader.page().valid_until > renewed)
         page = leader.page()
         expect(page.epoch == epoch and page.leads(boottime()), "the lease was not kept")
     leader = cluster.agreed(above=epoch)

@@ -410,6 +410,7 @@ def members_and_status():
     """members, status, timing and doctor print the lines of the pages, with other numbers"""
     db1, db2, db3 = hosts
     expect_fit(text("electctl.1", "Settings "), db1.does("electctl timing"))
+    db1.does("electctl set down-after=7s")
     db1.does("electctl drain db2 && electctl add db4 --role observer")
     db3.stop()
     eventually("db3 is down", lambda: "down" in db1.run("electctl members")[1])

@@ -14,9 +14,9 @@ from hosts import PATIENCE, Cluster, eventually, free_ports
 
 
 @contextlib.contextmanager
-def guarded(lease):
+def guarded(lease, heartbeat="100ms"):
     """Yields a leader, its guard, and the open gate of a listed unit."""
-    election = f"Lease={lease}\n[Node]\nHoldLimit=0"
+    election = f"Lease={lease}\nHeartbeat={heartbeat}\n[Node]\nHoldLimit=0"
     with Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"], election=election) as cluster:
         host = cluster.start()
         directory = pathlib.Path(f"{host.runtime}-switch")
@@ -41,13 +41,13 @@ def wakeups(process):
 @pytest.mark.case
 def early_end_wakes_the_guard():
     """the guard does not poll, and still acts long before the end of a lease that was given up"""
-    with guarded("20s") as (host, guard, gate):
+    with guarded("60s", heartbeat="4s") as (host, guard, gate):
         before = wakeups(guard.pid)
         time.sleep(1)
         expect(gate.exists() and wakeups(guard.pid) - before < 10, wakeups(guard.pid) - before)
         host.send(signal.SIGTERM)
         eventually("the lease is given up", lambda: (page := host.page()) and not page.holds(page.seen_at))
-        eventually("the gate closes", lambda: not gate.exists(), within=5)
+        eventually("the gate closes", lambda: not gate.exists())
 
 
 @pytest.mark.case

@@ -12,7 +12,7 @@ import subprocess
 import time
 
 import pytest
-from hosts import PATIENCE, Cluster, eventually
+from hosts import LONG_LEASE, PATIENCE, Cluster, eventually
 from readiness import PROGRAMS, says, status
 
 USER = pwd.getpwuid(os.geteuid()).pw_name
@@ -29,7 +29,7 @@ def configure(host, lines):
 
 @contextlib.contextmanager
 def prepared(lines):
-    with Cluster(PROGRAMS, election="Lease=3s\nHeartbeat=100ms") as cluster:
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         for host in cluster.hosts:
             configure(host, lines)
         yield cluster

@@ -22,7 +22,7 @@ import unittest
 import unittest.mock
 
 import pytest
-from hosts import PATIENCE, ROOT, Cluster, eventually
+from hosts import EXPIRING_LEASE, LONG_LEASE, PATIENCE, ROOT, Cluster, eventually
 from module import PROGRAMS, electd, expect
 
 from electd import aio
@@ -32,9 +32,9 @@ forks = multiprocessing.get_context("fork")
 
 
 @contextlib.contextmanager
-def leading():
+def leading(lease=LONG_LEASE):
     """A new cluster and its leader, which `ELECTD_SOCKET` names."""
-    with Cluster(PROGRAMS, election="Lease=2s\nRestartGrace=30s") as cluster:
+    with Cluster(PROGRAMS, election=f"{lease}\nRestartGrace=60s") as cluster:
         host = cluster.start()
         with unittest.mock.patch.dict(os.environ, ELECTD_SOCKET=str(host.socket)):
             yield cluster, host
@@ -48,7 +48,7 @@ def hand_over(host):
 @pytest.mark.case
 def a_hung_daemon_is_noticed():
     """while electd hangs, a hold is lost, a queued `held` is dropped, and a watch becomes unsure"""
-    with leading() as (_, host), electd.Hold() as slow, electd.Hold() as hold:
+    with leading(EXPIRING_LEASE) as (_, host), electd.Hold() as slow, electd.Hold() as hold:
         held, events = hold.next(PATIENCE), electd.watch()
         expect(next(events).status["role"] == "leader", "no snapshot")
         host.send(signal.SIGSTOP)
@@ -72,8 +72,8 @@ def a_crash_is_a_loss_at_once():
         eventually("the next run", lambda: (page := host.page()) and page.written_at > began)
         expect(hold.next(1.5) is None, "a notice after the restart")
         host.kill()
-        # Most of the 30 s of the grace are left, so a hold that waits for their end is too late here.
-        notice = hold.next(5)
+        # Most of the 60 s of the grace are left, so a hold that waits for their end is too late here.
+        notice = hold.next(20)
         expect(notice and notice.state == "lost", f"{notice}")
 
 

@@ -89,7 +89,7 @@ def init_after_a_failed_join():
             run(host, "init " + " ".join(f"--member {one.name}={one.endpoint}" for one in hosts))
         for host in hosts:
             start(host)
-        assert hosts[0].electctl("wait-leader", "--timeout", "10s")[0] == 0
+        assert hosts[0].electctl("wait-leader", "--timeout", "25s")[0] == 0
 
 
 @pytest.mark.case
@@ -173,7 +173,7 @@ def hosts_return_after_a_recovery():
         said = run(first, "recover --keep n1,n2,n3 --yes")
         assert advised(said.stdout) == ["token", "join"] and "the job runs twice" in said.stderr, said
         start(first)
-        start(second)
+        second.start()
         assert second.ended() == 77 and (second.state / "record").exists()
         assert "to follow, run 'electctl token' on n1 and 'electctl join' here" in second.journal
         assert findings(first)["cluster-split"] and "n2 is in another cluster" in first.electctl("status")[1]
@@ -215,6 +215,7 @@ def a_majority_outlives_a_mistake():
         for host in (first, *others):
             host.kill()
         run(first, "recover --keep n1,n2,n3 --yes")
-        for host in (first, *others):
-            start(host)
+        start(first)
+        for host in others:
+            host.start()
         assert [host.ended() for host in others] == [77, 77]

@@ -9,8 +9,8 @@ import subprocess
 import time
 
 import pytest
-from hosts import Cluster, eventually
-from readiness import PROGRAMS, Checked, expect, restart, set_check
+from hosts import EXPIRING_LEASE, LONG_LEASE, Cluster, eventually
+from readiness import CHECK, PROGRAMS, Checked, expect, restart, set_check
 
 
 def members(host, *options):
@@ -59,7 +59,7 @@ def watched(host):
 @pytest.mark.case
 def selected():
     """--up, --ready and --label select members; an old list is printed with status 4"""
-    with Checked("Command=. {directory}/check\nInterval=500ms\nFailures=3") as cluster:
+    with Checked(CHECK, EXPIRING_LEASE) as cluster:
         cluster.start_checked()
         n1, n2, n3 = cluster.hosts
         does(n1, "set", "n2", "label=web=10.0.0.2:80")
@@ -85,7 +85,7 @@ def selected():
 @pytest.mark.case
 def watched_changes():
     """--watch prints each change once, and continues through a lost majority and a stopped daemon"""
-    with Cluster(PROGRAMS) as cluster:
+    with Cluster(PROGRAMS, election=EXPIRING_LEASE) as cluster:
         does(cluster.start(), "set", "down-after=8s")
         n1, n2, n3 = cluster.hosts
         with watched(n1) as prints:
@@ -106,7 +106,9 @@ def watched_changes():
             prints("up n3")
             eventually("n3 is removed", lambda: n1.electctl("remove", "n3", "--force", "--yes")[0] == 0)
             prints("leave n3")
-            n1.kill()
+            # Any host that still ran could send the decree to the wiped one.
+            for host in cluster.hosts:
+                host.kill()
             shutil.rmtree(n1.state)
             n1.start()
             eventually("n1 has no list", lambda: members(n1, "--up") == (4, []))
@@ -117,7 +119,7 @@ def watched_changes():
 @pytest.mark.case
 def file_changes_with_the_members():
     """the file `members` is replaced for a label, but not for heartbeats, a hand-over or a restart"""
-    with Cluster(PROGRAMS) as cluster:
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         does(leader, "set", "down-after=30s")
         host = cluster.others(leader)[0]

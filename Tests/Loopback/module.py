@@ -14,7 +14,7 @@ import threading
 
 import lease_page
 import pytest
-from hosts import PATIENCE, ROOT, Cluster, Failed, eventually
+from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, Failed, eventually
 
 import electd
 
@@ -24,7 +24,7 @@ PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
 @pytest.fixture(scope="module", autouse=True)
 def shared_cluster():
     global cluster, leader
-    with Cluster(PROGRAMS) as cluster:
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         yield cluster
 
@@ -79,7 +79,7 @@ def errors_have_names():
 def an_impossible_validity_is_refused():
     """a wait for more validity than the lease can have fails at once, and the limit that it names can be reached"""
     for host in (leader, cluster.others(leader)[0]):
-        code, said = host.electctl("wait-leader", "--min-validity", "1s")
+        code, said = host.electctl("wait-leader", "--min-validity", "10s")
         limit = re.search(r"ask for less than (\d+) ms", said)
         expect(code == 5 and limit, f"{host.name} exits with {code}: {said}")
         code, said = host.electctl("wait-leader", "--min-validity", f"{int(limit[1]) - 30}ms")

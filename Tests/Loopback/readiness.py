@@ -13,11 +13,11 @@ import subprocess
 import time
 
 import pytest
-from hosts import ROOT, Cluster, Failed, eventually
+from hosts import LONG_LEASE, ROOT, Cluster, Failed, eventually
 from lease_page import boottime
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
-CHECK = "Command=. {directory}/check\nInterval=500ms\nFailures=3"
+CHECK = "Command=. {directory}/check\nInterval=1s\nFailures=2"
 
 
 def expect(condition, sentence):
@@ -28,20 +28,20 @@ def expect(condition, sentence):
 class Checked(Cluster):
     """Three hosts with these lines in [Ready]. The script `check` of each succeeds at first."""
 
-    def __init__(self, lines):
-        super().__init__(PROGRAMS, election="Lease=3s\nHeartbeat=100ms")
+    def __init__(self, lines, election=LONG_LEASE):
+        super().__init__(PROGRAMS, election=election)
         self.processes = []
         for host in self.hosts:
             set_check(host, "true")
             with host.configuration.open("a") as file:
                 file.write(f"[Ready]\n{lines.format(directory=host.directory)}\n")
 
-    def __exit__(self, *_):
+    def __exit__(self, *failure):
         for process in self.processes:
             process.terminate()
             process.send_signal(signal.SIGCONT)
             process.wait()
-        super().__exit__()
+        super().__exit__(*failure)
 
     def electctl(self, *words):
         self.processes.append(subprocess.Popen([f"{PROGRAMS}/electctl", *words], stderr=subprocess.DEVNULL))
@@ -117,7 +117,7 @@ def checks_move_the_leader():
         expect("\nelectd_ready 0" in second.electctl("metrics")[1], "the metric of the host")
         set_check(leader, "sleep 60")
         expect(f"fault: this host is not ready: {reason}" in second.electctl("doctor")[1], "doctor is silent")
-        says(leader, "Command=.: did not end within 500ms")
+        says(leader, "Command=.: did not end within 1s")
         cluster.led_by(third)
         # This also shows that a command does not run as root.
         set_check(second, '[ "$(id -u)" != 0 ]')

@@ -8,7 +8,7 @@ import subprocess
 import time
 
 import pytest
-from hosts import PATIENCE, ROOT, Cluster, eventually, free_ports
+from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, eventually, free_ports
 
 import pages
 
@@ -32,7 +32,7 @@ def shape(reply):
 def each_call_gets_its_reply():
     """each call of the page, in its order, gets a reply with the keys and types that the page shows"""
     endpoints = [f"127.0.0.1:{port}" for port in free_ports(4)]
-    with Cluster(PROGRAMS, endpoints, election="Lease=2s", names=["db1", "db2", "db3", "db4"]) as cluster:
+    with Cluster(PROGRAMS, endpoints, election=LONG_LEASE, names=["db1", "db2", "db3", "db4"]) as cluster:
         cluster.start()
         host = cluster.hosts[0]
         eventually("db1 leads", lambda: host.electctl("transfer", "--to", "db1", "--wait")[0] == 0)

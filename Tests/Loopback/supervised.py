@@ -4,6 +4,7 @@ Tests that need a real systemd are in Tests/Systemd.
 """
 
 import contextlib
+import fcntl
 import os
 import resource
 import select
@@ -14,7 +15,7 @@ import tempfile
 import time
 
 import pytest
-from hosts import ROOT, Cluster, Failed, eventually, free_ports
+from hosts import LONG_LEASE, ROOT, Cluster, Failed, eventually, free_ports
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
 
@@ -49,6 +50,14 @@ class Manager:
             if key in said:
                 return said
 
+    def drain(self):
+        """The datagrams that are waiting."""
+        heard = []
+        with contextlib.suppress(Failed):
+            while True:
+                heard.append(self.next(within=0))
+        return heard
+
     def close(self):
         self._socket.close()
 
@@ -63,7 +72,7 @@ def supervised(
     passed to the daemon. With `dies_of_limits=False`, a write beyond the size limit of a file fails with an
     error instead of a signal."""
     endpoints = endpoints or [f"127.0.0.1:{port}" for port in free_ports(voters)]
-    with Cluster(PROGRAMS, endpoints=endpoints) as cluster:
+    with Cluster(PROGRAMS, endpoints=endpoints, election=f"{LONG_LEASE}\nRestartGrace=20s") as cluster:
         host = cluster.hosts[0]
         cluster.prepare()
         manager = Manager(host.directory)
@@ -146,8 +155,8 @@ def stopping_is_said():
                 pass
             host.send(number)
             said = manager.until("STOPPING")
-            # Two leases of a second each, a second, and one more to be safe.
-            if said != {"STOPPING": "1", "EXTEND_TIMEOUT_USEC": "4000000"}:
+            # Two leases of ten seconds each, a second, and one more to be safe.
+            if said != {"STOPPING": "1", "EXTEND_TIMEOUT_USEC": "22000000"}:
                 raise Failed(f"it says {said}")
             if host.ended() != 0:
                 raise Failed("it fails")
@@ -160,7 +169,9 @@ def watchdog_is_fed():
         manager.until("READY")
         manager.until("WATCHDOG")
         began = time.monotonic()
-        for _ in range(4):
+        # Messages that have waited in the queue would shorten the four intervals.
+        manager.drain()
+        for _ in range(5):
             manager.until("WATCHDOG")
         span = (time.monotonic() - began) / 4
         # A busy machine may be late, but messages must not come more often.
@@ -212,7 +223,7 @@ def sockets_are_taken_over():
             listener.bind(str(here / name))
             listener.listen(8)
             # Higher than the numbers that they get in the daemon, so that none is overwritten.
-            pairs.append((name, socket.socket(fileno=os.dup2(listener.detach(), 20 + len(pairs)))))
+            pairs.append((name, socket.socket(fileno=fcntl.fcntl(listener, fcntl.F_DUPFD_CLOEXEC, 20))))
             stack.callback(pairs[-1][1].close)
         host, manager = stack.enter_context(supervised(sockets=pairs))
         manager.until("READY")
@@ -289,15 +300,15 @@ def failed_restart_ends_at_once():
     with supervised(dies_of_limits=False) as (host, manager):
         while "role=leader" not in manager.until("STATUS")["STATUS"]:
             pass
+        # The daemon must not find out by another write, before the signal has arrived.
+        host.send(signal.SIGSTOP)
         lose_disk(host)
         # A leader first asks for a longer lease, which must be written.
         host.send(signal.SIGUSR1)
+        host.send(signal.SIGCONT)
         if host.ended() != 1:
             raise Failed("it does not end with 1")
-        heard = []
-        with contextlib.suppress(Failed):
-            while True:
-                heard.append(manager.next(within=0))
+        heard = manager.drain()
         if any("the journal says why" in said.get("STATUS", "") for said in heard):
             raise Failed(f"it says {heard}")
 
@@ -362,7 +373,7 @@ def ignored_signals_are_restored():
         for number in (signal.SIGCHLD, signal.SIGPIPE):
             signal.signal(number, signal.SIG_IGN)
 
-    with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(1)]) as cluster:
+    with Cluster(PROGRAMS, [f"127.0.0.1:{port}" for port in free_ports(1)], election=LONG_LEASE) as cluster:
         host = cluster.start()
         electctl = [str(host.programs / "electctl")]
         more = ["--socket", str(host.socket)]

@@ -103,7 +103,7 @@ class Host:
         (directory / "etc/electd.conf").write_text(configuration)
         # All hosts are on one machine. A longer lease keeps the leader when that is busy.
         (directory / "etc/electd.conf.d/world.conf").write_text(
-            f"[Node]\nListen={address}:7377\n[Election]\nLease=2s\n"
+            f"[Node]\nListen={address}:7377\n[Election]\nLease=3s\nHeartbeat=100ms\n"
         )
 
     def words(self, *command):
