@@ -257,9 +257,10 @@ def each_change_of_leader():
 def status_file_in_a_shell():
     """a script that reads only status.env always knows whether this host leads"""
     script = text("electd-status.5", "#!/bin/sh")
-    look = f"for i in $(seq 100); do sh -c \"$1\" || exit 1; done"
-    status, said = hosts[0].run(look, script)
-    expect(status == 0, f"on the leader it exits with {status}: {said}")
+    look = f"for i in $(seq 10); do sh -c \"$1\" || exit 1; done"
+    for _ in range(10):
+        status, said = hosts[0].run(look, script)
+        expect(status == 0, f"on the leader it exits with {status}: {said}")
     expect(hosts[1].run(script)[0] != 0, "a follower leads")
 
 

@@ -83,7 +83,8 @@ def an_impossible_validity_is_refused():
         limit = re.search(r"ask for less than (\d+) ms", said)
         expect(code == 5 and limit, f"{host.name} exits with {code}: {said}")
         code, said = host.electctl("wait-leader", "--min-validity", f"{int(limit[1]) - 30}ms")
-        expect((code, said) == (0, leader.name), f"near its limit, {host.name} exits with {code}: {said}")
+        # After a long wait, a line about it comes first.
+        expect(code == 0 and said.split("\n")[-1] == leader.name, f"near its limit, {host.name} exits with {code}: {said}")
 
 
 @pytest.mark.case
