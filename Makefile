@@ -123,6 +123,9 @@ sanitize: ## run the Swift tests with the address and the thread sanitizer (an h
 	@Packaging/need.sh $(BUILD_NEEDS)
 	@Tests/Search/Sanitizers/run.sh
 
+coverage: ## run `make test`, and list the lines that no test runs in dist/coverage
+	@Tests/Search/Coverage/run.sh
+
 mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of each group
 	@Packaging/need.sh $(BUILD_NEEDS) python3
 	@python3 -B Tests/Search/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \

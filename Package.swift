@@ -318,3 +318,30 @@ let package = Package(
 if let wanted = Context.environment["ELECTD_TESTS"]?.split(separator: " ") {
     package.targets.removeAll { $0.isTest && !wanted.contains($0.name[...]) }
 }
+
+// `make coverage` sets ELECTD_COVERAGE to a directory, in which the programs count how often each line runs.
+if let directory = Context.environment["ELECTD_COVERAGE"] {
+    // The counters move into a mapped file, which many processes update at the same time.
+    let counting = [
+        "-profile-generate", "-profile-coverage-mapping",
+        "-Xllvm", "-runtime-counter-relocation",
+        "-Xllvm", "-instrprof-atomic-counter-update-all",
+    ]
+    // Only the modules that run on a host of a cluster have the default path.
+    for target in package.targets where target.path == nil {
+        target.swiftSettings?.append(.unsafeFlags(counting))
+    }
+    // The test program contains the executable targets, and gets their settings.
+    for target in package.targets where target.type == .executable {
+        target.dependencies.append("CProfilePath")
+        target.linkerSettings =
+            (target.linkerSettings ?? []) + [.unsafeFlags(["-profile-generate"])]
+    }
+    package.targets.append(
+        .target(
+            name: "CProfilePath",
+            path: "Tests/Search/Coverage/CProfilePath",
+            cSettings: [.define("DIRECTORY", to: "\"\(directory)\"")]
+        )
+    )
+}

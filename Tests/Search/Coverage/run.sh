@@ -1,0 +1,34 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Runs `make test` with counters in the product's modules, and writes the lines that never ran to dist/coverage.
+# Failed tests still leave a report, and decide the exit status.
+#
+#   Tests/Search/Coverage/run.sh [COMMAND...]
+#
+# A command runs instead of `make test`, and its counts are added to those of the last run.
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+
+tools=$(dirname "$(Packaging/swift.sh)")
+[ -x "$tools/llvm-cov" ] || tools=$(dirname "$(readlink -f "$tools/swift")")
+counts=$PWD/.build/coverage
+report=dist/coverage
+if [ $# -eq 0 ]; then
+    rm -rf "$counts"
+    set -- make --no-print-directory test
+fi
+rm -rf "$report"
+mkdir -p "$counts" "$report"
+
+status=0
+ELECTD_COVERAGE=$counts "$@" || status=$?
+
+"$tools/llvm-profdata" merge --sparse --output "$counts/all.profdata" "$counts"/*.profraw
+inputs=(--instr-profile "$counts/all.profdata" --object=.build/debug/{electd,electctl,electdPackageTests.xctest}
+    --sources Sources)
+"$tools/llvm-cov" show --format html --show-instantiations=false --output-dir "$report" "${inputs[@]}"
+"$tools/llvm-cov" export --format lcov --skip-functions "${inputs[@]}" |
+    python3 -B Tests/Search/Coverage/missed.py "$report/missed.txt"
+echo "$report/missed.txt lists the missed lines, and $report/index.html shows them in the code."
+exit "$status"
