@@ -91,7 +91,8 @@ extension KeyCommand {
             // The new key stays here until electd has it, even if this run is interrupted.
             let next = KeyFile(file.target + ".next")
             do {
-                if unsafe access(next.path, F_OK) != 0 {
+                let isResumed = unsafe access(next.path, F_OK) == 0
+                if !isResumed {
                     let reply = try hand(file, to: &electd)
                     if reply.isChange { return tell(reply) }
                     try demandReplaceable(file)
@@ -103,7 +104,9 @@ extension KeyCommand {
                     reply = try hand(next, to: &electd)
                 } catch {
                     // Without a reply, electd may have taken the key.
-                    if error.status != .unreachable { unsafe unlink(next.path) }
+                    if error.status == .unreachable { throw error }
+                    if isResumed { throw keeping(next, after: error) }
+                    unsafe unlink(next.path)
                     throw error
                 }
                 do throws(SystemError) {
@@ -119,6 +122,15 @@ extension KeyCommand {
             } catch let error as SystemError {
                 throw Failure("\(error)", errno: error.errno.rawValue)
             }
+        }
+
+        /// electd also refuses a key that it has just taken, and no other key file may have that key.
+        private func keeping(_ next: KeyFile, after failure: Failure) -> Failure {
+            Failure(
+                failure.status,
+                "\(failure.message). An interrupted run has left this key in \(next.path): "
+                    + "if electd uses it, --force installs it; otherwise delete that file"
+            )
         }
 
         private func keyFile(of electd: inout Electd) throws(Failure) -> KeyFile {
