@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A disk that fails must cost no state and no key. strace makes single system calls of a program return EIO."""
+
+import hashlib
+import subprocess
+
+import pytest
+from commands import PROGRAMS, does
+from hosts import PATIENCE, Cluster, free_ports
+
+EIO = "Input/output error"
+RECOVER = "recover --yes --keep n1"
+FOLLOW = "recover --yes --follow"
+
+
+@pytest.fixture
+def cluster():
+    if subprocess.run("strace true", shell=True, capture_output=True).returncode:
+        pytest.skip("needs strace")
+    with Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"], election="Lease=10s\nHeartbeat=100ms") as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def member(cluster):
+    """The only member of a cluster, whose daemon is down."""
+    host = cluster.start()
+    host.kill()
+    return host
+
+
+def failing(call, when="1+", path=None):
+    """A command prefix under which this system call fails. `when` counts the calls, and `path` selects a file."""
+    return ["strace", "-o", "/dev/null", "-e", f"inject={call}:error=EIO:when={when}", *(["-P", path] if path else [])]
+
+
+def run(host, line, under=()):
+    """Runs `electd`, or a command of electctl, on the files of a host. Returns the exit status and the errors."""
+    words = [host.programs / "electd"] if line == "electd" else [host.programs / "electctl", *line.split()]
+    if line == "init":
+        words += ["--member", f"{host.name}={host.endpoint}"]
+    command = [*under, *words, "--config", host.configuration]
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE)
+    return done.returncode, done.stderr
+
+
+def fails(host, line, reason, under=()):
+    status, said = run(host, line, under)
+    assert status > 0 and reason in said, (line, status, said)
+
+
+def succeeds(host, line):
+    status, said = run(host, line)
+    assert status == 0, (line, said)
+
+
+def contents(directory):
+    return {file.name: hashlib.sha256(file.read_bytes()).hexdigest() for file in directory.iterdir() if file.is_file()}
+
+
+def changes_nothing(host, lines, reason, under=()):
+    before = contents(host.state)
+    for line in lines:
+        fails(host, line, reason, under)
+        assert contents(host.state) == before, line
+
+
+@pytest.mark.case
+def unreadable_state_is_not_lost_state(member):
+    """no program replaces a state that it cannot read or lock, because the error may pass"""
+    lines = ["electd", "init", RECOVER, FOLLOW]
+    changes_nothing(member, [*lines, "leave"], EIO, failing("pread64", path=member.state / "record"))
+    changes_nothing(member, [*lines, "leave"], EIO, failing("openat", path=member.state))
+    changes_nothing(member, ["electd", RECOVER, FOLLOW], EIO, failing("flock"))
+
+
+@pytest.mark.case
+def removed_host_stays_removed(member):
+    """a removed host cannot be recovered, and a tombstone that cannot be read still counts"""
+    tombstone = member.state / "tombstone"
+    tombstone.write_text("n1 was removed\n")
+    changes_nothing(member, [RECOVER], "n1 was removed")
+    changes_nothing(member, ["electd", "init", RECOVER], EIO, failing("pread64", path=tombstone))
+
+
+@pytest.mark.case
+def state_of_a_later_release_stays(member):
+    """after a downgrade, no program touches files in a format that it does not know"""
+    identity = b"electkey\0\0\0\2" + bytes(64)
+    (member.state / "identity").write_bytes(identity + hashlib.sha256(identity).digest())
+    changes_nothing(member, ["electd", "init", RECOVER, FOLLOW, "leave"], "release")
+
+
+@pytest.mark.case
+def mismatched_keys_are_refused(member):
+    """electd neither uses nor replaces an identity whose private key is not that of its public key"""
+    file = member.state / "identity"
+    identity = bytearray(file.read_bytes()[:-32])
+    identity[20] ^= 1
+    file.write_bytes(identity + hashlib.sha256(identity).digest())
+    changes_nothing(member, ["electd"], "do not belong together")
+
+
+@pytest.mark.case
+def damaged_record_is_kept(member):
+    """init and recover refuse a damaged record, and recover --follow keeps it even if its first attempt fails"""
+    (member.state / "record").write_text("damaged")
+    before = contents(member.state)
+    changes_nothing(member, ["init"], "move this directory away first")
+    changes_nothing(member, [RECOVER], "recover on another one")
+    fails(member, FOLLOW, EIO, failing("/^rename", 2))
+    succeeds(member, FOLLOW)
+    after = contents(member.state)
+    assert not {"identity", "record"} & after.keys()
+    assert sorted(after.values()) == sorted(before.values())
+
+
+@pytest.mark.case
+def failed_recovery_keeps_the_record(member):
+    """recover changes nothing if it cannot write, or if a name is wrong, and can be repeated"""
+    changes_nothing(member, [f"{RECOVER},n9"], "n9")
+    changes_nothing(member, [RECOVER], EIO, failing("pwrite64"))
+    fails(member, RECOVER, EIO, failing("fdatasync", 2))
+    succeeds(member, RECOVER)
+
+
+@pytest.mark.case
+def failed_init_leaves_no_identity(cluster):
+    """an identity without its record would look like a damaged state, so init removes it"""
+    (host,) = cluster.hosts
+    fails(host, "init", EIO, failing("fdatasync", path=host.state / ".record.new"))
+    assert not {"identity", "record"} & contents(host.state).keys()
+    succeeds(host, "init")
+    changes_nothing(host, [RECOVER], "never belonged to a cluster")
+
+
+@pytest.mark.case
+def failed_leave_deletes_nothing(member):
+    """a repeated leave renames the files that the first one could not"""
+    before = contents(member.state)
+    fails(member, "leave", EIO, failing("/^rename", 2))
+    succeeds(member, "leave")
+    after = contents(member.state)
+    assert not {"identity", "record"} & after.keys()
+    assert sorted(after.values()) == sorted(before.values())
+
+
+@pytest.mark.case
+def failed_rotation_loses_no_key(cluster):
+    """the key file stays whole, and a key that electd has taken is kept until a repeated command installs it"""
+    host = cluster.start()
+    before = contents(cluster.directory)
+    # The command syncs a trial copy of the key file, the new key, and then the new key file.
+    assert "nothing was changed" in does(host, "key", "rotate", status=5, inside=failing("fdatasync", 1))
+    assert EIO in does(host, "key", "rotate", status=1, inside=failing("fdatasync", 2))
+    assert contents(cluster.directory) == before
+    assert "electd has the new key" in does(host, "key", "rotate", status=1, inside=failing("fdatasync", 3))
+    after = contents(cluster.directory)
+    new = after.pop("cluster.key.next")
+    assert after == before
+    assert "cluster.key.next" in does(host, "key", "rotate", status=5)
+    does(host, "key", "rotate", "--force")
+    assert contents(cluster.directory) == {"cluster.key": new}
