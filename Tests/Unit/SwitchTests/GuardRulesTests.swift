@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import Jobs
+
+private func ms(_ count: Int64) -> Instant { .zero + .milliseconds(count) }
+
+@Suite("when the guard acts")
+struct GuardRulesTests {
+    private let lease = LeaseTimes(stopAt: ms(800), killAt: ms(1000), epoch: 1)
+
+    @Test("the guard wakes in time for the kill, and polls only if nothing else can wake it")
+    func wakesForKill() {
+        var rules = GuardRules()
+        #expect(rules.step(hasUnits: true, lease: lease, isWoken: true, at: ms(1)) == [.retract])
+        #expect(rules.deadline == lease.killAt)
+        #expect(rules.step(hasUnits: true, lease: lease, at: ms(100)) == [])
+        #expect(rules.deadline == ms(120))
+        #expect(rules.step(hasUnits: true, lease: lease, at: ms(995)) == [])
+        #expect(rules.deadline == lease.killAt)
+    }
+
+    @Test("the guard kills again until the list of units is gone")
+    func killsAgain() {
+        var rules = GuardRules()
+        func step(hasUnits: Bool = true, at now: Instant) -> [GuardRules.Action] {
+            rules.step(hasUnits: hasUnits, lease: nil, isWoken: true, at: now)
+        }
+        #expect(step(at: ms(1000)) == [.close, .readFiles, .retract])
+        #expect(step(at: ms(1001)) == [])
+        let again = ms(1000) + Supervisor.retryTime
+        #expect(rules.deadline == again)
+        #expect(step(at: again) == [.close, .readFiles])
+        #expect(step(hasUnits: false, at: again + Supervisor.retryTime) == [])
+        #expect(rules.deadline == .never)
+    }
+
+    @Test("the guard does not call systemd shortly before the kill, because the call may hang")
+    func noLateCall() {
+        func actions(at now: Instant) -> [GuardRules.Action] {
+            var rules = GuardRules()
+            return rules.step(hasUnits: true, lease: lease, isUnattended: true, at: now)
+        }
+        #expect(actions(at: ms(799)) == [.close, .stopForCompanion(sparesPromotion: true)])
+        #expect(actions(at: ms(800)) == [])
+    }
+
+    @Test("the guard retracts its verdict when electd no longer waits for it")
+    func retractsVerdict() {
+        var rules = GuardRules()
+        _ = rules.step(hasUnits: true, lease: lease, at: ms(1))
+        _ = rules.step(hasUnits: true, lease: lease, isUnattended: true, at: ms(2))
+        #expect(rules.step(hasUnits: true, lease: lease, at: ms(3)) == [.retract])
+        #expect(rules.step(hasUnits: true, lease: lease, at: ms(4)) == [])
+    }
+}
