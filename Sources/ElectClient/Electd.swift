@@ -33,6 +33,10 @@ public struct Electd: ~Copyable {
     /// The longest time that a call may take. electd replies at once unless it hangs.
     public var timeout = Duration.seconds(5)
 
+    /// How much longer than its timeout a change waits, so that electd can report the timeout and
+    /// its cause. electctl allows more, because its exit status depends on that reply.
+    package var replyGrace = Duration.milliseconds(100)
+
     /// Called once for each reply that takes longer than `after`.
     package var delayNotice: (after: Span, call: () -> Void)?
 
@@ -123,7 +127,7 @@ public struct Electd: ~Copyable {
         let transfer = Transfer(to: member, timeoutMilliseconds: limit)
         return try call(
             .transfer(transfer),
-            deadline: deadline(after: timeout.map { $0 + self.timeout })
+            deadline: deadline(after: timeout.map { $0 + replyGrace })
         )
     }
 
@@ -149,7 +153,7 @@ public struct Electd: ~Copyable {
         )
         return try call(
             .change(asked),
-            deadline: deadline(after: timeout.map { $0 + self.timeout })
+            deadline: deadline(after: timeout.map { $0 + replyGrace })
         )
     }
 

@@ -143,6 +143,7 @@ struct ChangeOptions: ParsableArguments {
     func make(_ change: Change, force: Bool = false, done: String) throws(Failure) {
         var electd = try socket.connect()
         let path = socket.path
+        electd.replyGrace = electd.timeout
         electd.delayNotice = (silence, { reportWait(for: "the decree", at: path) })
         let reply: ChangeReply
         do {

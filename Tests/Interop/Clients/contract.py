@@ -104,10 +104,10 @@ func check(_ name: String, _ call: () throws -> Any?) {
 }
 var hold = Hold(program: "app")
 var electd = try Electd()
-electd.timeout = limit
 check("next") { try hold.next(timeout: limit) }
 check("waitLeader") { try Electd.waitLeader(WaitLeader(.thisHost), timeout: limit) }
 check("transfer") { try electd.transfer(timeout: limit) }
 check("make") { try electd.make(.removeMember(name: "n2"), timeout: limit) }
+electd.timeout = limit
 check("leader") { try electd.leader() }
 """

@@ -50,7 +50,7 @@ struct ElectdTests {
             switch call.request {
             case .getStatus: [.send(StatusReply(status: status).reply())]
             case .getInfo: [.send(ServiceInfo(version: "0.1.0").reply())]
-            case .transfer(Transfer(to: "db3", timeoutMilliseconds: 1500)):
+            case .transfer(Transfer(to: "db3", timeoutMilliseconds: 60_500)):
                 [.send(TransferReply(from: "db2", to: "db3", epoch: 419).reply())]
             default: [.close]
             }
@@ -58,7 +58,7 @@ struct ElectdTests {
         var electd = try Electd(socket: daemon.socket)
         let (answer, info) = (try electd.status(), try electd.info())
         #expect(answer == status && info.version == "0.1.0")
-        let transfer = try electd.transfer(to: "db3", timeout: .milliseconds(1500))
+        let transfer = try electd.transfer(to: "db3", timeout: .milliseconds(60_500))
         #expect(transfer == TransferReply(from: "db2", to: "db3", epoch: 419))
     }
 
