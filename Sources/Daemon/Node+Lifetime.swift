@@ -54,6 +54,11 @@ extension Node {
                 promisedUntil: reporter.publisher.promisedUntil,
                 at: .now()
             )
+        } else if reporter.publisher.hasNewPage, decided?.leader == recovered.record.node {
+            // The runtime directory may have been removed after a crash. Programs then still read
+            // the old page, and may work until its lease ends, so no hand-over may come sooner.
+            let end = Instant.now() + max(lease, recovered.record.maxLease)
+            jobs.inherit(leaseEnd: end, promisedUntil: end, returnLimit: .zero, at: .now())
         }
         followJobs()
         if let decided { checkClusterName(of: decided) }

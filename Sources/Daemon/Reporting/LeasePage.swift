@@ -25,6 +25,8 @@ struct LeasePage: ~Copyable {
 
     private let mapping: SharedMapping
     let identity: Identity
+    /// Whether this run has found no page of an earlier run.
+    let isNew: Bool
     private var last: Answer?
 
     static let fileName = "lease"
@@ -41,10 +43,12 @@ struct LeasePage: ~Copyable {
         var identity = identity
         if let found = try Self.takeOver(in: directory) {
             mapping = found
+            isNew = false
             let bootID = Self.fields(of: mapping).bootID
             if bootID == formerBootID { identity.bootID = bootID }
         } else {
             mapping = try Self.make(in: directory, identity)
+            isNew = true
         }
         self.identity = identity
     }

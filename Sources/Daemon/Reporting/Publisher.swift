@@ -44,6 +44,8 @@ struct Publisher: ~Copyable {
         }
     }
 
+    var hasNewPage: Bool { page.isNew }
+
     /// The file `blocked` as it is now.
     var block: JobControl.Block? {
         let text = try? directory.contents(SetReady.blockedFile, limit: 64)

@@ -2,6 +2,7 @@
 """The columns of the table. Each begins with a job that works on `trial.leader`, apart from the first."""
 
 import contextlib
+import shutil
 import signal
 import threading
 import time
@@ -97,6 +98,14 @@ def restart_in_a_transfer(trial):
     operator.join()
 
 
+def lost_page_and_transfer(trial):
+    """A service manager removes the runtime directory after a crash, while the job is still stopping."""
+    trial.leader.kill()
+    shutil.rmtree(trial.leader.runtime)
+    trial.leader.start()
+    move_on(trial)
+
+
 def move_on(trial):
     """Asks for a transfer as early as possible, unless the leadership has already left."""
 
@@ -139,6 +148,7 @@ ALL = {
     "slow restart, transfer": (slow_restart_and_transfer, LEASE / 2 + SLACK),
     "hung daemon": (hung_daemon, LEASE / 2 + SLACK),
     "killed daemon": (killed_daemon, LEASE + SLACK),
+    "lost page, transfer": (lost_page_and_transfer, LEASE + SLACK),
     "killed program": (killed_program, SLACK),
 }
 INTERRUPTED = {"no daemon yet": ALL["no daemon yet"], "interrupted program": (interrupted_program, SLACK)}
