@@ -43,8 +43,11 @@ struct RecoveryWatch: Hashable, Sendable {
 
     func isAdrift(at now: Instant) -> Bool { adriftAt <= now }
 
-    /// Longer than an election, and shorter than an operator needs to decide on a recovery.
-    static func longTime(lease: Span) -> Span { max(lease * 5, .milliseconds(10_000)) }
+    /// An operator needs longer than this to decide on a recovery, whatever the lease is.
+    static let quickestRecovery = Span.milliseconds(10_000)
+
+    /// Longer than an election.
+    static func longTime(lease: Span) -> Span { max(lease * 5, quickestRecovery) }
 
     /// This host has been frozen. It may have missed a whole outage, and a recovery.
     mutating func thawed(doubtingUntil end: Instant, at now: Instant) {
@@ -111,7 +114,7 @@ extension Replica {
         guard let deadline, deadline < now else { return }
         // A host that stalls again during the doubt may not have emptied its socket.
         let isInDoubt = deadline < recovery.doubtsUntil
-        let limit = isInDoubt ? .milliseconds(1000) : RecoveryWatch.longTime(lease: settings.lease)
+        let limit = isInDoubt ? .milliseconds(1000) : RecoveryWatch.quickestRecovery
         guard now - deadline >= limit, electorate.count > 1 else { return }
         recovery.thawed(doubtingUntil: now + .milliseconds(2500), at: now)
     }

@@ -85,6 +85,18 @@ import Testing
         #expect(others.allSatisfy { stage[$0].record.decided?.epoch == 1 })
     }
 
+    @Test("hosts with a long lease notice a freeze of less than five leases", arguments: 1...3)
+    func frozenWithLongLease(survivor: Int) throws {
+        let others = (1...3).filter { $0 != survivor }.map { "n\($0)" }
+        let names = others.joined(separator: " ")
+        stage.run("founded n1 n2 n3", "ask n1 set lease=10s", "advance 1s", "pause \(names)")
+        stage.run("advance 20s", "stop n\(survivor)", "advance 1s")
+        try recover("n\(survivor)")
+        stage.run("resume \(names)", "regreet n\(survivor)", "advance 30s")
+        #expect(leaders == ["n\(survivor)"] && stopped == others)
+        #expect(others.allSatisfy { stage[$0].record.decided?.epoch == 1 })
+    }
+
     @Test(
         "hosts that froze with their clocks give way when they reach the survivor",
         arguments: 1...3
