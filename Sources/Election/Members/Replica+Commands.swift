@@ -138,6 +138,13 @@ extension Replica {
         at now: Instant
     ) throws(Refused) -> ClusterState {
         guard isMember(order.from) else {
+            // A host that asks to leave may have missed that it was removed or forgotten.
+            let (name, state) = (order.from.name, decided.state)
+            if order.ask.command == .remove(name: name), state.member(named: name) == nil,
+                !state.announced.contains(where: { $0.name == name })
+            {
+                return state
+            }
             throw Refused("\(order.from) is not a member of this cluster; ask on a host that is")
         }
         let rules = rules(after: decided, at: now)

@@ -145,4 +145,13 @@ import Testing
         #expect(stage.tells("n4 removed") && stage.newest?.member(named: "n4") == nil)
         #expect(restarts || stage.tells("n4 done"))
     }
+
+    @Test("a host that was removed just before it asks to leave succeeds, and stays out")
+    func leaveAfterRemoval() {
+        stage.run("founded n1 n2 n3 n4:passing", "cut *>n4 decided", "cut *>n4 accept")
+        stage.run("ask n1 remove n4", "ask n1 set n2 priority=7", "advance 20ms")
+        stage.run("ask n4 remove n4", "advance 1s", "heal", "advance 5s")
+        #expect(stage.tells("n4 done") && stage.tells("n4 removed"))
+        #expect(stage.newest?.member(named: "n4") == nil)
+    }
 }
