@@ -69,9 +69,10 @@ public enum ControlError: Error, Hashable, Sendable {
 }
 
 extension ControlError {
-    /// Ends the message of every error after which a change may still take effect.
+    /// Ends the message of every error after which a change may still take effect. It names the
+    /// leader, because the history of this host lacks the decrees that it has missed.
     package static let unknownOutcome =
-        "the change may or may not have been made; when there is a leader, 'electctl history' shows it"
+        "the change may or may not have been made; to find out, run 'electctl history' on the leader"
 }
 
 extension ControlError: CustomStringConvertible {

@@ -134,7 +134,8 @@ public struct Electd: ~Copyable {
     /// Changes the cluster, and returns when this host has learned the decree.
     ///
     /// The change takes effect at most once, and never after a refusal. After a timeout, a lost
-    /// quorum or a lost connection it may or may not have been made; ``history(limit:)`` shows it.
+    /// quorum or a lost connection it may or may not have been made; ``history(limit:)`` on the
+    /// leader shows it.
     ///
     /// - Parameters:
     ///   - change: the change to make.

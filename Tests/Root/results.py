@@ -53,7 +53,7 @@ def names(host):
 
 
 def says_unknown(message):
-    return "may or may not have been made" in message and "electctl history" in message
+    return "may or may not have been made" in message and "'electctl history' on the leader" in message
 
 
 @pytest.mark.case
