@@ -48,9 +48,13 @@ extension ProcessTests {
             let orders = Fault.all.filter { $0.actor != first.actor }.map { [first, $0] }
                 .filter { !Fault.leavesNoWatcher($0) }
             let rounds = try orders.map { try Round($0) }
+            // If one watcher is killed, the other must get the time to act before its own fault.
+            let killsWatcher =
+                first.signal == SIGKILL && [Actor.electctl, .guardian].contains(first.actor)
+            let pause: Int64 = 500_000_000 + (killsWatcher ? Self.allowance : 0)
             for step in 0..<3 {
                 for round in rounds { round.inflict(step) }
-                Round.noteEnds(of: rounds, within: 500_000_000)
+                Round.noteEnds(of: rounds, within: pause)
             }
             Round.noteEnds(of: rounds, within: Int64(Program.patience) * 1_000_000)
             for round in rounds {
