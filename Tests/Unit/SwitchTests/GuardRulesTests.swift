@@ -47,6 +47,15 @@ struct GuardRulesTests {
         #expect(actions(at: ms(800)) == [])
     }
 
+    @Test("the guard repeats its request to stop until systemd has replied")
+    func repeatsStop() {
+        var rules = GuardRules()
+        let files = SwitchState(listed: ["a"])
+        for _ in 0..<2 { #expect(rules.end(files).contains(.stop(["a"]))) }
+        rules.noteStop()
+        #expect(!rules.end(files).contains(.stop(["a"])))
+    }
+
     @Test("the guard retracts its verdict when electd no longer waits for it")
     func retractsVerdict() {
         var rules = GuardRules()

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import GoldenFile
+import Paxos
+import Testing
+
+@testable import Election
+
+@Suite("limits that a cluster rarely reaches")
+struct LimitTests {
+    private let decided = LoneHost.decree(
+        5,
+        leader: ThreeVoters.n1,
+        epoch: 3,
+        members: [Member(id: ThreeVoters.n1)]
+    )
+
+    private var rules: ChangeRules {
+        ChangeRules(leader: ThreeVoters.n1, decided: decided, hosts: [])
+    }
+
+    @Test("a full log of commands no longer claims to know the slot that it has dropped")
+    func fullCommandLog() {
+        var (log, last) = (CommandLog(), decided)
+        for number in 1...UInt64(257) {
+            #expect(log.isComplete(after: 5))
+            var state = last.state
+            (state.slot, state.lastRequest) = (last.slot + 1, RequestID(number))
+            let next = Decree(state, digest: ToyDigest.self)
+            log.note(next, after: last)
+            last = next
+        }
+        #expect(log.slot(of: RequestID(1)) == nil && !log.isComplete(after: 5))
+        #expect(log.slot(of: RequestID(2)) == 7 && log.isComplete(after: 6))
+    }
+
+    @Test("neither a command nor a decree may announce too many hosts")
+    func tooManyAnnounced() {
+        let limit = ClusterState.announcedLimit
+        var state = decided.state
+        state.announced = (0..<limit).map { Announcement(name: "a\($0)", role: .voter) }
+        #expect(state.objection == nil)
+        #expect(
+            throws: Refused("\(limit) hosts are announced and have not joined; remove one first")
+        ) {
+            try rules.change(state, by: .admit(name: "b", role: .voter), force: true)
+        }
+        state.announced.append(Announcement(name: "b", role: .voter))
+        #expect(state.objection == "\(limit + 1) announced hosts are more than \(limit)")
+    }
+
+    @Test("the only voter cannot become an observer, even with force")
+    func lastVoter() {
+        let command = Command.set(name: "n1", MemberChange(role: .observer))
+        #expect(throws: Refused("n1 is the only voter; make another member a voter first")) {
+            try rules.change(decided.state, by: command, force: true)
+        }
+    }
+
+    @Test("a returning host keeps the labels of its old identity if its own do not fit")
+    func labelsDoNotFit() {
+        var state = decided.state
+        let old = [Label(key: "rack", value: "1")]
+        state.members[0].labels = old
+        var member = Member(id: node("n1", 11))
+        member.labels = [Label(key: "zone", value: "a")]
+        Joiner(member: member, versions: 1...1, since: .zero, askedAt: .zero, place: ThreeVoters.n1)
+            .takePlace(in: &state) { _ in false }
+        #expect(state.members[0].id == member.id && state.members[0].labels == old)
+    }
+}
