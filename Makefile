@@ -126,7 +126,7 @@ sanitize: ## run the Swift tests with the address and the thread sanitizer (an h
 coverage: ## run `make test`, and list the lines that no test runs in dist/coverage
 	@Tests/Search/Coverage/run.sh
 
-mutants: ## break each rule in turn: a test must notice; SOME=1 takes one of each group
+mutants: $(VENV)/ready ## break each rule in turn: a test must notice; SOME=1 takes one of each group
 	@Packaging/need.sh $(BUILD_NEEDS) python3
 	@python3 -B Tests/Search/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \
 		$(if $(SEEDS),--seeds $(SEEDS)) $(NAMES)

@@ -24,7 +24,7 @@ PROPERTY_SEEDS = 2000
 def bench_of(mutant: Mutant) -> str:
     """The bench: "seeds" for a property of the simulator, "shell" for tests outside the core, otherwise "core"."""
     if mutant.rule.startswith("J"):
-        return "shell" if " " in mutant.catcher else "seeds"
+        return "seeds" if mutant.catcher.isidentifier() else "shell"
     if mutant.rule in ("R25", "R26") and " " not in mutant.catcher:
         return "seeds"
     return "shell" if mutant.file.startswith(("Sources/Daemon/", "Sources/Session/")) else "core"
@@ -67,14 +67,18 @@ class Trial:
         self.seeds = seeds
         self.failures: list[str] = []
 
-    def prepare(self, bench: str) -> None:
+    def prepare(self, bench: str, mutants: list[Mutant]) -> None:
         """Checks that the unchanged copy builds and passes. Otherwise the results mean nothing."""
         began = time.monotonic()
         if trouble := self.workshop.build(bench):
             raise SystemExit(f"mutants: the copy does not build: {trouble}")
         built = time.monotonic()
         self.workshop.limit = 600
-        if found := self._test(bench):
+        found = self._test(bench)
+        if bench == "shell":
+            for catcher in sorted({mutant.catcher for mutant in mutants}):
+                found += [f"{catcher}: {line}" for line in self.workshop.test_only(bench, catcher)]
+        if found:
             raise SystemExit(f"mutants: the copy fails before it is broken: {found[0]}")
         passed = time.monotonic()
         # A mutant that makes a test run forever is caught by this limit.
@@ -156,7 +160,7 @@ def main() -> int:
     for bench in ("core", "shell", "seeds"):
         there = [mutant for mutant in mutants if bench_of(mutant) == bench]
         if there:
-            trial.prepare(bench)
+            trial.prepare(bench, there)
         for mutant in there:
             trial.run(mutant)
     print(

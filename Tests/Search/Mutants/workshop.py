@@ -5,7 +5,7 @@ All mutants share this copy, so that builds are incremental. Its manifest is the
 There are three benches, which are builds with different targets, each in its own directory:
 
     core    the pure modules and their tests; a minute
-    shell   also the daemon and its tests; several minutes
+    shell   also the programs and their tests; several minutes
     seeds   the simulator, optimised
 """
 
@@ -21,7 +21,9 @@ from mutant import Mutant
 CORE = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Scenarios", "GoldenFile"]
 SHELL = CORE + [
     "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "State", "Session", "Jobs", "Daemon",
-    "ElectClient", "FakeElectd", "electd-switch",
+    "ElectClient", "FakeElectd", "electd-switch", "Services", "electd", "electctl", "electbench",
+    # Of these, only the tests that a mutant names are run.
+    "ElectctlTests", "ProcessTests",
 ]
 
 # The tests of each bench. The second group takes longer, and runs only if the first one finds nothing.
@@ -34,7 +36,7 @@ SEEDS = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session", "Jobs"
 TARGETS = {"core": CORE, "shell": SHELL, "seeds": SEEDS}
 BUILDS = {
     "core": ["--build-tests"],
-    "shell": ["--build-tests"],
+    "shell": ["--product", "electdPackageTests"],
     "seeds": ["-c", "release", "--product", "seeds"],
 }
 
@@ -52,6 +54,8 @@ if bench == "core" {{ package.dependencies = [] }}
 # The last line of a process that breaks an invariant.
 TRAP = r"(?:Fatal error|Precondition failed|Assertion failed)(?:: .*)?"
 ISSUE = r"^✘ Test (.*) recorded an issue (?:with .* )?at (\S+):\d+"
+# The exit status of timeout(1).
+TIMED_OUT = 124
 
 
 class Workshop:
@@ -70,7 +74,7 @@ class Workshop:
         wanted = {Path("Package.swift"): self._manifest()}
         # The golden tests compare their files with the releases that it names.
         wanted[Path("CHANGELOG.md")] = (self.root / "CHANGELOG.md").read_bytes()
-        for part in ("Sources", "Tests"):
+        for part in ("Sources", "Tests", "Benchmarks"):
             for path in (self.root / part).rglob("*"):
                 if path.is_file() and "__pycache__" not in path.parts:
                     wanted[path.relative_to(self.root)] = path.read_bytes()
@@ -134,14 +138,37 @@ class Workshop:
 
         With `catcher`, that test runs first, and the others are skipped as soon as it has failed.
         """
-        lines = []
-        if catcher and catcher.endswith(".txt"):
-            lines = self._test(bench, ["StoryTests/plays"], STORY=catcher)
-        for suites in (self._places(catcher) if catcher else []) + TESTS[bench]:
+        lines = self.test_only(bench, catcher) if catcher else []
+        for suites in TESTS[bench]:
             if catcher and any(catcher in line for line in lines):
                 break
             lines += self._test(bench, suites)
         return lines
+
+    def test_only(self, bench: str, catcher: str) -> list[str]:
+        """Runs the story, the Python case or the Swift test with this name. Returns a line for each failure."""
+        if catcher.endswith(".txt"):
+            return self._test(bench, ["StoryTests/plays"], STORY=catcher)
+        if "::" in catcher:
+            return self._case(bench, catcher)
+        return [line for place in self._places(catcher) for line in self._test(bench, place)]
+
+    def _case(self, bench: str, name: str) -> list[str]:
+        command = [".venv/bin/python", "-B", "-m", "pytest", f"Tests/Loopback/{name}"]
+        status, text = self._run(command, self.root, ELECTD_PROGRAMS=str(self.home / bench / "debug"))
+        if status == 0:
+            return []
+        return re.findall(r"^FAILED Tests/Loopback/(.*)", text, re.M) or [f"pytest exits with {status}"]
+
+    def _run(self, command: list[str], directory: Path, **variables: str) -> tuple[int, str]:
+        """Returns the status and the output of tests, and kills the processes that a mutant has left behind."""
+        harness = self.root / "Tests/Harness"
+        words = [harness / "known-environment.sh", harness / "reap.py", "timeout", f"{self.limit:.0f}"]
+        words += ["env", "SWIFT_BACKTRACE=enable=no", *(f"{name}={value}" for name, value in variables.items())]
+        ran = subprocess.run(
+            words + command, cwd=directory, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace"
+        )
+        return ran.returncode, re.sub(r"\x1b\[[0-9;]*m", "", ran.stdout + ran.stderr)
 
     def _places(self, catcher: str) -> list[list[str]]:
         """Where a test with this title is."""
@@ -155,19 +182,14 @@ class Workshop:
         command = [str(program), "--testing-library", "swift-testing"]
         for suite in suites:
             command += ["--filter", suite]
-        try:
-            ran = subprocess.run(
-                command, cwd=self.tree, env=self._quiet() | variables, timeout=self.limit,
-                capture_output=True, text=True, errors="replace",
-            )
-        except subprocess.TimeoutExpired:
+        status, text = self._run(command, self.tree, **variables)
+        if status == TIMED_OUT:
             return [f"the tests do not end within {self.limit:.0f} s"]
-        text = re.sub(r"\x1b\[[0-9;]*m", "", ran.stdout + ran.stderr)
         issues = [f'{test.strip(chr(34))} ({place})' for test, place in
                   re.findall(ISSUE, text, re.M)]
         lines = list(dict.fromkeys(issues)) + re.findall(TRAP, text)
-        if ran.returncode != 0 and not lines:
-            lines = [f"the tests exit with {ran.returncode} without a reason"]
+        if status != 0 and not lines:
+            lines = [f"the tests exit with {status} without a reason"]
         return lines
 
     def seeds(self, last: int, profile: str = "swarm", wanted: str = "") -> list[str]:
