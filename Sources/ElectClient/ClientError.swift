@@ -29,7 +29,8 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
         case .unreachable(let socket, let error):
             "cannot reach electd at \(socket): \(error); see 'systemctl status electd'"
         case .disconnected(let socket):
-            "electd at \(socket) closed the connection; it may be restarting, so try again"
+            "electd at \(socket) closed the connection; it may be restarting, so try again; but a "
+                + "change may have been made, which 'electctl history' on the leader shows"
         case .silent(let socket):
             "electd at \(socket) does not answer; see 'systemctl status electd'"
         case .answered(let error): error.description
