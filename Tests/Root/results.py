@@ -137,6 +137,8 @@ def write_during(cluster, recorder, change, place, delay):
     with ThreadPoolExecutor(1) as threads:
         if delay is None:
             _, finish = recorder.begin(host)
+            # A daemon that finds the signal and the command together takes the signal first, and declines the command.
+            call(host, "GetLeader")
         if change == "transfer":
             planned = threads.submit(call, leader, "Transfer", timeout_ms=10000)
         else:
