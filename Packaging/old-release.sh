@@ -1,25 +1,39 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Builds the package of each earlier release from its commit, into dist/old/COMMIT/, unless it is there already.
+# Builds the package of each earlier release from its commit, into dist/old/COMMIT/, unless it is there already, and
+# prints its path.
+#
+#   Packaging/old-release.sh [last]     `last` selects only the newest release
 set -eu
 cd "$(dirname "$0")/.."
 
-# The scripts of these releases do not install it.
-Packaging/need.sh build-essential
+releases="d1de0b7 d4ef23d 176cabd3 d61960b2"
+case "$*" in
+'') ;;
+last) releases=${releases##* } ;;
+*) echo "usage: Packaging/old-release.sh [last]" >&2 && exit 2 ;;
+esac
 # One tree serves all releases, so that their libraries are built once.
 tree=$PWD/.build-old
-for release in d1de0b7 d4ef23d 176cabd3 d61960b2; do
-    if ls dist/old/$release/electd_*.deb 2>/dev/null; then continue; fi
+
+build() { # COMMIT
+    if ! git cat-file -e "$1" 2>/dev/null; then
+        echo "old-release: commit $1 is missing; use a full clone, or run 'git fetch --unshallow'"
+        exit 1
+    fi
+    # The scripts of the first releases do not install it.
+    Packaging/need.sh build-essential
     [ -d "$tree" ] || git clone --quiet --no-checkout . "$tree"
-    git -C "$tree" checkout --quiet --detach $release
-    # Since 0.2.0 the packages include the simulator.
-    for program in electd electctl electd-switch $(grep -so electsim "$tree/Packaging/debian/rules" | head -1); do
-        ELECTD_STATIC=1 "$(Packaging/swift.sh)" build --package-path "$tree" -c release \
-            --static-swift-stdlib --product "$program"
-    done
-    "$tree/Packaging/deb.sh"
-    mkdir -p dist/old/$release
-    mv "$tree"/dist/electd_*.deb dist/old/$release/
+    git -C "$tree" checkout --quiet --detach "$1"
+    # The release's own Makefile knows its programs and compiler flags. The caller's variables must not override them.
+    MAKEFLAGS='' make -C "$tree" deb
+    mkdir -p "dist/old/$1"
+    mv "$tree"/dist/electd_*.deb "dist/old/$1/"
+}
+
+for release in $releases; do
+    ls "dist/old/$release"/electd_*.deb >/dev/null 2>&1 || build "$release" >&2
+    ls "dist/old/$release"/electd_*.deb
 done
 rm -rf "$tree"
