@@ -118,6 +118,8 @@ def measure(package, memory, span):
 
 if __name__ == "__main__":
     print(re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())[1])
+    if os.environ.get("KEEPALIVED"):
+        fleet.packages = ("keepalived",)
     with fleet:
         others = [(pathlib.Path(path), "unlocked") for path in sys.argv[2:]]
         for one in [*others, (fleet.package, "unlocked"), (fleet.package, "locked")]:
