@@ -186,7 +186,7 @@ steady: $(DAEMON) $(VENV)/ready ## hand-overs, requests and restarts: memory and
 
 ##@ Measurements
 
-bench: $(DAEMON) release-electbench ## measure times, memory and traffic of electd on this machine
+bench: $(DAEMON) release-electbench ## times, memory and traffic, compared with the last release; AGAINST=directory of other programs
 	@Benchmarks/bench.sh
 
 loss: root $(DAEMON) $(VENV)/ready ## how often lost datagrams and silent links end a job; MINUTES=10 AGAINST=directory of other programs

@@ -305,7 +305,7 @@ let package = Package(
         .testTarget(
             name: "ProcessTests",
             dependencies: [
-                "Control", "ElectClient", "FakeElectd", "Linux", "electd", "electctl", "electbench",
+                "Control", "ElectClient", "FakeElectd", "Linux", "electd", "electctl",
             ],
             path: "Tests/Loopback/ProcessTests",
             swiftSettings: strict

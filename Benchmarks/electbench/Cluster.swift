@@ -20,9 +20,9 @@ final class Cluster {
 
     /// Prepares the hosts, and starts no daemon. Without `leaseMilliseconds` the settings are the
     /// defaults.
-    init(_ name: String, at site: Site, leaseMilliseconds: Int? = nil) throws {
-        let key = "\(site.disk)/\(name).key"
-        hosts = try ["n1", "n2", "n3"].map { host in try Host(host, of: name, at: site) }
+    init(at site: Site, leaseMilliseconds: Int?) throws {
+        let key = "\(site.disk)/cluster.key"
+        hosts = try ["n1", "n2", "n3"].map { host in try Host(host, at: site) }
         lease = .milliseconds(leaseMilliseconds ?? 500)
         let election =
             leaseMilliseconds.map { "Lease=\($0)ms\nHeartbeat=\($0 / 5)ms" } ?? ""
@@ -63,8 +63,7 @@ final class Cluster {
     /// Waits for the next renewal and then for this part of a heartbeat, so that the runs of a
     /// figure begin at every phase of it.
     ///
-    /// Before that it waits for the end of all hold-offs (R7), so that a run does not depend on the
-    /// one before it.
+    /// Before that it waits for the end of all hold-offs (R7), which would delay an election.
     func settled(phase: Double) throws -> Leadership {
         let free = (hosts.map(\.startedAt).max() ?? .zero) + lease + lease / 10
         try waitFor("the end of all hold-offs", within: 30) { Instant.now() >= free ? () : nil }
@@ -110,10 +109,10 @@ final class Host {
     private(set) var startedAt = Instant.zero
     private var page: PageView?
 
-    init(_ name: String, of cluster: String, at site: Site) throws {
+    init(_ name: String, at site: Site) throws {
         self.name = name
-        directory = "\(site.disk)/\(cluster)-\(name)"
-        runtime = "\(site.memory)/\(cluster)-\(name)-run"
+        directory = "\(site.disk)/\(name)"
+        runtime = "\(site.memory)/\(name)-run"
         programs = site.programs
         _ = try Directory.create(directory, mode: 0o755)
     }

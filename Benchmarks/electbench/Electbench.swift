@@ -4,35 +4,25 @@ import Glibc
 import Linux
 
 /// Measures the costs of electd on this machine. It starts real daemons on loopback, and compares
-/// each figure with its bound. `Benchmarks/bench.sh` calls it.
+/// each figure with that of another build. `Benchmarks/bench.sh` calls it.
 @main
 struct Electbench {
     static func main() {
         do {
-            exit(try run() ? EXIT_SUCCESS : EXIT_FAILURE)
+            let options = try Options(Array(CommandLine.arguments.dropFirst()))
+            exit(try Bench(options: options).run() ? EXIT_SUCCESS : EXIT_FAILURE)
         } catch {
             say("bench: \(error)")
             exit(2)
         }
     }
-
-    private static func run() throws -> Bool {
-        var options = try Options(Array(CommandLine.arguments.dropFirst()))
-        options.site = try options.site.ofOneRun()
-        defer { options.site.remove() }
-        var bench = try Bench(options)
-        return try bench.run()
-    }
 }
 
 struct Options {
     var site = Site()
-    /// How often each change of the leader is measured.
-    var rounds = 9
-    var idleSeconds = 21
-    /// A factor for every bound. A small one shows that a measurement can fail.
-    var boundScale = 1.0
-    /// Selects the figures with this text in their name; all if empty.
+    /// The directory of the electd and electctl to compare with.
+    var baseline = ""
+    /// Selects the trials with this text in the name of a figure; all if empty.
     var only = ""
 
     init(_ arguments: [String]) throws(BenchFailure) {
@@ -46,30 +36,20 @@ struct Options {
             case "--disk": site.disk = value
             case "--memory": site.memory = value
             case "--only": only = value
-            case "--rounds": rounds = try Self.number(value, of: name)
-            case "--idle": idleSeconds = try Self.number(value, of: name)
-            case "--bound-scale":
-                guard let scale = Double(value), scale > 0 else {
-                    throw BenchFailure("\(name) takes a number above 0, not \(value)")
-                }
-                boundScale = scale
+            case "--baseline": baseline = value
             default:
                 throw BenchFailure(
-                    "unknown option \(name); the options are --programs, --disk, --memory, --only, "
-                        + "--rounds, --idle and --bound-scale"
+                    "unknown option \(name); the options are --programs, --baseline, --disk, "
+                        + "--memory and --only"
                 )
             }
         }
         guard !site.disk.isEmpty else { throw BenchFailure("name a directory with --disk") }
+        guard !baseline.isEmpty else { throw BenchFailure("name a directory with --baseline") }
         if site.memory.isEmpty { site.memory = site.disk }
     }
 
-    private static func number(_ text: String, of name: String) throws(BenchFailure) -> Int {
-        guard let number = Int(text), number >= 1 else {
-            throw BenchFailure("\(name) takes a number from 1, not \(text)")
-        }
-        return number
-    }
+    func selects(_ figure: Figure) -> Bool { only.isEmpty || figure.name.contains(only) }
 }
 
 struct BenchFailure: Error, CustomStringConvertible {

@@ -19,69 +19,21 @@ enum Unit: String {
     }
 }
 
-/// The bound of a change that writes to a disk assumes that a sync takes half a millisecond while
-/// three writers sync at once. If syncs were slower in the same seconds, it grows by six times the
-/// difference.
+/// A measured quantity, of which less is better.
 struct Figure {
-    var name: String
-    var unit: Unit
-    var spread: Spread
-    var bound: Double?
-    /// The median time of a sync with three writers, in milliseconds; nil if no disk is involved.
-    var sync: Double?
+    let name: String
+    let unit: Unit
+    /// The highest acceptable ratio of this build's value to the baseline's.
+    let limit: Double
 
-    private func allowed(scale: Double) -> Double? {
-        bound.map { $0 * scale + 6 * max(0, (sync ?? 0) - 0.5) }
-    }
-
-    /// Nil without a bound.
-    func isWithin(scale: Double) -> Bool? { allowed(scale: scale).map { spread.median <= $0 } }
-
-    static let heading = Figure.line(
-        ["figure", "median", "min", "max", "runs", "sync", "bound", "allowed", ""]
-    )
-
-    func line(scale: Double) -> String {
-        let verdict =
-            switch isWithin(scale: scale) {
-            case true?: "within"
-            case false?: "OVER"
-            case nil: ""
-            }
-        return Figure.line([
-            name, unit.text(spread.median), unit.text(spread.least), unit.text(spread.most),
-            "\(spread.count)", sync.map { "\(decimal($0, 2)) ms" } ?? "",
-            bound.map(unit.text) ?? "", allowed(scale: scale).map(unit.text) ?? "", verdict,
-        ])
-    }
-
-    private static func line(_ cells: [String]) -> String {
-        func space(_ cell: String, _ width: Int) -> String {
-            String(repeating: " ", count: max(0, width - cell.count))
-        }
-        var text = cells[0] + space(cells[0], 54)
-        for (cell, width) in zip(cells.dropFirst(), [11, 11, 11, 5, 9, 10, 10]) {
-            text += space(cell, width) + cell
-        }
-        return cells[8].isEmpty ? text : text + "  " + cells[8]
+    init(_ name: String, _ unit: Unit, limit: Double = 1.25) {
+        (self.name, self.unit, self.limit) = (name, unit, limit)
     }
 }
 
-/// The median is held against the bound, because other load on the machine spoils a few runs, not
-/// half of them.
-struct Spread {
-    private let sorted: [Double]
-
-    init(_ values: [Double]) {
-        precondition(!values.isEmpty, "nothing was measured")
-        sorted = values.sorted()
-    }
-
-    var count: Int { sorted.count }
-    var least: Double { sorted[0] }
-    var most: Double { sorted[sorted.count - 1] }
+extension [Double] {
     /// The upper one of two medians.
-    var median: Double { sorted[sorted.count / 2] }
+    var median: Double? { isEmpty ? nil : sorted()[count / 2] }
 }
 
 func decimal(_ value: Double, _ places: Int) -> String {

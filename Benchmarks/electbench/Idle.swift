@@ -3,51 +3,38 @@
 import Glibc
 import Linux
 
-/// The costs of idle daemons: seven values for each daemon, or for the cluster.
 struct IdleCosts {
     /// Processor time, in percent of one core.
-    var leader: [Double] = []
-    var followers: [Double] = []
-    /// Memory, in MiB. The proportional set size divides shared memory among its users.
-    var proportionalSetSize: [Double] = []
-    var residentSetSize: [Double] = []
-    var threads: [Double] = []
+    var leader: Double
+    var follower: Double
+    /// The leader's memory, in MiB. The proportional set size divides shared memory among its users.
+    var proportionalSetSize: Double
+    var residentSetSize: Double
+    var threads: Double
     /// Traffic of the cluster, per second.
-    var packets: [Double] = []
-    var bytes: [Double] = []
+    var packets: Double
+    var bytes: Double
 }
 
-func watchIdle(_ cluster: Cluster, seconds: Int) throws -> IdleCosts {
-    let leadership = try cluster.settled()
-    var costs = IdleCosts()
-    for _ in 0..<7 {
-        let start = Instant.now()
-        let traffic = try loopbackTraffic()
-        let times = try cluster.hosts.map { try ProcessFiles(pid: $0.pid).processorTime() }
-        usleep(UInt32(seconds * 1_000_000 / 7))
-        let taken = Double((.now() - start).nanoseconds)
-        for (host, before) in zip(cluster.hosts, times) {
-            let process = ProcessFiles(pid: host.pid)
-            let share = 100 * Double(try process.processorTime() - before) / taken
-            if host === leadership.leader {
-                costs.leader.append(share)
-            } else {
-                costs.followers.append(share)
-            }
-            costs.proportionalSetSize.append(
-                try process.kibibytes("Pss:", in: "smaps_rollup") / 1024
-            )
-            costs.residentSetSize.append(try process.kibibytes("VmRSS:", in: "status") / 1024)
-            costs.threads.append(Double(try process.threads().count))
-        }
-        let now = try loopbackTraffic()
-        costs.packets.append(Double(now.packets - traffic.packets) * 1e9 / taken)
-        costs.bytes.append(Double(now.bytes - traffic.bytes) * 1e9 / taken)
-    }
-    guard try cluster.settled().epoch == leadership.epoch else {
-        throw BenchFailure("the leader changed while the cluster was idle")
-    }
-    return costs
+func watchIdle(_ leadership: Cluster.Leadership, seconds: Int) throws -> IdleCosts {
+    let leader = ProcessFiles(pid: leadership.leader.pid)
+    let processes = [leader] + leadership.others.map { ProcessFiles(pid: $0.pid) }
+    let start = Instant.now()
+    let before = try loopbackTraffic()
+    let times = try processes.map { try $0.processorTime() }
+    sleep(for: .seconds(seconds))
+    let taken = Double((.now() - start).nanoseconds)
+    let after = try loopbackTraffic()
+    let shares = try zip(processes, times).map { 100 * Double(try $0.processorTime() - $1) / taken }
+    return IdleCosts(
+        leader: shares[0],
+        follower: (shares[1] + shares[2]) / 2,
+        proportionalSetSize: try leader.kibibytes("Pss:", in: "smaps_rollup") / 1024,
+        residentSetSize: try leader.kibibytes("VmRSS:", in: "status") / 1024,
+        threads: Double(try leader.threads().count),
+        packets: Double(after.packets - before.packets) * 1e9 / taken,
+        bytes: Double(after.bytes - before.bytes) * 1e9 / taken
+    )
 }
 
 private struct ProcessFiles {

@@ -6,26 +6,21 @@ import Glibc
 import Linux
 
 /// From SIGKILL of the leader to the next leader's page, in milliseconds.
-func failover(_ cluster: Cluster, phase: Double) throws -> Double {
-    let leadership = try cluster.settled(phase: phase)
+func failover(_ leadership: Cluster.Leadership) throws -> Double {
     let killed = leadership.leader.send(SIGKILL)
     let next = try leadership.successor()
     try leadership.leader.ended(with: 128 + SIGKILL)
-    try leadership.leader.start()
     return milliseconds(next.writtenAt - killed)
 }
 
-func handOverByStop(_ cluster: Cluster, phase: Double) throws -> Double {
-    let leadership = try cluster.settled(phase: phase)
+func handOverByStop(_ leadership: Cluster.Leadership) throws -> Double {
     _ = leadership.leader.send(SIGTERM)
     let taken = try timeOfHandOver(leadership)
     try leadership.leader.ended(with: 0)
-    try leadership.leader.start()
     return taken
 }
 
-func handOverByTransfer(_ cluster: Cluster, phase: Double) throws -> Double {
-    let leadership = try cluster.settled(phase: phase)
+func handOverByTransfer(_ leadership: Cluster.Leadership) throws -> Double {
     let asking = try leadership.leader.control(["transfer", "--socket", leadership.leader.socket])
     let taken = try timeOfHandOver(leadership)
     guard try asking.end(within: 20) == 0 else { throw BenchFailure("electctl transfer failed") }
@@ -49,9 +44,7 @@ private func timeOfHandOver(_ leadership: Cluster.Leadership) throws -> Double {
 
 /// From the start of the last of three new daemons to the third page that names the leader, in
 /// milliseconds.
-func coldStart(_ name: String, at site: Site) throws -> Double {
-    let cluster = try Cluster(name, at: site)
-    defer { cluster.end() }
+func coldStart(_ cluster: Cluster) throws -> Double {
     var last = Instant.zero
     for host in cluster.hosts { last = try host.start() }
     var valid = cluster.hosts.map { _ in nil as Instant? }
@@ -73,8 +66,11 @@ enum RestartKind {
 
 /// From the signal to the first page of the new process that says "leader" under the old epoch, in
 /// milliseconds; nil if leader or epoch changed.
-func restart(_ cluster: Cluster, _ kind: RestartKind, phase: Double) throws -> Double? {
-    let leadership = try cluster.settled(phase: phase)
+func restart(
+    _ leadership: Cluster.Leadership,
+    of cluster: Cluster,
+    _ kind: RestartKind
+) throws -> Double? {
     let signal = kind == .orderly ? SIGUSR1 : SIGKILL
     let began = leadership.leader.send(signal)
     try leadership.leader.ended(with: kind == .orderly ? 0 : 128 + SIGKILL)
@@ -95,7 +91,7 @@ func restart(_ cluster: Cluster, _ kind: RestartKind, phase: Double) throws -> D
 ///
 /// This program and the daemon share one processor meanwhile. Otherwise most of the time would be
 /// what the machine needs to wake another processor: 3 to 40 µs.
-func costOfGetLeader(_ leader: Host, calls: Int) throws -> Double {
+func costOfGetLeader(_ leader: Host, calls: Int) throws -> Double? {
     let before = try [0, leader.pid].map { (pid: $0, processors: try Processors(of: $0)) }
     let one = before[0].processors.first
     defer { for process in before { try? process.processors.confine(process.pid) } }
@@ -107,29 +103,41 @@ func costOfGetLeader(_ leader: Host, calls: Int) throws -> Double {
         _ = try electd.leader()
         taken.append(milliseconds(.now() - start) * 1000)
     }
-    return Spread(taken).median
+    return taken.median
 }
 
-/// The mean with a reading of the clock, in nanoseconds.
-func costOfLeasePage(_ path: String, looks: Int) throws -> Double {
+/// In nanoseconds, including a reading of the clock; nil if the lease ended meanwhile.
+func costOfLeasePage(_ path: String) throws -> Double? {
     var page = try LeasePageReader(path: path)
-    var led = 0
-    let start = Instant.now()
-    for _ in 0..<looks where page.lease() != nil { led += 1 }
-    let taken = Instant.now() - start
-    guard led == looks else {
-        throw BenchFailure("the leader's page said \(looks - led) times that it does not lead")
-    }
-    return Double(taken.nanoseconds) / Double(looks)
+    return nanoseconds { page.lease() != nil }
 }
 
-/// From start to exit, in milliseconds.
-func costOfCommand(_ host: Host) throws -> Double {
-    let start = Instant.now()
-    let status = try host.control(["leader", "--socket", host.socket]).end()
-    let taken = Instant.now() - start
-    guard status == 0 else { throw BenchFailure("electctl leader exits with \(status)") }
-    return milliseconds(taken)
+func costOfClock() -> Double? { nanoseconds { Instant.now() > .zero } }
+
+/// The time of one call, or nil if a call returns false. The batches are so short that the
+/// scheduler interrupts few of them.
+private func nanoseconds(of call: () -> Bool) -> Double? {
+    let batch = 2000
+    var taken: [Double] = []
+    for _ in 0..<200 {
+        let start = Instant.now()
+        for _ in 0..<batch where !call() { return nil }
+        taken.append(Double((Instant.now() - start).nanoseconds) / Double(batch))
+    }
+    return taken.median
+}
+
+/// The median from start to exit, in milliseconds; nil if the host knew no leader.
+func costOfCommand(_ host: Host, calls: Int) throws -> Double? {
+    var taken: [Double] = []
+    for _ in 0..<calls {
+        let start = Instant.now()
+        let status = try host.control(["leader", "--socket", host.socket]).end()
+        taken.append(milliseconds(.now() - start))
+        if status == ExitCode.unknown.rawValue { return nil }
+        guard status == 0 else { throw BenchFailure("electctl leader exits with \(status)") }
+    }
+    return taken.median
 }
 
 func milliseconds(_ span: Span) -> Double { Double(span.nanoseconds) / 1e6 }

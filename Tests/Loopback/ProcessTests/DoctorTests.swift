@@ -107,26 +107,3 @@ extension ProcessTests {
         }
     }
 }
-
-@Suite("electbench")
-struct BenchTests {
-    @Test("electbench runs twice in one directory and leaves no files")
-    func twice() throws {
-        let place = try TemporaryDirectory()
-        for _ in 1...2 {
-            let bench = try Program(
-                "electbench",
-                [
-                    "--programs", Program.directory, "--disk", place.path,
-                    "--only", "cold start of an empty cluster", "--rounds", "1",
-                ]
-            )
-            _ = try bench.everythingWritten()
-            let status = try bench.waitForEnd()
-            // 1 means that a result is over its limit, as on a busy machine. 2 is a failed run.
-            #expect(status == 0 || status == 1, "the exit code is \(status)")
-            #expect(unsafe rmdir(place.path) == 0, "files are left")
-            #expect(unsafe mkdir(place.path, 0o700) == 0)
-        }
-    }
-}

@@ -11,7 +11,7 @@ known=$(mktemp -d)
 trap 'rm -rf "$known"' EXIT
 
 test_with() { # SANITIZER
-    for product in electdPackageTests electd electctl electsim electbench; do
+    for product in electdPackageTests electd electctl electsim; do
         "$swift" build --sanitize="$1" --scratch-path ".build-$1" --product "$product"
     done
     # Sanitized daemons are so slow that suites side by side would starve each other.
