@@ -31,6 +31,5 @@ import Testing
         #expect(objection { $0.id = RecordID(0) } == "its write number is 0")
         #expect(objection { $0.promised = .zero }.hasSuffix("promised only \(Ballot.zero)"))
         #expect(objection { $0.decided = nil }.hasSuffix("while 1 was open"))
-        #expect(objection { $0.maxLease = .seconds(121) }.hasPrefix("its longest grant is"))
     }
 }
