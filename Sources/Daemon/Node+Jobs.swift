@@ -39,6 +39,7 @@ extension Node {
                 validUntil: answer.validUntil
             )
         }
+        facts.follows = answer.standing == .follower
         (facts.handsOver, facts.isOff) = (replica.handsOver, !replica.runsJobs)
         facts.silence =
             JobMargin(

@@ -54,16 +54,27 @@ extension Node {
                 promisedUntil: reporter.publisher.promisedUntil,
                 at: .now()
             )
-        } else if reporter.publisher.hasNewPage, decided?.leader == recovered.record.node {
-            // The runtime directory may have been removed after a crash. Programs then still read
-            // the old page, and may work until its lease ends, so no hand-over may come sooner.
-            let end = Instant.now() + max(lease, recovered.record.maxLease)
-            jobs.inherit(leaseEnd: end, promisedUntil: end, returnLimit: .zero, at: .now())
+        } else if decided?.leader == recovered.record.node {
+            awaitFormerWork(longestLease: max(lease, recovered.record.maxLease))
         }
         followJobs()
         if let decided { checkClusterName(of: decided) }
         connect(at: .now())
         finishTurn()
+    }
+
+    /// The last run led, but this one has not inherited its lease. If the runtime directory was
+    /// removed after a crash, programs still read the old page and may work until its lease ends.
+    /// The new page keeps that time, so that a hand-over also waits after another restart.
+    private func awaitFormerWork(longestLease: Span) {
+        let end = Instant.now() + longestLease
+        if reporter.publisher.hasNewPage { reporter.publisher.promisedUntil = end }
+        jobs.inherit(
+            leaseEnd: end,
+            promisedUntil: reporter.publisher.promisedUntil,
+            returnLimit: .zero,
+            at: .now()
+        )
     }
 
     var stopLimit: Span {

@@ -11,6 +11,7 @@ import pickle
 import queue
 import re
 import resource
+import shutil
 import signal
 import socket
 import struct
@@ -75,6 +76,23 @@ def a_crash_is_a_loss_at_once():
         # Most of the 60 s of the grace are left, so a hold that waits for their end is too late here.
         notice = hold.next(20)
         expect(notice and notice.state == "lost", f"{notice}")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("starts", [1, 2])
+def a_lost_page_keeps_its_lease(starts):
+    """after a crash that took the runtime directory, no other host leads while the old page is valid"""
+    with leading("Lease=4s\nHeartbeat=100ms") as (cluster, host):
+        host.kill()
+        old_end = host.page().valid_until
+        shutil.rmtree(host.runtime)
+        for _ in range(starts):
+            host.kill()
+            host.start()
+            eventually("a leader", lambda: host.electctl("leader")[0] == 0)
+        hand_over(host)
+        eventually("the next leader", lambda: any(one.electctl("is-leader")[0] == 0 for one in cluster.hosts))
+        assert electd.now() >= old_end
 
 
 @pytest.mark.case

@@ -37,6 +37,8 @@ package struct JobControl {
     package struct Facts {
         /// Nil unless this host leads.
         package var lease: Lease?
+        /// Whether another host leads, which shows that every lease of this host has ended.
+        package var follows = false
         /// Whether the replica waits to hand over.
         package var handsOver = false
         /// Whether the cluster has agreed on `jobs=off`.
@@ -145,7 +147,7 @@ package struct JobControl {
         readiness.configure(ready, isWorking: leads && block == nil, at: now)
     }
 
-    /// This run continues the lease of the last one.
+    /// Programs may still work under the lease of the last run.
     ///
     /// - Parameter promisedUntil: from the latest `Effect.promise`.
     package mutating func inherit(
@@ -195,7 +197,7 @@ package struct JobControl {
     /// An effect for the replica ends a step, because it can change the facts.
     package mutating func step(_ facts: Facts, at now: Instant) -> [Effect] {
         if let end = holdersReturnBy, end <= now { holdersReturnBy = nil }
-        if let end = formerWorkEndsBy, end <= now { formerWorkEndsBy = nil }
+        if let end = formerWorkEndsBy, end <= now || facts.follows { formerWorkEndsBy = nil }
         let (leads, wantsHandOver) = (facts.lease != nil, facts.handsOver || isStopping)
         readiness.update(facts, staysLeader: leads && !wantsHandOver, at: now)
         let handsOver = wantsHandOver && holdersReturnBy == nil
