@@ -32,8 +32,13 @@ extension ProcessTests {
             try original.start()
             _ = try original.waitForLeader()
             try copy.writeConfiguration(name: original.name)
+            // The copy ends at its first greeting, and only the host that it has met knows of it.
+            // That must be the leader, because followers have no reason to talk to each other.
+            let bystander = cluster.hosts.first { ![leader.name, original.name].contains($0.name) }
+            bystander?.program?.send(SIGSTOP)
             try copy.start()
             #expect(try copy.program?.waitForEnd() == 1)
+            bystander?.program?.send(SIGCONT)
             #expect(try original.program?.waitForEnd() == 1)
             // Any of the other hosts may have told them, so look at what they log themselves.
             let logs = try [original, copy].compactMap { try $0.program?.everything() }
