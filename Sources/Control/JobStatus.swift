@@ -25,7 +25,7 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
     package var kind: JobState.Kind { JobState.Kind(rawValue: state) ?? .unknown }
 
     /// Whether the job should move to another host, but the last attempt was aborted.
-    package var cannotMove: Bool { reason?.hasPrefix(JobState.abortedHandOver) ?? false }
+    package var cannotMove: Bool { reason?.hasPrefix(JobState.abortedHandover) ?? false }
 
     private enum CodingKeys: String, CodingKey {
         case state, host, unit, reason, next, text

@@ -196,7 +196,7 @@ final class Node {
         }
     }
 
-    private func connected(_ peer: Session.Peer, at now: Instant) {
+    private func connected(_ peer: PeerIdentity, at now: Instant) {
         let node = NodeID(peer)
         let warning = mistakes.noteVersions(peer.versions.range, of: node, ours: settings.versions)
         if let warning { warn(warning) }
@@ -316,14 +316,14 @@ final class Node {
         guard lifetime.exit == nil, let since = writer.busySince, replica.heartbeats else {
             return nil
         }
-        return since + settings.diskPatience
+        return since + settings.diskTimeout
     }
 
     private func endIfDiskHangs(at now: Instant) {
         guard let deadline = diskDeadline, deadline <= now else { return }
         say(
             .error,
-            "a write to the state directory has hung for \(settings.diskPatience): this host gives up "
+            "a write to the state directory has hung for \(settings.diskTimeout): this host gives up "
                 + "leadership and electd ends; check the disk"
         )
         step(.storageFailed, at: now)
@@ -343,7 +343,7 @@ struct NodeSettings {
     var versions: ClosedRange<UInt8> = WireVersion.supported
     /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
     /// that need ten are broken.
-    var diskPatience = Span.seconds(10)
+    var diskTimeout = Span.seconds(10)
     /// The files that the daemon uses, for `electctl doctor`; nil in tests.
     var setup: Setup?
     /// The configuration, until it has been compared with the decree.
@@ -391,7 +391,7 @@ struct CachedReplica: ~Copyable {
 
 extension NodeID {
     /// The node that a session has authenticated (R2, identity).
-    fileprivate init(_ peer: Session.Peer) {
+    fileprivate init(_ peer: PeerIdentity) {
         self.init(name: peer.name, key: peer.key)
     }
 }

@@ -60,7 +60,7 @@ func deadline(after timeout: Duration?) -> Instant {
 /// The pauses between attempts to connect to a daemon that is starting:
 ///
 ///     ✕  2 ms  ✕  4 ms  ✕    8 ms    ✕  …  ✕        100 ms        ✕        100 ms        ✓
-struct Pauses {
+struct ConnectBackoff {
     /// Zero before the first attempt.
     private var span = Span.zero
 
@@ -68,7 +68,7 @@ struct Pauses {
     private static let longest = Span.milliseconds(100)
 
     /// Sleeps before the next attempt, at most until `end`.
-    mutating func pause(until end: Instant) {
+    mutating func wait(until end: Instant) {
         if span > .zero { sleep(for: min(span, end - .now())) }
         span = min(max(span * 2, Self.shortest), Self.longest)
     }
@@ -80,16 +80,16 @@ struct Pauses {
 extension Connection {
     /// Connects, and waits for electd to start if it is not running.
     ///
-    /// - Parameter pauses: shared by all attempts since the last message, so that a daemon that
+    /// - Parameter backoff: shared by all attempts since the last message, so that a daemon that
     ///   closes each connection at once does not cause a busy loop.
     /// - Throws: a permanent error at once; a temporary one (`isTemporary`) at the deadline.
     init(
         startingAt socket: String,
         until end: Instant,
-        _ pauses: inout Pauses
+        _ backoff: inout ConnectBackoff
     ) throws(ClientError) {
         while true {
-            pauses.pause(until: end)
+            backoff.wait(until: end)
             do {
                 try self.init(socket: socket, deadline: end)
                 return
@@ -119,7 +119,7 @@ struct Subscription: ~Copyable {
     let socket: String
     private let call: [UInt8]
     private var connection: Connection?
-    private var pauses = Pauses()
+    private var backoff = ConnectBackoff()
 
     /// Readable when `next` has something to return; nil without a connection.
     var descriptor: FileDescriptor? { mutating get { connection?.descriptor } }
@@ -144,7 +144,7 @@ struct Subscription: ~Copyable {
         guard try reconnect(until: end) else { return nil }
         do throws(ClientError) {
             guard let message = try connection?.next(deadline: end) else { return nil }
-            pauses.end()
+            backoff.end()
             return message
         } catch {
             connection = nil
@@ -165,7 +165,7 @@ struct Subscription: ~Copyable {
     private mutating func reconnect(until end: Instant) throws(ClientError) -> Bool {
         if connection != nil { return true }
         do throws(ClientError) {
-            let new = try Connection(startingAt: socket, until: end, &pauses)
+            let new = try Connection(startingAt: socket, until: end, &backoff)
             connection = try called(new, until: end)
             return true
         } catch {

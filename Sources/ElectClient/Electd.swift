@@ -270,7 +270,7 @@ extension Electd {
     ) throws(ClientError) -> LeaderReply {
         let socket = socket ?? Electd.socket
         let deadline = deadline(after: timeout)
-        var pauses = Pauses()
+        var backoff = ConnectBackoff()
         while true {
             var wait = wanted
             let left = max(1, (deadline - .now()).millisecondsUp)
@@ -278,14 +278,14 @@ extension Electd {
             var obstacle: ClientError?
             do {
                 var electd = Electd(
-                    over: try Connection(startingAt: socket, until: deadline, &pauses)
+                    over: try Connection(startingAt: socket, until: deadline, &backoff)
                 )
                 // electd reports the timeout itself; allow 100 ms for that reply.
                 let limit = deadline + .milliseconds(100)
                 let reply: LeaderReply = try electd.call(.waitLeader(wait), deadline: limit)
                 // The lease may have ended while the reply was on its way.
                 if wanted.isSatisfied(by: reply, now: UInt64(.now())) { return reply }
-                pauses.end()
+                backoff.end()
             } catch .silent {
                 throw .answered(timedOut(.silent(socket: socket)))
             } catch .answered(.busy(let text)) {

@@ -157,7 +157,7 @@ private final class WatchThread: Sendable {
     private let waiting = Mutex<CheckedContinuation<Outcome, Never>?>(nil)
 
     /// How long the thread may outlive a cancelled loop.
-    private static let patience = Duration.seconds(1)
+    private static let timeout = Duration.seconds(1)
 
     init(socket: String?) throws(ClientError) {
         self.socket = socket
@@ -199,7 +199,7 @@ private final class WatchThread: Sendable {
     private func nextNotice() throws(ClientError) -> Notice? {
         try watch.withLock { watch throws(ClientError) -> Notice? in
             if watch == nil { watch = try Watch(socket: socket) }
-            return try watch?.next(timeout: Self.patience)
+            return try watch?.next(timeout: Self.timeout)
         }
     }
 }

@@ -16,7 +16,7 @@ public struct JobState: Hashable, Sendable {
 
     /// How the reason begins while a leader waits to try an aborted hand-over again. The kind
     /// stays as it is, so that hosts of older releases still know whether the job runs.
-    package static let abortedHandOver = "a hand-over was aborted: "
+    package static let abortedHandover = "a hand-over was aborted: "
 
     public var kind: Kind
     /// The unit that is the cause of this state; empty if there is none.

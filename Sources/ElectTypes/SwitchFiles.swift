@@ -14,7 +14,7 @@ package enum SwitchFile: String, Sendable {
     case units
     /// All units have ended, but the demotion of the units in this file has failed.
     case undemoted
-    /// With `HandOver.unattended`: the guard has stopped the units; it can kill them.
+    /// With `StopRequest.unattended`: the guard has stopped the units; it can kill them.
     case ended, killable
     /// A directory with a marker for each promotion that may be in effect.
     case undo
@@ -45,7 +45,7 @@ package enum SwitchFile: String, Sendable {
 
 /// The files in the runtime directory of electd while a hand-over waits for units. The first one
 /// exists beside each of the others. They are empty, so they fit on a full file system.
-package enum HandOver: String, CaseIterable, Sendable {
+package enum StopRequest: String, CaseIterable, Sendable {
     /// The companion stops the units, or the hand-over is called off.
     case revocable = "handover"
     /// electd stops.

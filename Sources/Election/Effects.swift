@@ -65,8 +65,8 @@ public struct Recovered: Sendable {
 
 public enum Request: Hashable, Sendable {
     /// An operator's command. It gets exactly one `Event.answered`, and waits for a leader until then.
-    /// With `isPatient` it also waits while the leader refuses it for now.
-    case command(Ask, isPatient: Bool = false)
+    /// With `retriesIfPostponed` it also waits while the leader refuses it for now.
+    case command(Ask, retriesIfPostponed: Bool = false)
     /// The caller of this command waits no longer, so the answer comes at once.
     case abandon(RequestID)
     /// A whole list of members, checked by the same rules. Only the explorer and
@@ -85,10 +85,10 @@ public enum Request: Hashable, Sendable {
     case unreadyReason(String?)
     /// The programs of this host have not ended in time. Every hand-over that waits for them is
     /// refused with this sentence.
-    case callOff(String)
+    case abort(String)
     /// The same, but the programs end with the lease. So this host gives up its lease, and releases
     /// no voter.
-    case abdicate(String)
+    case stepDown(String)
     /// This process will stop (SIGTERM). The replica first gives up its leadership.
     case stop
     /// This process will be restarted (SIGUSR1), and this host keeps its leadership. A leader first

@@ -41,7 +41,7 @@ struct Peer: Hashable, Sendable {
     /// By its last Hello or ack, or by the leader's last heartbeat.
     private(set) var isReady = true
     /// From the same sources; nil for a host of an older release.
-    private(set) var hasUnits: Bool?
+    private(set) var hasJob: Bool?
     /// The last epoch of this host in which its units are no reason for a hand-over, as when it has
     /// answered without any.
     var passedOverIn: UInt64 = 0
@@ -82,7 +82,7 @@ struct Peer: Hashable, Sendable {
         if copies.run != before { requests.restartMeasuring(at: now) }
         guard copies.run == hello.run else { return isCopy }
         isReady = hello.isReady
-        if !hello.isStopping { hasUnits = hello.hasUnits }
+        if !hello.isStopping { hasJob = hello.hasJob }
         if hello.isStopping {
             (stoppedAt, repliedAt) = (stoppedAt ?? now, nil)
             heartbeatHistory.stopped()
@@ -98,8 +98,8 @@ struct Peer: Hashable, Sendable {
         requests.roundTrip.sample(now - ack.sentAt)
         recentTrip.note(now - ack.sentAt, at: now)
         holds(ack.durableSlot, at: now)
-        (isReady, hasUnits, stoppedAt) = (ack.isReady, ack.hasUnits, nil)
-        if hasUnits == false { passedOverIn = epoch }
+        (isReady, hasJob, stoppedAt) = (ack.isReady, ack.hasJob, nil)
+        if hasJob == false { passedOverIn = epoch }
     }
 
     mutating func answered(_ beat: UInt64, with ack: Ack, gap: Span, at now: Instant) {
@@ -108,10 +108,10 @@ struct Peer: Hashable, Sendable {
         alsoHears = ack.alsoHears
     }
 
-    /// - Parameter knowsUnits: False for a leader of an older release.
-    mutating func described(by entry: Heartbeat.TableEntry, knowsUnits: Bool, at now: Instant) {
-        let hasLostUnits = knowsUnits && entry.isHeard && hasUnits == true
-        hasUnits = entry.hasUnits ?? (hasLostUnits ? false : hasUnits)
+    /// - Parameter knowsJobs: False for a leader of an older release.
+    mutating func described(by entry: Heartbeat.TableEntry, knowsJobs: Bool, at now: Instant) {
+        let hasLostJob = knowsJobs && entry.isHeard && hasJob == true
+        hasJob = entry.hasJob ?? (hasLostJob ? false : hasJob)
         // A leader that has just started takes a member for ready until it has heard it.
         (isHeardByLeader, isReady) = (entry.isHeard, entry.isReady && (entry.isHeard || isReady))
         copies.wrote(entry.writeNumber, at: now)
@@ -175,21 +175,21 @@ struct Peer: Hashable, Sendable {
     }
 
     /// Whether to ask it for its decree now. If that decree was refused, the pause is at least
-    /// `longPause`, because the node would send the whole decree again at once.
-    mutating func pull(longPause: Span, at now: Instant) -> Bool {
-        let isDoubted = contradictedAt.map { now - $0 < .reportPause } ?? false
-        return pulledAt.note(now, after: max(isDoubted ? longPause : .zero, roundTrip.timeout))
+    /// `backoff`, because the node would send the whole decree again at once.
+    mutating func pull(backoff: Span, at now: Instant) -> Bool {
+        let isDoubted = contradictedAt.map { now - $0 < .reportInterval } ?? false
+        return pulledAt.note(now, after: max(isDoubted ? backoff : .zero, roundTrip.timeout))
     }
 
     // These two return whether to report it.
 
     mutating func namedOtherCluster(at now: Instant) -> Bool {
         isOfOtherCluster = true
-        return heardAt.note(now, after: .reportPause)
+        return heardAt.note(now, after: .reportInterval)
     }
 
     mutating func contradicted(at now: Instant) -> Bool {
-        contradictedAt.note(now, after: .reportPause)
+        contradictedAt.note(now, after: .reportInterval)
     }
 
     mutating func forgetIncidentals() {
@@ -207,9 +207,9 @@ struct Peer: Hashable, Sendable {
 }
 
 extension Instant? {
-    /// Sets this time to `now`, unless less than `pause` has passed since. Returns whether it did.
-    mutating func note(_ now: Instant, after pause: Span) -> Bool {
-        if let last = self, now - last < pause { return false }
+    /// Sets this time to `now`, unless less than `interval` has passed since. Returns whether it did.
+    mutating func note(_ now: Instant, after interval: Span) -> Bool {
+        if let last = self, now - last < interval { return false }
         self = now
         return true
     }
@@ -217,5 +217,5 @@ extension Instant? {
 
 extension Span {
     /// The same mistake of another host is reported at most once in this time.
-    static var reportPause: Span { .milliseconds(60_000) }
+    static var reportInterval: Span { .milliseconds(60_000) }
 }

@@ -81,8 +81,8 @@ extension Replica {
     /// Asks a node for its newer decree. Any message that shows this host's slot would do. This one
     /// asks for nothing else.
     private mutating func pull(from node: NodeID, at now: Instant) {
-        let lately = lately
-        let isDue = withPeer(node) { $0.pull(longPause: lately, at: now) }
+        let livenessWindow = livenessWindow
+        let isDue = withPeer(node) { $0.pull(backoff: livenessWindow, at: now) }
         if isDue { refuse(node, .zero, .behind) }
     }
 
@@ -192,7 +192,7 @@ extension Replica {
             versions: own.versions,
             writeRun: peer(node)?.copies.writeRun
         )
-        (hello.isReady, hello.hasUnits) = (isReady, job.hasUnits)
+        (hello.isReady, hello.hasJob) = (isReady, job.hasJob)
         hello.outlived = electorate.filter(recovery.outlived.contains)
         hello.generation = learner.decided?.state.generation ?? 0
         hello.apart = recovery.timeApart(at: lastStep)
@@ -279,7 +279,7 @@ extension Replica {
     }
 
     func isHeard(_ node: NodeID, within span: Span? = nil, at now: Instant) -> Bool {
-        node == me || peer(node)?.isHeard(within: span ?? lately, at: now) ?? false
+        node == me || peer(node)?.isHeard(within: span ?? livenessWindow, at: now) ?? false
     }
 
     func isMember(_ node: NodeID) -> Bool {
@@ -302,7 +302,7 @@ extension Replica {
     }
 
     /// A time in which a live peer is heard several times.
-    var lately: Span { settings.lease * 2 }
+    var livenessWindow: Span { settings.lease * 2 }
 }
 
 extension Message.Body {

@@ -30,7 +30,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var queue = CommandQueue()
     var commands = OpenCommands()
     var commandLog = CommandLog()
-    var isLeaving = false
+    var isStopping = false
     var isReady = true
     var job = OwnJob()
     public internal(set) var unreadyReason: String?
@@ -119,7 +119,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         advanceCommands(at: now)
         if commands.delaysExit, !owesResults(at: now) {
             commands.delaysExit = false
-            finishLeaving(at: now)
+            finishStopping(at: now)
         }
         guard !isHalted else { return }
         if let end = leader.releaseUntil, end <= now { endRelease(at: now) }

@@ -21,7 +21,7 @@ package struct JobFacts: Equatable {
     /// The programs that are slow to let go, such as "process 712 (gunicorn)"; nil if there are none.
     package var slowHolders: String?
     /// Why the last hand-over was aborted, as long as this host still needs one.
-    package var abortedHandOver: String?
+    package var abortedHandover: String?
     /// `jobs=off`.
     package var isOff = false
     /// Why `Strict=yes` forbids the job; nil if it does not.
@@ -51,7 +51,7 @@ extension Observation {
         guard hasMember || (isRunning && files.listed != nil) else { return [] }
         let closed = files.listed == nil ? "" : Self.ending
         return [
-            .init(.target, set.leader.target, files.grants[.leader].map { "\($0.epoch)" } ?? closed)
+            .init(.target, set.leader.target, files.gates[.leader].map { "\($0.epoch)" } ?? closed)
         ]
     }
 }
@@ -59,7 +59,7 @@ extension Observation {
 extension JobState {
     package static let companion = "electd-switch.service"
     /// Each unit has not been started for a moment after the gate has opened.
-    private static let startPatience = Span.seconds(3)
+    private static let startTimeout = Span.seconds(3)
 
     package init(_ facts: JobFacts, at now: Instant) {
         let job = JobState(ofJobAlone: facts, at: now)
@@ -67,10 +67,10 @@ extension JobState {
         var parts = [reason]
         if kind == .stopping, let programs = facts.slowHolders {
             parts.append("waiting for \(programs) to let go")
-        } else if let why = facts.abortedHandOver, kind == .running || kind == .starting {
-            parts = [Self.abortedHandOver + why]
-        } else if let why = facts.abortedHandOver, kind == .failed, reason != Self.cannotEnd {
-            parts.append(Self.abortedHandOver + why)
+        } else if let why = facts.abortedHandover, kind == .running || kind == .starting {
+            parts = [Self.abortedHandover + why]
+        } else if let why = facts.abortedHandover, kind == .failed, reason != Self.cannotEnd {
+            parts.append(Self.abortedHandover + why)
         }
         let text = parts.filter { !$0.isEmpty }.joined(separator: "; ")
         self.init(kind, unit: job.unit, reason: text, movesAt: job.movesAt)
@@ -122,7 +122,7 @@ extension JobState {
         }
         let starting = report.all(.starting).first
         let series = report.failures
-        let isLate = starting == nil && series.map { now - $0.since >= Self.startPatience } ?? false
+        let isLate = starting == nil && series.map { now - $0.since >= Self.startTimeout } ?? false
 
         if let line = failed ?? (isLate && stopped == nil ? unstarted : nil) {
             let words = line.detail.split(separator: " ")

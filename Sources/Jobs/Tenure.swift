@@ -7,7 +7,7 @@ package import ElectTypes
 ///
 /// This type reads no clock and no lease page, so tests can play any history.
 package struct Tenure {
-    package enum Cause: UInt32 {
+    package enum EndReason: UInt32 {
         /// The lease is about to end, and electd has not renewed it.
         case notRenewed = 1
         case handOver
@@ -16,7 +16,7 @@ package struct Tenure {
         case leftBehind
     }
 
-    package enum Order: Equatable {
+    package enum Decision: Equatable {
         case run(until: Instant)
         /// SIGTERM now, SIGKILL at this instant.
         case end(killAt: Instant)
@@ -28,7 +28,7 @@ package struct Tenure {
     package var letGoBy: Instant?
     /// The first reason counts even if the lease is renewed later, because the command has already
     /// got SIGTERM.
-    package private(set) var cause: Cause?
+    package private(set) var cause: EndReason?
     package private(set) var endingSince = Instant.zero
     private var lostAt: Instant?
     private var validUntil = Instant.zero
@@ -66,11 +66,11 @@ package struct Tenure {
 
     package mutating func lose(at now: Instant) { lostAt = lostAt ?? now }
 
-    package mutating func end(_ cause: Cause, at now: Instant) {
+    package mutating func end(_ cause: EndReason, at now: Instant) {
         if self.cause == nil { (self.cause, endingSince) = (cause, now) }
     }
 
-    package mutating func order(at now: Instant) -> Order {
+    package mutating func decide(at now: Instant) -> Decision {
         if let lostAt {
             end(.lost, at: now)
             return .end(killAt: lostAt)
@@ -79,7 +79,7 @@ package struct Tenure {
         if letGoBy != nil { end(.handOver, at: now) }
         if now >= endBy { end(.notRenewed, at: now) }
         guard cause != nil else { return .run(until: endBy) }
-        let patience = cause == .unguarded ? grace ?? Self.loneWatch : grace ?? Self.timeToStop
-        return .end(killAt: min(killBy, letGoBy.map { $0 - killAhead } ?? endingSince + patience))
+        let timeout = cause == .unguarded ? grace ?? Self.loneWatch : grace ?? Self.timeToStop
+        return .end(killAt: min(killBy, letGoBy.map { $0 - killAhead } ?? endingSince + timeout))
     }
 }

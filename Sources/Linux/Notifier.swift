@@ -25,7 +25,7 @@ public final class Notifier {
     private var retryAt = Instant.never
 
     /// The time until a message that could not be sent is repeated.
-    private static let retryPause = Span.milliseconds(100)
+    private static let retryDelay = Span.milliseconds(100)
 
     /// - Parameter mayBeWrapped: whether the main process of the service may be a script around this one.
     public convenience init(mayBeWrapped: Bool = false) {
@@ -73,7 +73,7 @@ public final class Notifier {
             }
         }
         guard lines.isEmpty || say(lines.joined(separator: "\n")) else {
-            retryAt = now + Self.retryPause
+            retryAt = now + Self.retryDelay
             if limit != nil { feedAt = retryAt }
             return false
         }

@@ -66,7 +66,7 @@ struct Fragment: Equatable {
 struct Reassembly: Sendable, Equatable {
     static let messagesMax = 4
     static let bytesMax = 2 * Sessions.messageBytesMax
-    static let patience = Span.seconds(10)
+    static let timeout = Span.seconds(10)
 
     private struct Partial: Sendable, Equatable {
         let number: UInt64
@@ -96,7 +96,7 @@ struct Reassembly: Sendable, Equatable {
     }
 
     mutating func add(_ fragment: Fragment, at now: Instant, dropped: inout UInt64) -> Outcome {
-        dropped += removeFirst { now - $0.heardAt >= Self.patience }
+        dropped += removeFirst { now - $0.heardAt >= Self.timeout }
         var partial: Partial
         if let known = partials.firstIndex(where: { $0.number == fragment.number }) {
             guard partials[known].bytes.count == fragment.messageBytes else {

@@ -26,8 +26,8 @@ struct Paths: Sendable {
     private var unansweredSince: Instant?
     private var chosenAt = Instant.zero
 
-    static let shortestPatience = Span.seconds(2)
-    private static let longestPause = Span.seconds(1)
+    static let shortestTimeout = Span.seconds(2)
+    private static let longestInterval = Span.seconds(1)
 
     mutating func replace(by addresses: [SocketAddress]) {
         paths = addresses.map { address in
@@ -47,22 +47,22 @@ struct Paths: Sendable {
 
     /// Returns the addresses for a message that is sent now.
     mutating func choose(lease: Span, at now: Instant) -> [SocketAddress] {
-        let patience = max(lease, Self.shortestPatience)
+        let timeout = max(lease, Self.shortestTimeout)
         // The last message is long ago. It may have been a reply, which needs no answer.
-        if now - chosenAt > patience {
+        if now - chosenAt > timeout {
             unansweredSince = nil
             for at in paths.indices { paths[at].unansweredSince = nil }
         }
-        let pause = lease > .zero ? min(lease / 3, Self.longestPause) : Self.longestPause
+        let interval = lease > .zero ? min(lease / 3, Self.longestInterval) : Self.longestInterval
         // Regular heartbeats are usually a tenth of the lease apart, or more.
         let isRepeated = now - chosenAt < lease / 12
-        let isException = unansweredSince.map { now - $0 <= patience } ?? isRepeated
+        let isException = unansweredSince.map { now - $0 <= timeout } ?? isRepeated
         (unansweredSince, chosenAt) = (unansweredSince ?? now, now)
         var chosen: [SocketAddress] = []
         for at in paths.indices {
             let since = paths[at].unansweredSince ?? now
             paths[at].unansweredSince = since
-            guard now - since <= patience || isException || now - paths[at].usedAt >= pause
+            guard now - since <= timeout || isException || now - paths[at].usedAt >= interval
             else { continue }
             paths[at].usedAt = now
             chosen.append(paths[at].address)

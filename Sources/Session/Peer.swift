@@ -14,7 +14,7 @@ public struct VersionRange: Hashable, Sendable {
     }
 }
 
-public struct Peer: Hashable, Sendable {
+public struct PeerIdentity: Hashable, Sendable {
     public let key: PublicKey
     /// The handshake does not prove the name.
     public let name: String
@@ -133,7 +133,7 @@ struct PeerState: Sendable {
 
     /// The addresses for message 1. A peer that is not a member may have returned to the address at
     /// which it was found.
-    var resorts: [SocketAddress] { targets + found.filter { !targets.contains($0) } }
+    var knownAddresses: [SocketAddress] { targets + found.filter { !targets.contains($0) } }
 
     private mutating func updateTargets() {
         targets = configured
@@ -169,9 +169,9 @@ struct Opening: Sendable {
     }
     var attempt: Attempt
     var retryAt: Instant
-    var retryPause: Span
+    var retryDelay: Span
 
-    mutating func startOver() { (retryAt, retryPause) = (.zero, .zero) }
+    mutating func startOver() { (retryAt, retryDelay) = (.zero, .zero) }
 }
 
 /// A handshake that a peer started. This host has sent message 2 and waits for message 3.

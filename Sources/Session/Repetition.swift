@@ -36,7 +36,7 @@ struct LongMessage: Sendable {
     /// Longer than the time between two heartbeats, at which a leader offers its decree.
     static let memory = Span.seconds(30)
     static let firstGap = Span.milliseconds(2)
-    /// About 140 kbit/s. The longest message then takes less than half of `Reassembly.patience`.
+    /// About 140 kbit/s. The longest message then takes less than half of `Reassembly.timeout`.
     static let longestGap = Span.milliseconds(64)
 
     init(_ bytes: [UInt8], number: UInt64, to peer: PublicKey, at now: Instant) {
@@ -122,6 +122,6 @@ extension Sessions {
 
     private func isHeard(_ peer: PublicKey, at now: Instant) -> Bool {
         let heard = position(of: peer).flatMap { peers[$0].lastHeard }
-        return heard.map { now - $0 <= Paths.shortestPatience } ?? false
+        return heard.map { now - $0 <= Paths.shortestTimeout } ?? false
     }
 }

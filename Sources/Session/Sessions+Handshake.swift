@@ -74,13 +74,13 @@ extension Sessions {
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing]? {
         let peer = peers[known]
-        guard !peer.resorts.isEmpty,
+        guard !peer.knownAddresses.isEmpty,
             !openings.contains(where: { $0.expected == peer.key && !$0.isTrial }),
             peer.trustedUntil <= now
         else { return nil }
-        peers[known].trustedUntil = now + limits.suspicionPause
+        peers[known].trustedUntil = now + limits.suspicionInterval
         return open(
-            peer.resorts,
+            peer.knownAddresses,
             expecting: peer.key,
             isOnce: !peer.isMember,
             at: now,
@@ -103,7 +103,7 @@ extension Sessions {
                 isOnce: isOnce,
                 attempt: makeAttempt(under: key, at: now, &random),
                 retryAt: now + limits.retryFirst,
-                retryPause: limits.retryFirst
+                retryDelay: limits.retryFirst
             )
             openings.append(opening)
             return Self.message1(of: opening)
@@ -118,11 +118,12 @@ extension Sessions {
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing] {
         let peer = peers[known]
-        peers[known].keyTrialAt = now + limits.keyTrialPause
-        guard !peer.resorts.isEmpty, !openings.contains(where: { $0.expected == peer.key }) else {
+        peers[known].keyTrialAt = now + limits.keyTrialInterval
+        guard !peer.knownAddresses.isEmpty, !openings.contains(where: { $0.expected == peer.key })
+        else {
             return []
         }
-        return open(peer.resorts, expecting: peer.key, isOnce: true, at: now, &random)
+        return open(peer.knownAddresses, expecting: peer.key, isOnce: true, at: now, &random)
     }
 
     mutating func makeAttempt(
@@ -445,7 +446,7 @@ extension Sessions {
     ) {
         guard let place = place(ofSession: index) else { return }
         let session = peers[place.peer].sessions[place.session]
-        guard now - session.helloAsked >= limits.helloPause else { return }
+        guard now - session.helloAsked >= limits.helloInterval else { return }
         peers[place.peer].sessions[place.session].helloAsked = now
         peers[place.peer].replyOn = index
         effects.events.append(.repeatHello(session.description))
@@ -472,7 +473,7 @@ extension Sessions {
     ) -> EstablishedSession {
         generation += 1
         return EstablishedSession(
-            peer: Peer(key: remote, name: met.name, versions: met.versions),
+            peer: PeerIdentity(key: remote, name: met.name, versions: met.versions),
             role: role,
             generation: generation,
             begun: begun,
@@ -519,7 +520,7 @@ extension Sessions {
             keepsSeveral: hasNoFlags || met.keys.contains(.keepsSeveral),
             hasNewer: !isNewestKey && met.keys.contains(.hasNewer)
         )
-        peers[place].keyTrialAt = min(peers[place].keyTrialAt, now + limits.keyTrialPause)
+        peers[place].keyTrialAt = min(peers[place].keyTrialAt, now + limits.keyTrialInterval)
         // Other handshakes with this peer are no longer needed, except one with the newest cluster
         // key.
         var found = found
@@ -540,7 +541,7 @@ extension Sessions {
         effects.events.append(.established(session.description, from: source))
         if let expected, expected != peer {
             if let absent = position(of: expected) {
-                peers[absent].trustedUntil = now + limits.mistakenPause
+                peers[absent].trustedUntil = now + limits.mistakenInterval
             }
             effects.events.append(
                 .unexpectedPeer(expected: expected, found: session.description, from: source)

@@ -237,9 +237,9 @@ extension Sessions {
             if now - openings[number].attempt.begun >= limits.openingLife {
                 renewAttempt(number, at: now, &random)
             }
-            let next = max(openings[number].retryPause * 2, limits.retryFirst)
-            openings[number].retryPause = min(next, limits.retryMax)
-            openings[number].retryAt = now + openings[number].retryPause
+            let next = max(openings[number].retryDelay * 2, limits.retryFirst)
+            openings[number].retryDelay = min(next, limits.retryMax)
+            openings[number].retryAt = now + openings[number].retryDelay
             effects.outgoing += Self.message1(of: openings[number])
         }
     }
@@ -250,7 +250,7 @@ extension Sessions {
         _ random: inout some RandomNumberGenerator
     ) {
         renewAttempt(number, at: now, &random)
-        openings[number].retryPause = limits.retryFirst
+        openings[number].retryDelay = limits.retryFirst
         openings[number].retryAt = now + limits.retryFirst
     }
 

@@ -235,12 +235,12 @@ struct SessionLimits: Sendable, Equatable {
     var silence = Span.seconds(2)
     /// A session ends this long after its cluster key was removed.
     var withdrawnKeyLife = Span.seconds(5)
-    var keyTrialPause = Span.seconds(600)
+    var keyTrialInterval = Span.seconds(600)
     /// The shortest time between handshakes that a suspicion starts.
-    var suspicionPause = Span.seconds(1)
+    var suspicionInterval = Span.seconds(1)
     /// The same time, after another host has replied at the peer's address.
-    var mistakenPause = Span.seconds(30)
-    var helloPause = Span.milliseconds(10)
+    var mistakenInterval = Span.seconds(30)
+    var helloInterval = Span.milliseconds(10)
     /// A peer that is not a member is forgotten after this silence.
     var strangerLife = Span.seconds(300)
     /// One more session ends the oldest that the peer does not use.
@@ -255,7 +255,7 @@ public enum HandshakeRole: Sendable, Hashable {
 }
 
 public struct EstablishedSession: Sendable, Hashable {
-    public let peer: Peer
+    public let peer: PeerIdentity
     public let role: HandshakeRole
     /// Counts the sessions of this run, from 1.
     public let generation: UInt64

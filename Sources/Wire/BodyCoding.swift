@@ -139,7 +139,7 @@ extension Heartbeat {
         if isForFutureVoter { row.put(Tag.futureVoter, true) }
         let unready = table.indices.filter { !table[$0].isReady }.map { UInt8($0) }
         if !unready.isEmpty { row.put(Tag.unready, unready) }
-        row.put(units: table.map(\.hasUnits))
+        row.put(units: table.map(\.hasJob))
         if let job { row.put(Tag.job, job.encode) }
     }
 
@@ -164,8 +164,8 @@ extension Heartbeat {
             guard Int(place) < table.count else { throw .fields(.value(tag: Tag.unready)) }
             table[Int(place)].isReady = false
         }
-        for (place, hasUnits) in try row.units(of: table.count).enumerated() {
-            table[place].hasUnits = hasUnits
+        for (place, hasJob) in try row.units(of: table.count).enumerated() {
+            table[place].hasJob = hasJob
         }
         if let field = try row.field(ifAny: Tag.job) { job = try JobState(field) }
     }
@@ -215,7 +215,7 @@ extension Ack {
         for node in alsoHears { row.put(Tag.alsoHears, node) }
         if let leaderAddress { row.put(Tag.leaderAddress, leaderAddress) }
         if !isReady { row.put(Tag.ready, false) }
-        row.put(units: [hasUnits])
+        row.put(units: [hasJob])
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -231,7 +231,7 @@ extension Ack {
             },
             leaderAddress: try row.text(ifAny: Tag.leaderAddress, atMost: Member.addressLength),
             isReady: try row.readiness(),
-            hasUnits: try row.units(of: 1).first ?? nil
+            hasJob: try row.units(of: 1).first ?? nil
         )
     }
 }
@@ -281,7 +281,7 @@ extension Hello {
         if let writeRun { row.put(Tag.writeRun, writeRun) }
         if !isReady { row.put(Tag.ready, false) }
         if isStopping { row.put(Tag.stopping, true) }
-        row.put(units: [hasUnits])
+        row.put(units: [hasJob])
         for node in outlived { row.put(Tag.outlived, node) }
         if let resignation { row.put(Tag.resignation, resignation.rawValue) }
         if generation > 0 { row.put(Tag.generation, generation) }
@@ -310,7 +310,7 @@ extension Hello {
         )
         isReady = try row.readiness()
         isStopping = try row.isSet(Tag.stopping)
-        hasUnits = try row.units(of: 1).first ?? nil
+        hasJob = try row.units(of: 1).first ?? nil
         outlived = try row.list(Tag.outlived, atMost: ClusterState.memberLimit) {
             field throws(FieldError) in try NodeID(field)
         }

@@ -36,7 +36,7 @@ struct Companion: ~Copyable {
     private var readiness: HostReadiness
 
     /// The longest pause: if nothing happens, if a new leader must be noticed, and while waiting.
-    private static let pause: (idle: Span, following: Span, polling: Span) = (
+    private static let pollInterval: (idle: Span, following: Span, polling: Span) = (
         .milliseconds(250), .milliseconds(100), .milliseconds(10)
     )
 
@@ -84,7 +84,7 @@ struct Companion: ~Copyable {
     /// after all that may block.
     private mutating func observe() throws(SystemError) {
         seen.files = files.state
-        seen.isCurrent = units.update(seen.files, patience: patience)
+        seen.isCurrent = units.update(seen.files, timeout: timeout)
         (seen.set, seen.units) = (units.set, units.states)
         if seen.isCurrent, generation != units.generation { try adoptSet() }
         failedTurns = units.error == nil ? 0 : failedTurns + 1
@@ -94,9 +94,9 @@ struct Companion: ~Copyable {
         }
         readHold()
         (seen.handsOver, seen.isFinal) = (
-            HandOver.revocable.exists(in: runtime), HandOver.final.exists(in: runtime)
+            StopRequest.revocable.exists(in: runtime), StopRequest.final.exists(in: runtime)
         )
-        seen.mayRun = unsafe access("\(runtime)/\(SetReady.blockedFile)", F_OK) != 0
+        seen.isJobAllowed = unsafe access("\(runtime)/\(SetReady.blockedFile)", F_OK) != 0
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
         seen.lease = lease.times()
         seen.environments = lease.environments(seen.lease)
@@ -104,7 +104,7 @@ struct Companion: ~Copyable {
 
     /// How long a call to systemd may take. A turn has several, and must miss neither the watchdog
     /// nor the time to stop the units.
-    private var patience: Span {
+    private var timeout: Span {
         let longest = min(.seconds(2), (notifier.watchdogInterval ?? .seconds(4)) / 2)
         guard seen.files.listed != nil else { return longest }
         return min(longest, ((seen.lease?.stopAt ?? .zero) - .now()) / 4)
@@ -120,7 +120,11 @@ struct Companion: ~Copyable {
 
     private mutating func readHold() {
         if hold == nil, claimAt <= .now() {
-            hold = try? Hold(socket: socket, timeout: Duration(Self.pause.polling), loss: .atExpiry)
+            hold = try? Hold(
+                socket: socket,
+                timeout: Duration(Self.pollInterval.polling),
+                loss: .atExpiry
+            )
         }
         do throws(ClientError) {
             while let notice = try hold?.next(timeout: .zero) {
@@ -188,7 +192,7 @@ struct Companion: ~Copyable {
         }
         let target = seen.set.leader.target
         notifier.status =
-            seen.files.grants[.leader].map {
+            seen.files.gates[.leader].map {
                 "This host leads under epoch \($0.epoch): \(target) is up"
             }
             ?? seen.files.listed.map { "Stopping \($0.joined(separator: " "))" }
@@ -196,20 +200,21 @@ struct Companion: ~Copyable {
     }
 
     private mutating func wait() {
-        var limit = seen.set.follower.units.isEmpty ? Self.pause.idle : Self.pause.following
+        var limit =
+            seen.set.follower.units.isEmpty ? Self.pollInterval.idle : Self.pollInterval.following
         let lacksNames = seen.lease != nil && seen.environments.isEmpty
-        if supervisor.isPolling || units.hasWork || lacksNames { limit = Self.pause.polling }
+        if supervisor.isPolling || units.hasWork || lacksNames { limit = Self.pollInterval.polling }
         if hold == nil {
             // The daemon is away, and a restart takes only milliseconds. The message wakes the
             // service manager, which may otherwise restart the daemon a quarter of a second late.
-            limit = min(limit, Self.pause.polling * 2)
+            limit = min(limit, Self.pollInterval.polling * 2)
             notifier.say("WATCHDOG=1")
         }
         if let lease = seen.lease {
-            let isOpen = seen.files.grants[.leader] != nil
+            let isOpen = seen.files.gates[.leader] != nil
             let now = Instant.now()
             // A renewal that comes late causes no event.
-            if !isOpen, lease.stopAt <= now { limit = Self.pause.polling }
+            if !isOpen, lease.stopAt <= now { limit = Self.pollInterval.polling }
             limit = min(limit, (isOpen || now < lease.stopAt ? lease.stopAt : lease.killAt) - now)
         }
         let watched = [

@@ -37,19 +37,19 @@ struct Guard: ~Copyable {
         while true {
             if try signals.next() != nil { isEnding = true }
             let isWoken = [lists.clear(), answers.clear()] == [true, true]
-            let hasUnits = files.has(.units)
+            let hasListedUnits = files.has(.units)
             let times = lease.times()
             let actions = rules.step(
-                hasUnits: hasUnits,
+                hasListedUnits: hasListedUnits,
                 lease: times,
                 isWoken: isWoken,
-                isUnattended: hasUnits && HandOver.unattended.exists(in: runtime),
+                isUnattended: hasListedUnits && StopRequest.unattended.exists(in: runtime),
                 at: .now()
             )
             try perform(actions)
             if isEnding {
                 // A later time than before means that the lease is being renewed.
-                guard hasUnits, let killAt = times?.killAt, killAt <= awaitedKill ?? killAt,
+                guard hasListedUnits, let killAt = times?.killAt, killAt <= awaitedKill ?? killAt,
                     killAt < .now() + Self.restartTime
                 else { return }
                 awaitedKill = killAt
@@ -59,7 +59,7 @@ struct Guard: ~Copyable {
             try timer.arm(at: min(rules.deadline, notifier.due))
             waitForInput(at: [
                 signals.descriptor.rawValue, timer.descriptor.rawValue, lists.descriptor,
-                hasUnits ? answers.descriptor : nil,
+                hasListedUnits ? answers.descriptor : nil,
             ])
         }
     }

@@ -22,7 +22,7 @@ struct CompanionFiles {
     private var connections: [UInt64] = []
 
     /// How often a leader with units reads the report.
-    static let reportPause = Span.milliseconds(25)
+    static let reportInterval = Span.milliseconds(25)
 
     init(in directory: String) { self.directory = directory }
 
@@ -41,7 +41,7 @@ struct CompanionFiles {
             isGateOpen = mayRun && has(.permitted)
         }
         let isJobDue = now - readAt.job >= .seconds(1)
-        if isJobDue || (leads && hasJob && now - readAt.report >= Self.reportPause) {
+        if isJobDue || (leads && hasJob && now - readAt.report >= Self.reportInterval) {
             let text = text(of: .report)
             if text != reportText { report = UnitReport(text: text) }
             (reportText, readAt.report) = (text, now)

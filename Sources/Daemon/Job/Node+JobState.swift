@@ -27,7 +27,7 @@ struct JobReporter {
     /// The programs that are slow to let go. Their names are read once, and not in each turn.
     fileprivate var slowHolders: (connections: [UInt64], names: String?) = ([], nil)
     /// Why the last hand-over was aborted. It is forgotten when this host needs none any longer.
-    var abortedHandOver: String?
+    var abortedHandover: String?
     fileprivate var downtime = Downtime()
     fileprivate(set) var lastOutage: Outage?
 
@@ -35,7 +35,7 @@ struct JobReporter {
     var deadline: Instant? {
         guard let facts, facts.hasJob, facts.epoch != nil else { return nil }
         let isChanging = state?.kind == .starting || state?.kind == .stopping
-        return isChanging ? readAt + CompanionFiles.reportPause : nil
+        return isChanging ? readAt + CompanionFiles.reportInterval : nil
     }
 }
 
@@ -60,8 +60,8 @@ extension Node {
         facts.take(jobs, handsOver: replica.handsOver)
         facts.slowHolders = nameSlowHolders(at: now)
         let triesAgain = !jobs.readiness.reasons.isEmpty || replica.isInTransition
-        if !leads || !triesAgain { jobReporter.abortedHandOver = nil }
-        facts.abortedHandOver = jobReporter.abortedHandOver
+        if !leads || !triesAgain { jobReporter.abortedHandover = nil }
+        facts.abortedHandover = jobReporter.abortedHandover
         // The same report can mean another state later.
         guard facts != jobReporter.facts || companion.readAt.report != jobReporter.readAt else {
             return

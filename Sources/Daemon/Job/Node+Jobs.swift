@@ -78,13 +78,13 @@ extension Node {
         case .ready(let isReady):
             passUnreadyReason()
             step(.asked(.ready(isReady)), at: .now())
-        case .callOff: callOffHandover()
-        case .abdicate:
+        case .abort: abortHandover()
+        case .stepDown:
             let why =
                 "electd-switch cannot end the units on \(name), so its guard does, and the next "
                 + "leader is elected when the lease has run out; repeat any command then"
             warn(why)
-            step(.asked(.abdicate(why)), at: .now())
+            step(.asked(.stepDown(why)), at: .now())
         case .stop:
             if jobs.isHeld, leads {
                 warn("electd-switch has not ended the units: the next leader waits for the lease")
@@ -98,7 +98,7 @@ extension Node {
         if reason != replica.unreadyReason { step(.asked(.unreadyReason(reason)), at: .now()) }
     }
 
-    private func callOffHandover() {
+    private func abortHandover() {
         let undemoted = companion.text(of: .undemoted)
         let units = (undemoted.isEmpty ? companion.text(of: .units) : undemoted).split(
             separator: "\n"
@@ -120,8 +120,8 @@ extension Node {
                 + "run 'electctl resume' first"
         }
         warn(why)
-        jobReporter.abortedHandOver = why
-        step(.asked(.callOff(why)), at: .now())
+        jobReporter.abortedHandover = why
+        step(.asked(.abort(why)), at: .now())
     }
 
     /// Reports changes of the readiness of all members.

@@ -8,7 +8,7 @@ internal import Election
 /// and the loop then sleeps briefly in each turn. The other deadlines are late by that much at most.
 struct SpinBrake {
     static let limit = 200
-    static let pause = Span.milliseconds(2)
+    static let delay = Span.milliseconds(2)
 
     private var overdueTurns = 0
 
@@ -16,6 +16,6 @@ struct SpinBrake {
     mutating func wakeTime(for deadline: Instant, at now: Instant, report: () -> Void) -> Instant {
         overdueTurns = deadline <= now ? overdueTurns + 1 : 0
         if overdueTurns == Self.limit { report() }
-        return overdueTurns < Self.limit ? deadline : now + Self.pause
+        return overdueTurns < Self.limit ? deadline : now + Self.delay
     }
 }

@@ -207,7 +207,7 @@ struct KeyChange {
 }
 
 extension Node {
-    private static let keyChangePause = Span.seconds(600)
+    private static let keyChangeInterval = Span.seconds(600)
 
     private var clusterKeys: StoredKeys {
         StoredKeys(network.sessions.clusterKeys, replaced: replacedKeys, leftOut: leftOut)
@@ -240,7 +240,9 @@ extension Node {
         guard !replacedKeys.isEmpty, unsafe stat(path, &file) == 0 else { return }
         let seconds = min(max(0, time(nil) - file.st_mtim.tv_sec), 86_400)
         let age = Span.seconds(seconds)
-        if age < Self.keyChangePause { keyIsRecentUntil = .now() + (Self.keyChangePause - age) }
+        if age < Self.keyChangeInterval {
+            keyIsRecentUntil = .now() + (Self.keyChangeInterval - age)
+        }
     }
 
     func withoutNewKey(of members: [Election.Member]) -> [String] {
@@ -283,7 +285,7 @@ extension Node {
         var keys = clusterKeys
         keys.replaceOldKeys()
         replaceKeys(keys)
-        keyIsRecentUntil = .now() + Self.keyChangePause
+        keyIsRecentUntil = .now() + Self.keyChangeInterval
         say(.notice, "the members have the new cluster key: the old one is no longer accepted")
     }
 

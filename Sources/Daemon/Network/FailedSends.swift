@@ -5,7 +5,7 @@ internal import SystemPackage
 
 /// Counts the datagrams that the kernel did not accept, and warns about their addresses.
 struct FailedSends {
-    enum Cause: String, CaseIterable {
+    enum Failure: String, CaseIterable {
         case queueFull = "queue_full"
         case noRoute = "no_route"
         case forbidden
@@ -29,7 +29,7 @@ struct FailedSends {
         }
     }
 
-    private var counts: [Cause: UInt64] = [:]
+    private var counts: [Failure: UInt64] = [:]
     /// The addresses that were named since the last calm minute.
     private var named: [SocketAddress] = []
     private var failedAt = Instant.zero
@@ -39,10 +39,10 @@ struct FailedSends {
     static let namedMax = 8
     static let calm = Span.seconds(60)
 
-    subscript(cause: Cause) -> UInt64 { counts[cause] ?? 0 }
+    subscript(cause: Failure) -> UInt64 { counts[cause] ?? 0 }
 
     mutating func note(_ errno: Errno, to address: SocketAddress, at now: Instant) {
-        let cause = Cause(errno)
+        let cause = Failure(errno)
         counts[cause, default: 0] += 1
         if now - failedAt >= Self.calm { named = [] }
         failedAt = now

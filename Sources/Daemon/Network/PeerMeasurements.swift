@@ -11,7 +11,7 @@ internal import Wire
 /// Measures the round trips between all members for `electctl doctor`, since the election measures
 /// only those of the leader. Each reply to a probe also contains what its sender measured.
 struct PeerMeasurements {
-    private struct Peer {
+    private struct ProbedPeer {
         let node: NodeID
         var shortest: Span
         var first: Reading
@@ -34,7 +34,7 @@ struct PeerMeasurements {
         }
     }
 
-    private var peers: [Peer] = []
+    private var peers: [ProbedPeer] = []
     private var nextRound = Instant.never
     private var until = Instant.zero
     /// Until when this host asks others to measure too. Only a local request extends it; otherwise
@@ -51,13 +51,13 @@ struct PeerMeasurements {
     static let promptedSpan = Span.milliseconds(600)
 
     /// The time that a member has to get a decree.
-    static let decreePatience = Span.seconds(1)
+    static let decreeTimeout = Span.seconds(1)
 
     /// Whether a local request is being measured.
     func isAsked(at now: Instant) -> Bool { now < ownUntil }
 
     mutating func expect(_ slot: Slot, at now: Instant) {
-        if now + Self.decreePatience <= ownUntil { expectedSlot = max(expectedSlot, slot) }
+        if now + Self.decreeTimeout <= ownUntil { expectedSlot = max(expectedSlot, slot) }
     }
 
     mutating func begin(own: Bool, at now: Instant) -> Instant {
@@ -89,7 +89,7 @@ struct PeerMeasurements {
         let reading = Reading(reply, at: now)
         expect(reply.durableSlot ?? 0, at: now)
         guard let index = peers.firstIndex(where: { $0.node == node }) else {
-            let peer = Peer(
+            let peer = ProbedPeer(
                 node: node,
                 shortest: reading.trip,
                 first: reading,

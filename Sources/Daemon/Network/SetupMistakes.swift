@@ -227,7 +227,7 @@ struct JoinNotice {
     private var sayAt: Instant?
 
     /// The time before the first warning, because the other host may still be starting.
-    static let patience = Span.seconds(3)
+    static let timeout = Span.seconds(3)
     static let interval = Span.seconds(60)
 
     init() {}
@@ -245,7 +245,7 @@ struct JoinNotice {
             sayAt = nil
             return nil
         }
-        let due = sayAt ?? now + Self.patience
+        let due = sayAt ?? now + Self.timeout
         sayAt = due
         guard due <= now else { return nil }
         sayAt = now + Self.interval

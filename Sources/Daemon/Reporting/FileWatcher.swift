@@ -91,7 +91,7 @@ struct FileWatcher {
         checkAt = now + interval
     }
 
-    mutating func look(at now: Instant) -> Worker.Job? {
+    mutating func poll(at now: Instant) -> Worker.Job? {
         guard checkAt <= now, results.begin() else { return nil }
         interval = min(interval * 2, Self.intervalMax)
         checkAt = now + interval

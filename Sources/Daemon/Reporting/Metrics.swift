@@ -266,7 +266,7 @@ extension Node {
             "electd_packets_unsent_total",
             .counter,
             "Datagrams that the kernel did not accept, by cause.",
-            FailedSends.Cause.allCases.map {
+            FailedSends.Failure.allCases.map {
                 .init(network.failedSends[$0], ("cause", $0.rawValue))
             }
         )

@@ -53,12 +53,12 @@ struct Publisher: ~Copyable {
     }
 
     /// Returns false after a failure. The status files report the trouble with the directory.
-    func write(_ block: JobControl.Block?, _ handOver: HandOver?) -> Bool {
+    func write(_ block: JobControl.Block?, _ handOver: StopRequest?) -> Bool {
         // On a full file system, an empty file still forbids the jobs.
         var isDone =
             set(SetReady.blockedFile, to: block?.rawValue)
             || (block != nil && set(SetReady.blockedFile, to: ""))
-        for file in HandOver.allCases {
+        for file in StopRequest.allCases {
             let exists = file == handOver || (file == .revocable && handOver != nil)
             if !set(file.rawValue, to: exists ? "" : nil) { isDone = false }
         }

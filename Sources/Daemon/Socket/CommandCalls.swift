@@ -47,7 +47,7 @@ extension ControlServer {
         )
         connection.waitsFor = .command(pending)
         // Without a time limit, a refusal for now could keep the caller waiting forever.
-        host.ask(.command(ask, isPatient: pending.until != nil))
+        host.ask(.command(ask, retriesIfPostponed: pending.until != nil))
     }
 
     /// Ends the wait if its time is over, or if there will be no leader until an operator acts.

@@ -44,9 +44,9 @@ final class Connection {
 
     /// With more unread bytes, the connection is closed.
     static let outputMax = 256 << 10
-    static let patience = Span.seconds(10)
+    static let timeout = Span.seconds(10)
     /// Some encoders end JSON with a line break, and the program writes the NUL right after that.
-    private static let patienceAfterLine = Span.seconds(1)
+    private static let timeoutAfterLine = Span.seconds(1)
 
     init(token: UInt64, user: UInt32?, stream: consuming UnixStream) {
         self.token = token
@@ -69,7 +69,7 @@ final class Connection {
     }
 
     var deadline: Instant? {
-        let unread = unreadSince.map { $0 + Self.patience }
+        let unread = unreadSince.map { $0 + Self.timeout }
         return switch waitsFor {
         case .none: isEnding ? unread : earlier(unread, incompleteUntil)
         case .events, .hold, .holdNews: unread
@@ -81,8 +81,8 @@ final class Connection {
 
     private var incompleteUntil: Instant? {
         earlier(
-            incompleteSince.map { $0 + Self.patience },
-            lineEndedAt.map { $0 + Self.patienceAfterLine }
+            incompleteSince.map { $0 + Self.timeout },
+            lineEndedAt.map { $0 + Self.timeoutAfterLine }
         )
     }
 

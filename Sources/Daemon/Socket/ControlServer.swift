@@ -138,7 +138,7 @@ final class ControlServer {
         }
         for connection in connections {
             guard let deadline = connection.deadline, deadline <= now else { continue }
-            if let unread = connection.unreadSince, unread + Connection.patience <= now {
+            if let unread = connection.unreadSince, unread + Connection.timeout <= now {
                 close(connection)
                 continue
             }
@@ -321,7 +321,7 @@ extension ControlServer {
     /// Additional connections for users who may change something.
     static let reserve = 16
     static let acceptsPerTurn = 64
-    static let acceptPause = Span.milliseconds(250)
+    static let acceptBackoff = Span.milliseconds(250)
     static let quiet = Span.seconds(60)
 
     /// Programs beyond `acceptsPerTurn` follow in the next turn, because the poller is
@@ -362,7 +362,7 @@ extension ControlServer {
     /// readable.
     private func pauseAccepting(_ error: SystemError, at now: Instant) {
         try? loop.modify(listener.descriptor, [], token: Token.listener)
-        acceptAgainAt = now + Self.acceptPause
+        acceptAgainAt = now + Self.acceptBackoff
         guard quietUntil <= now else { return }
         quietUntil = now + Self.quiet
         host.warn(

@@ -24,7 +24,7 @@ final class WaitingRun {
     static let interval = Span.milliseconds(500)
     /// How long to wait for a credential. Only a new process gets one, and nothing reports
     /// that it exists.
-    static let credentialPatience = Span.seconds(5)
+    static let credentialTimeout = Span.seconds(5)
 
     init(for missing: Prerequisite, _ configuration: Configuration, bootID: String) {
         self.missing = missing
@@ -36,7 +36,7 @@ final class WaitingRun {
     func run(
         _ signals: consuming SignalSource,
         _ listener: consuming UnixListener,
-        look: () -> Prerequisite?
+        poll: () -> Prerequisite?
     ) throws(SystemError) {
         let loop = try EventLoop()
         let control = ControlServer(
@@ -51,16 +51,16 @@ final class WaitingRun {
         try loop.add(signals.descriptor, .readable, token: Token.signals)
         try control.start()
         manager.ready(status(at: .now()), at: .now())
-        var lookAt = Instant.now() + Self.interval
+        var pollAt = Instant.now() + Self.interval
         while true {
-            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : lookAt - .now())
+            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : pollAt - .now())
             if try signals.next() != nil { break }
             control.beginTurn()
             for one in ready where one.token >= Token.listener { control.handle(one) }
             control.expire(at: .now())
-            if lookAt <= .now() {
-                if look() != missing || isOver { break }
-                lookAt = .now() + Self.interval
+            if pollAt <= .now() {
+                if poll() != missing || isOver { break }
+                pollAt = .now() + Self.interval
                 manager.heardTimer()
             }
             manager.finishTurn(canStore: true, at: .now())
@@ -70,7 +70,7 @@ final class WaitingRun {
     }
 
     private var isOver: Bool {
-        if case .credential = missing { since + Self.credentialPatience <= .now() } else { false }
+        if case .credential = missing { since + Self.credentialTimeout <= .now() } else { false }
     }
 }
 

@@ -132,12 +132,12 @@ extension Request: CustomStringConvertible {
                 + members.map { "\($0.id)=\($0.role)/\($0.priority)" }.joined(separator: " ")
         case .held(let held): held ? "held" : "let go"
         case .ready(let ready): ready ? "ready" : "not ready"
-        case .units(let hasUnits): hasUnits ? "has units" : "has no units"
+        case .units(let hasJob): hasJob ? "has units" : "has no units"
         case .job(let state): "job \(state.kind.rawValue)"
         case .unreadyReason(let why): "reason: \(why ?? "none")"
         case .stop: "stop"
-        case .callOff(let why): "hand-over called off: \(why)"
-        case .abdicate(let why): "abdicate: \(why)"
+        case .abort(let why): "hand-over called off: \(why)"
+        case .stepDown(let why): "abdicate: \(why)"
         case .restart(let grace): "restart, with \(grace)"
         }
     }

@@ -19,7 +19,7 @@ extension Replica {
 
     /// How long a ballot has to get a lease before it is given up (R17). It outlasts the room that
     /// others leave it, so they get their turn if its Accept never arrives.
-    var patience: Span {
+    var ballotTimeout: Span {
         let trip = trips.map(\.worst).max() ?? .zero
         return max(settings.lease, trip * 2 + recordState.syncTime * 4)
             * (1 << candidate.setbacks) + candidate.contest.room * 2
@@ -39,7 +39,7 @@ extension Replica {
 
     /// Whether this node may become a candidate.
     private var mayStand: Bool {
-        guard !isLeaving, isAwake else { return false }
+        guard !isStopping, isAwake else { return false }
         guard let decided = learner.decided else { return isFounder && own.member.mayLead }
         return mayStand(by: decided)
     }
@@ -93,7 +93,7 @@ extension Replica {
     mutating func canvass(at now: Instant) {
         if phase == .resting { tell(.canvassing(slot: voter.slot)) }
         phase = .canvassing(Canvassing(slot: voter.slot, since: now))
-        candidate.contactRetry.asked(next: now + contactPause)
+        candidate.contactRetry.asked(next: now + contactInterval)
         for node in electorate where node != me {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
@@ -253,7 +253,7 @@ extension Replica {
     }
 
     /// This host's voter has promised or granted something to another node.
-    mutating func stepDown(for ballot: Ballot, at now: Instant) {
+    mutating func yieldBallots(for ballot: Ballot, at now: Instant) {
         switch phase {
         case .canvassing: abandonBallots()
         case .holdingBallot where (leader.ballots.last?.ballot ?? .zero) < ballot: abandonBallots()
@@ -306,11 +306,11 @@ extension Replica {
         let asks =
             learner.decided.map { isMember(me) && (!mayStand(by: $0) || silentUntil != nil) }
             ?? !(isFounder && own.member.mayLead)
-        return asks && !isLeaving ? due : nil
+        return asks && !isStopping ? due : nil
     }
 
     mutating func retryContact(at now: Instant) {
-        candidate.contactRetry.asked(next: now + contactPause)
+        candidate.contactRetry.asked(next: now + contactInterval)
         for node in askedAround where node != me && !isAsking(node, .canvass) {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
@@ -321,7 +321,7 @@ extension Replica {
         if !isAsking(other, .canvass) { send(to: other, .canvass(founding.question)) }
     }
 
-    var contactPause: Span { max(settings.lease, .milliseconds(500)) }
+    var contactInterval: Span { max(settings.lease, .milliseconds(500)) }
 
     /// The voters. A removed host asks all members, because the voters may have changed since.
     private var askedAround: [NodeID] {

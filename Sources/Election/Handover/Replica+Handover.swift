@@ -26,20 +26,20 @@ extension Replica {
 
     /// Returns whether a command that names another leader must wait for programs of this host.
     mutating func waitForHolders(_ order: Order, at now: Instant) -> Bool {
-        if leader.isHeld { queue.waitForHolders(order, thenUntil: now + orderPatience) }
+        if leader.isHeld { queue.waitForHolders(order, thenUntil: now + commandTimeout) }
         return leader.isHeld
     }
 
-    mutating func callOffHandover(_ why: String, at now: Instant) {
-        leader.callOffTransition(at: now)
-        for order in queue.callOff() { refuse(order, .refused(why)) }
-        maintenance.callOff(at: now)
+    mutating func abortHandover(_ why: String, at now: Instant) {
+        leader.abortTransition(at: now)
+        for order in queue.abort() { refuse(order, .refused(why)) }
+        maintenance.abort(at: now)
     }
 
     /// The voters are still bound to this host, and would elect it again at once. So the other
     /// candidates go first: each may wait a lease for its turn, and again after a second canvass.
-    mutating func abdicate(_ why: String, at now: Instant) {
-        callOffHandover(why, at: now)
+    mutating func stepDown(_ why: String, at now: Instant) {
+        abortHandover(why, at: now)
         release(to: nil, at: now)
         let freeAt = max(now + settings.lease, voter.voterGuard.peaceAt)
         candidate.resigned(me, until: freeAt + settings.lease * (electorate.count * 2))
@@ -62,7 +62,7 @@ extension Replica {
         guard highest > .zero else { return }
         // Programs that still hold the leadership learn only now that it ends, as after a failed
         // sync. They may use the rest of the lease to end, so the voters are not released from it.
-        if leader.isHeld { return resign(isUnfit ? .unfit : isLeaving ? .stop : .abdication) }
+        if leader.isHeld { return resign(isUnfit ? .unfit : isStopping ? .stop : .steppedDown) }
         voter.release(highest)
         let release = Release(ballot: highest, successor: successor, isUnfit: isUnfit)
         for node in learner.decided?.quorum.voters ?? [] where node != me {
@@ -86,7 +86,7 @@ extension Replica {
     mutating func endRelease(at now: Instant) {
         guard leader.endRelease() else { return }
         stopResending(.release)
-        if isLeaving { finishLeaving(at: now) }
+        if isStopping { finishStopping(at: now) }
     }
 
     // The other hosts.
@@ -156,7 +156,7 @@ extension Replica {
             guard let member = decided.state.member(peer.id), member.priority > own.priority
             else { return false }
             // A host of an older release would hand on to a better one that lacks the job.
-            let lacking = peer.hasUnits == nil ? membersWithoutJob : []
+            let lacking = peer.hasJob == nil ? membersWithoutJob : []
             if lacking.contains(where: {
                 (decided.state.member($0)?.priority ?? 0) > member.priority
             }) {
@@ -172,11 +172,11 @@ extension Replica {
     // SIGTERM. A leader first hands over, by a command to itself. A decree that is already proposed
     // must be chosen before that, because a ballot has only one value for a slot (R13).
 
-    var stopPatience: Span { settings.heartbeat * 2 }
+    var stopTimeout: Span { settings.heartbeat * 2 }
 
     mutating func stop(at now: Instant) {
-        guard !isLeaving else { return }
-        isLeaving = true
+        guard !isStopping else { return }
+        isStopping = true
         // Only a leader waits for its commands. A follower that lingers could be named as successor.
         commands.finish(by: carriesOut(at: now) ? now + settings.lease : now)
         if isHalted { return tell(.stopped) }
@@ -188,36 +188,36 @@ extension Replica {
                 command: .transfer(to: nil),
                 force: true
             )
-            queue.putBack(Order(ask: request, from: me, patience: now + stopPatience, isStop: true))
+            queue.putBack(Order(ask: request, from: me, deadline: now + stopTimeout, isStop: true))
         } else if learner.decided?.leader == me || phase == .holdingBallot {
             release(to: nil, at: now)
-            if leader.releaseUntil == nil { finishLeaving(at: now) }
+            if leader.releaseUntil == nil { finishStopping(at: now) }
         } else {
-            finishLeaving(at: now)
+            finishStopping(at: now)
         }
     }
 
     /// Whether the present proposal delays the stop for too long. Then this host releases its
     /// leadership without naming a successor.
     func isStopOverdue(at now: Instant) -> Bool {
-        guard isLeaving else { return false }
+        guard isStopping else { return false }
         // The voters may be bound for longer than this lease lasted, so they must be released.
         if leaseEnd(at: now) == nil { return true }
         guard let request = leader.proposal else { return false }
         return queue.waiting.contains {
-            $0.isStop && max($0.patience, request.sentAt + stopPatience) <= now
+            $0.isStop && max($0.deadline, request.sentAt + stopTimeout) <= now
         }
     }
 
-    mutating func finishLeaving(at now: Instant) {
+    mutating func finishStopping(at now: Instant) {
         // A removed voter ends by itself when the new voters hold the decree (R22).
-        guard isLeaving, !isHalted, phase != .departing else { return }
+        guard isStopping, !isHalted, phase != .departing else { return }
         if leaseEnd(at: now) != nil { release(to: nil, at: now) }
         // Commands that were given here get their result from the next leader first.
         commands.delaysExit = owesResults(at: now)
         if commands.delaysExit {
             commands.takesMore = false
-            return commands.finish(by: now + stopPatience)
+            return commands.finish(by: now + stopTimeout)
         }
         if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
     }

@@ -13,7 +13,7 @@ public import Paxos
 /// The daemon's facts about the job. A replica that was told nothing sends nothing, like one of
 /// an older release.
 struct OwnJob: Hashable, Sendable {
-    var hasUnits: Bool?
+    var hasJob: Bool?
     /// It counts only while this host leads.
     var state: JobState?
     /// In this epoch, this leader stays even if it lacks the job.
@@ -55,32 +55,32 @@ extension Replica {
     /// The members that are up and may lead, but lack the job.
     public var membersWithoutJob: [NodeID] {
         guard jobExists else { return [] }
-        return possibleLeaders.filter { hasUnits($0) == false }
+        return possibleLeaders.filter { hasJob($0) == false }
     }
 
     /// Whether any member has units for the leader, by its last report.
     public var jobExists: Bool {
-        job.hasUnits == true
-            || peers.indices.contains { peers[$0].hasUnits == true && isMember(peers[$0].id) }
+        job.hasJob == true
+            || peers.indices.contains { peers[$0].hasJob == true && isMember(peers[$0].id) }
     }
 
     private var possibleLeaders: [NodeID] {
         (learner.decided?.state.members ?? []).filter { $0.isUp && $0.mayLead }.map(\.id)
     }
 
-    func hasUnits(_ node: NodeID) -> Bool? { node == me ? job.hasUnits : peer(node)?.hasUnits }
+    func hasJob(_ node: NodeID) -> Bool? { node == me ? job.hasJob : peer(node)?.hasJob }
 
     /// A host of an older release may have the job, so it does not lack it.
-    func lacksJob(_ node: NodeID) -> Bool { hasUnits(node) == false && jobExists }
+    func lacksJob(_ node: NodeID) -> Bool { hasJob(node) == false && jobExists }
 
     /// Whether this host should let a candidate with the job go first.
     var yieldsToJob: Bool {
-        lacksJob(me) && possibleLeaders.contains { hasUnits($0) == true }
+        lacksJob(me) && possibleLeaders.contains { hasJob($0) == true }
     }
 
-    mutating func noteUnits(_ hasUnits: Bool) {
+    mutating func noteUnits(_ hasJob: Bool) {
         settleIfJobIsHere()
-        job.hasUnits = hasUnits
+        job.hasJob = hasJob
     }
 
     mutating func noteJob(_ state: JobState, at now: Instant) {
@@ -101,7 +101,7 @@ extension Replica {
 
     private mutating func settleIfJobIsHere() {
         guard let decided = learner.decided, decided.leader == me else { return }
-        if job.hasUnits == true || job.state?.kind == .running { job.settledEpoch = decided.epoch }
+        if job.hasJob == true || job.state?.kind == .running { job.settledEpoch = decided.epoch }
     }
 
     /// Whether this leader was elected without the job, and nothing keeps it.
@@ -111,7 +111,7 @@ extension Replica {
     func successorWithJob(by decided: Decree, at now: Instant) -> NodeID? {
         guard seeksJob else { return nil }
         let able = liveSuccessors(by: decided, at: now).filter { peer in
-            peer.hasUnits == true && peer.passedOverIn != decided.epoch
+            peer.hasJob == true && peer.passedOverIn != decided.epoch
                 && mayNominate(peer, at: now)
         }
         return (able.first(where: \.isReady) ?? able.first)?.id

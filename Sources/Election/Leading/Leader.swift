@@ -103,8 +103,8 @@ struct Leader: Hashable, Sendable {
         publishedEnd = isHeld ? max(publishedEnd, end) : end
     }
 
-    mutating func beginTransition(to decree: Decree, patience: Span, at now: Instant) {
-        transition = Transition(to: decree, askingUntil: now + patience)
+    mutating func beginTransition(to decree: Decree, timeout: Span, at now: Instant) {
+        transition = Transition(to: decree, askingUntil: now + timeout)
         nextHeartbeat = now
     }
 
@@ -116,7 +116,7 @@ struct Leader: Hashable, Sendable {
         return next.advance(published: publishedEnd, granted: granted, isHeld: isHeld, at: now)
     }
 
-    mutating func callOffTransition(at now: Instant) { transition?.callOff(at: now) }
+    mutating func abortTransition(at now: Instant) { transition?.abort(at: now) }
 
     private mutating func endProposal() { (proposal, transition) = (nil, nil) }
 

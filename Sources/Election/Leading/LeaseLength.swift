@@ -14,7 +14,7 @@ struct LeaseDemand: Hashable, Sendable {
     private var failures = 0
     private var countsFrom = Instant.zero
 
-    private static var patience: Int { 3 }
+    private static var failureLimit: Int { 3 }
     static var longest: Span { .milliseconds(Settings.leaseLimits.upperBound) }
 
     /// Failures within one heartbeat count as one, because they have one cause, such as a pause of
@@ -25,7 +25,7 @@ struct LeaseDemand: Hashable, Sendable {
     mutating func failed(by settings: Settings, needed: Span, trial: Span, at now: Instant) {
         guard now >= countsFrom else { return }
         (failures, countsFrom) = (failures + 1, now + settings.heartbeat)
-        guard failures >= Self.patience else { return }
+        guard failures >= Self.failureLimit else { return }
         (failures, countsFrom) = (0, now + trial)
         length = min(max(max(length ?? .zero, settings.lease) * 2, needed), Self.longest)
     }

@@ -19,7 +19,7 @@ struct Maintenance: Hashable, Sendable {
     private var fastEnoughAt = Instant.zero
     /// Whether a better candidate takes over as soon as the programs of this host have ended.
     private(set) var waitsForHolders = false
-    /// When a hand-over without a command was last called off. The next one must wait, or the
+    /// When a hand-over without a command was last aborted. The next one must wait, or the
     /// programs of this host would be stopped and started again and again.
     private(set) var calledOffAt: Instant?
     /// How long an unready leader waits then. It doubles each time, because the service is down
@@ -96,7 +96,7 @@ struct Maintenance: Hashable, Sendable {
         return isHeld ? nil : successor
     }
 
-    mutating func callOff(at now: Instant) {
+    mutating func abort(at now: Instant) {
         guard waitsForHolders else { return }
         (waitsForHolders, calledOffAt) = (false, now)
         reliefPause = min(max(reliefPause * 2, .seconds(2)), .seconds(60))

@@ -32,7 +32,7 @@ extension Replica {
     }
 
     /// Starts the time in which the newest ballot must get a lease (R17).
-    mutating func giveTime(at now: Instant) { leader.giveTime(until: now + patience) }
+    mutating func giveTime(at now: Instant) { leader.giveTime(until: now + ballotTimeout) }
 
     /// Shortens that time once the lease is held and its decree is on disk. The ballot may have got
     /// many leases, because an outage has looked like a round trip.
@@ -83,7 +83,7 @@ extension Replica {
         case nil: state.cause = isGone ? candidate.departureCause : .expired
         case .stop: state.cause = .stop
         case .unfit: state.cause = .unhealthy
-        case .abdication:
+        case .steppedDown:
             (state.cause, state.reason) =
                 (.transfer, "abdicated: electd-switch could not end the units")
         }
@@ -192,7 +192,7 @@ extension Replica {
             send(to: joiner.member.id, .heartbeat(heartbeat))
         }
         for node in future { beat(to: node, at: now) }
-        maintenance.beat(at: now, wait: lately)
+        maintenance.beat(at: now, wait: livenessWindow)
         leader.renewal.begin(timeout: renewalTimeout(at: now), at: now)
         leader.scheduleHeartbeat(at: now + own.clocks.shortened(settings.heartbeat))
     }
@@ -225,12 +225,12 @@ extension Replica {
             table: decided.state.members.map { member in
                 let node = member.id
                 let peer = peer(node)
-                let isHeard = peer?.repliedAt.map { now - $0 <= lately } ?? false
+                let isHeard = peer?.repliedAt.map { now - $0 <= livenessWindow } ?? false
                 return Heartbeat.TableEntry(
                     writeNumber: node == me ? recordState.written : peer?.copies.writeNumber ?? 0,
                     isHeard: node == me || isHeard,
                     isReady: node == me ? isReady : peer?.isReady ?? true,
-                    hasUnits: jobExists ? hasUnits(node) : nil
+                    hasJob: jobExists ? hasJob(node) : nil
                 )
             },
             applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now),
@@ -280,7 +280,7 @@ extension Replica {
     private mutating func failedToHold(at now: Instant) {
         let asked = leader.demand.length
         let needed = leaseNeeds().shortestLease(by: settings)
-        leader.demand.failed(by: settings, needed: needed, trial: patience, at: now)
+        leader.demand.failed(by: settings, needed: needed, trial: ballotTimeout, at: now)
         // The ballot gets new time with the longer lease (R17).
         if leader.demand.length != asked { giveTime(at: now) }
     }
@@ -291,7 +291,7 @@ extension Replica {
         commands.takesMore = false
         commands.finish(by: now + settings.lease)
         let grace = min(grace, LeaseDemand.longest)
-        guard !isLeaving, grace > usualLease, carriesOut(at: now) else { return }
+        guard !isStopping, grace > usualLease, carriesOut(at: now) else { return }
         leader.beginRestart(grace: grace, until: now + settings.lease, at: now)
     }
 

@@ -18,10 +18,12 @@ extension Replica {
         // Its greeting was forgotten while it was one of many strangers.
         if spoken(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
         guard let beat = maintenance.number(sentAt: ack.sentAt) else {
-            if now - ack.sentAt <= lately { withPeer(node) { $0.heartbeatHistory.heard(at: now) } }
+            if now - ack.sentAt <= livenessWindow {
+                withPeer(node) { $0.heartbeatHistory.heard(at: now) }
+            }
             return
         }
-        let gap = lately
+        let gap = livenessWindow
         // An address that was reported for an older decree may be in the newest one.
         let isOfNewest = ack.slot == learner.slot
         withPeer(node) { peer in
@@ -110,7 +112,7 @@ extension Replica {
     private func isBack(_ node: NodeID, at now: Instant) -> Bool {
         guard let heartbeatHistory = peer(node)?.heartbeatHistory,
             let at = heartbeatHistory.answeredAt,
-            now - at <= lately
+            now - at <= livenessWindow
         else { return false }
         return now - heartbeatHistory.steadySince >= heartbeatHistory.hold(settings.downAfter)
     }

@@ -34,7 +34,7 @@ struct Transition: Hashable, Sendable {
 
     /// The programs could not end. A chosen decree cannot be refused, so they continue for a minute
     /// and are then asked again.
-    mutating func callOff(at now: Instant) {
+    mutating func abort(at now: Instant) {
         if interrupts { stage = .asking(until: now + .milliseconds(60_000)) }
     }
 
@@ -64,14 +64,14 @@ extension Replica {
         guard leader.transition == nil else { return }
         let staysLeader = decree.leader == me
         if staysLeader, decree.quorum == learner.decided?.quorum { return chose(decree, at: now) }
-        leader.beginTransition(to: decree, patience: staysLeader ? patience : .zero, at: now)
+        leader.beginTransition(to: decree, timeout: staysLeader ? ballotTimeout : .zero, at: now)
         advanceTransition(at: now)
     }
 
     mutating func advanceTransition(at now: Instant) {
         guard let decree = leader.transition?.decree else { return }
         // A host that stops does not need its lease once its programs have ended.
-        guard leader.advanceTransition(of: me, at: now) || (isLeaving && !leader.isHeld) else {
+        guard leader.advanceTransition(of: me, at: now) || (isStopping && !leader.isHeld) else {
             return
         }
         // These requests are for the slot that is decided now.

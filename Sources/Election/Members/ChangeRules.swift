@@ -22,11 +22,11 @@ struct HostHealth: Hashable, Sendable {
     var versions: ClosedRange<UInt8>?
     var isReady = true
     /// Nil for a host of an older release, and for one that was not heard.
-    var hasUnits: Bool?
+    var hasJob: Bool?
     var lacksJob = false
 
     /// Whether its release is known to be older than `jobs=off`.
-    var isOlder: Bool { versions != nil && hasUnits == nil }
+    var isOlder: Bool { versions != nil && hasJob == nil }
 
     /// Whether it could lead by these settings (R11).
     func understands(_ settings: Settings) -> Bool { settings.runsJobs || !isOlder }
@@ -216,8 +216,10 @@ struct ChangeRules {
             throw Refused("\(name) is the only voter; make another member a voter first")
         }
         let role = state.members.remove(at: at).role
-        if let heir = state.heirs(to: role).first(where: { isFit(state.members[$0].id) }) {
-            state.promote(heir)
+        if let replacement = state.replacements(to: role).first(where: {
+            isFit(state.members[$0].id)
+        }) {
+            state.promote(replacement)
         }
         state.cause = .removed
     }
@@ -416,12 +418,12 @@ struct ChangeRules {
             : "this change would leave \(answer) of \(count) voters reachable, and a majority is "
                 + "\(needed): one failure stops the cluster"
         // A member that waits may be fit for the vacated vote in a moment.
-        let awaitsHeir = decided.state.members.contains { old in
-            state.member(old.id) == nil && !state.heirs(to: old.role).isEmpty
+        let awaitsReplacement = decided.state.members.contains { old in
+            state.member(old.id) == nil && !state.replacements(to: old.role).isEmpty
         }
         throw Refused(
             "\(left); add a voter first, or use --force",
-            isTemporary: mayCome > needed || awaitsHeir
+            isTemporary: mayCome > needed || awaitsReplacement
         )
     }
 

@@ -8,7 +8,7 @@ struct Order: Hashable, Sendable {
     let from: NodeID
     /// Until then, the command waits for a condition that may come true, such as a late
     /// report of a voter.
-    fileprivate(set) var patience = Instant.zero
+    fileprivate(set) var deadline = Instant.zero
     /// Whether it waits until the programs that hold this host's leadership have ended.
     fileprivate(set) var waitsForHolders = false
     /// Whether this host gave the command to itself, in order to stop.
@@ -52,7 +52,7 @@ struct CommandQueue: Hashable, Sendable {
     mutating func add(_ order: Order, until end: Instant) -> Bool {
         guard waiting.count < Self.waitingLimit else { return false }
         waiting.append(order)
-        waiting[waiting.count - 1].patience = end
+        waiting[waiting.count - 1].deadline = end
         return true
     }
 
@@ -91,7 +91,7 @@ struct CommandQueue: Hashable, Sendable {
     /// The patience for other conditions begins when the holders have ended.
     mutating func waitForHolders(_ order: Order, thenUntil end: Instant) {
         putBack(order)
-        (waiting[0].waitsForHolders, waiting[0].patience) = (true, end)
+        (waiting[0].waitsForHolders, waiting[0].deadline) = (true, end)
     }
 
     mutating func begin(_ order: Order) { inHand = order }
@@ -108,11 +108,11 @@ struct CommandQueue: Hashable, Sendable {
     }
 
     mutating func extendStop(until end: Instant) {
-        for at in waiting.indices where waiting[at].isStop { waiting[at].patience = end }
+        for at in waiting.indices where waiting[at].isStop { waiting[at].deadline = end }
     }
 
     mutating func forgetIncidentals() {
-        for at in waiting.indices { waiting[at].patience = .zero }
+        for at in waiting.indices { waiting[at].deadline = .zero }
         for at in verdicts.indices { verdicts[at].time = .zero }
     }
 
@@ -123,7 +123,7 @@ struct CommandQueue: Hashable, Sendable {
     }
 
     /// Removes the commands that wait for programs of this host. A stop stays.
-    mutating func callOff() -> [Order] {
+    mutating func abort() -> [Order] {
         defer { waiting.removeAll { $0.waitsForHolders && !$0.isStop } }
         return waiting.filter { $0.waitsForHolders && !$0.isStop }
     }

@@ -33,7 +33,7 @@ struct OpenCommand: Hashable, Sendable {
     /// A whole list of members, in place of the command.
     let members: [Member]?
     /// Whether the caller wants to wait while the leader refuses the command for now.
-    let isPatient: Bool
+    let retriesIfPostponed: Bool
     /// Whether the command removes this host from the cluster.
     let isLeave: Bool
     private(set) var stage = Stage.waiting
@@ -43,9 +43,11 @@ struct OpenCommand: Hashable, Sendable {
     /// The sentence of the last temporary refusal.
     private var postponement: String?
 
-    init(_ ask: Ask, members: [Member]?, isPatient: Bool, isLeave: Bool, in slot: Slot) {
+    init(_ ask: Ask, members: [Member]?, retriesIfPostponed: Bool, isLeave: Bool, in slot: Slot) {
         (id, self.ask, self.members) = (ask.id, ask, members)
-        (self.isPatient, self.isLeave, clearedThrough) = (isPatient, isLeave, slot)
+        (self.retriesIfPostponed, self.isLeave, clearedThrough) = (
+            retriesIfPostponed, isLeave, slot
+        )
     }
 
     /// The result if the command ends now, without a word from a leader.

@@ -15,7 +15,7 @@ extension Replica {
     mutating func open(
         _ ask: Ask,
         members: [Member]? = nil,
-        isPatient: Bool = false,
+        retriesIfPostponed: Bool = false,
         at now: Instant
     ) {
         if let objection = ask.command.objection {
@@ -27,7 +27,7 @@ extension Replica {
             OpenCommand(
                 ask,
                 members: members,
-                isPatient: isPatient,
+                retriesIfPostponed: retriesIfPostponed,
                 isLeave: isLeave,
                 in: learner.slot
             )
@@ -81,7 +81,7 @@ extension Replica {
             return close(at)
         }
         // The leader might choose this host, which is about to exit.
-        if isLeaving, leader != me, case .transfer = command.ask.command { return close(at) }
+        if isStopping, leader != me, case .transfer = command.ask.command { return close(at) }
         let readable = try readable(command.ask.command, by: leader)
         commands.all[at].send(readable, to: leader, epoch: decided.epoch, with: ticket)
         let message = commands.all[at].message
@@ -107,7 +107,7 @@ extension Replica {
     /// A leader of an older release could not read `jobs=`, and would never reply.
     private func readable(_ command: Command, by leader: NodeID) throws(Refused) -> Command {
         guard case .settings(var change) = command, let jobs = change[.jobs], leader != me,
-            peer(leader)?.hasUnits == nil, settings.runsJobs
+            peer(leader)?.hasJob == nil, settings.runsJobs
         else { return command }
         if jobs == 0 { throw Refused(olderHosts: [leader]) }
         change[.jobs] = nil
@@ -135,7 +135,7 @@ extension Replica {
         let later = now + settings.heartbeat
         switch answer.outcome {
         case .noLeader, .unknown: commands.all[at].rest(until: later)
-        case .postponed(let why) where commands.all[at].isPatient:
+        case .postponed(let why) where commands.all[at].retriesIfPostponed:
             commands.all[at].postpone(because: why, in: learner.slot, until: later)
         case .done, .refused, .postponed: return close(at, answer.outcome)
         }

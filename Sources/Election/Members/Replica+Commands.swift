@@ -6,7 +6,7 @@ import Paxos
 
 extension Replica {
     /// How long a leader waits for a condition of a command.
-    var orderPatience: Span { settings.heartbeat * 4 }
+    var commandTimeout: Span { settings.heartbeat * 4 }
 
     func carriesOut(at now: Instant) -> Bool {
         leaseEnd(at: now) != nil && phase == .holdingBallot
@@ -22,15 +22,16 @@ extension Replica {
         case .ready(let ready):
             isReady = ready
             hurryIfUnready(at: now)
-        case .units(let hasUnits): noteUnits(hasUnits)
+        case .units(let hasJob): noteUnits(hasJob)
         case .job(let state): noteJob(state, at: now)
         case .unreadyReason(let why): unreadyReason = why
-        case .callOff(let why): callOffHandover(why, at: now)
-        case .abdicate(let why): abdicate(why, at: now)
+        case .abort(let why): abortHandover(why, at: now)
+        case .stepDown(let why): stepDown(why, at: now)
         case .members(let members, let id):
             // The list of members replaces the command, which has no effect here.
             open(Ask(id: id, command: .resume, force: true), members: members, at: now)
-        case .command(let ask, let isPatient): open(ask, isPatient: isPatient, at: now)
+        case .command(let ask, let retriesIfPostponed):
+            open(ask, retriesIfPostponed: retriesIfPostponed, at: now)
         case .abandon(let id): abandon(id)
         }
     }
@@ -53,7 +54,7 @@ extension Replica {
         guard carriesOut(at: now), isCleared else { return reply(to: order, .noLeader) }
         if let verdict = queue.verdict(on: order.id) { return reply(to: order, verdict) }
         guard !isStale else { return reply(to: order, .noLeader) }
-        if queue.add(order, until: now + orderPatience) { return }
+        if queue.add(order, until: now + commandTimeout) { return }
         refuse(order, .postponed("too many commands wait; try again in a moment"))
     }
 
@@ -120,7 +121,7 @@ extension Replica {
                 queue.begin(order)
                 return decree
             } catch {
-                if error.isTemporary, now < order.patience {
+                if error.isTemporary, now < order.deadline {
                     queue.putBack(order)
                     return nil
                 }
@@ -159,7 +160,7 @@ extension Replica {
     func rules(after decided: Decree, at now: Instant) -> ChangeRules {
         var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
         (host.versions, host.isReady) = (own.versions, isReady)
-        (host.hasUnits, host.lacksJob) = (job.hasUnits, lacksJob(me))
+        (host.hasJob, host.lacksJob) = (job.hasJob, lacksJob(me))
         return ChangeRules(
             leader: me,
             decided: decided,
@@ -173,20 +174,20 @@ extension Replica {
     func health(of peer: Peer, slot: Slot, at now: Instant) -> HostHealth {
         HostHealth(
             id: peer.id,
-            isHeard: peer.isHeard(within: lately, at: now),
+            isHeard: peer.isHeard(within: livenessWindow, at: now),
             isUpToDate: peer.durableSlot >= slot,
             isReportNew: peer.hasReported(within: settings.heartbeat * 2, at: now),
             streak: peer.heartbeatHistory.streak,
             versions: peer.versions,
             isReady: peer.isReady,
-            hasUnits: peer.hasUnits,
+            hasJob: peer.hasJob,
             lacksJob: lacksJob(peer.id)
         )
     }
 
     mutating func settleOrder(_ decree: Decree, at now: Instant) {
         // The successor must have this decree on disk, and reports that with its next reply.
-        queue.extendStop(until: now + stopPatience)
+        queue.extendStop(until: now + stopTimeout)
         guard let order = queue.settle(by: decree) else { return }
         reply(to: order, .done(slot: decree.slot))
     }

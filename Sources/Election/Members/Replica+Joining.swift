@@ -71,7 +71,7 @@ struct Joining: Hashable, Sendable {
     init(wasMember: Bool = false) { self.wasMember = wasMember }
 
     /// A refused host asks again after this time.
-    private static var joinPatience: Span { .milliseconds(2000) }
+    private static var joinRetryInterval: Span { .milliseconds(2000) }
 
     /// A host that no longer hears the leader asks at once: if it has moved, the other hosts learn
     /// its address from its messages.
@@ -89,7 +89,7 @@ struct Joining: Hashable, Sendable {
 
     mutating func answered(_ answer: JoinAnswer, heartbeat: Span, at now: Instant) {
         if answer != .notLeader { attempts = 0 }
-        nextAt = now + (answer == .notLeader ? heartbeat : Self.joinPatience)
+        nextAt = now + (answer == .notLeader ? heartbeat : Self.joinRetryInterval)
     }
 
     /// Asks again at once, because a new decree may name another leader, or this host.
@@ -106,7 +106,7 @@ struct RepeatedNotice: Hashable, Sendable {
     /// Returns whether to report the sentence: it is a new one, or the pause has passed.
     mutating func note(_ sentence: String, at now: Instant) -> Bool {
         if text != sentence { (text, reportedAt) = (sentence, nil) }
-        return reportedAt.note(now, after: .reportPause)
+        return reportedAt.note(now, after: .reportInterval)
     }
 }
 
@@ -114,16 +114,16 @@ extension Replica {
     // The host that asks.
 
     var isJoining: Bool {
-        learner.decided != nil && phase == .resting && !isLeaving && !isMember(me)
+        learner.decided != nil && phase == .resting && !isStopping && !isMember(me)
     }
 
     var joinDue: Instant? {
-        isJoining ? joining.due(heard: heardLeader, interval: contactPause) : nil
+        isJoining ? joining.due(heard: heardLeader, interval: contactInterval) : nil
     }
 
     mutating func askToJoin(at now: Instant) {
         guard let decided = learner.decided else { return }
-        let asked = joining.ask(by: decided, interval: contactPause, at: now)
+        let asked = joining.ask(by: decided, interval: contactInterval, at: now)
         stopResending(.join)
         var join = Join(member: own.member, versions: own.versions)
         if let old = decided.state.member(named: me.name), let since = peer(old.id)?.downSince {

@@ -69,7 +69,7 @@ extension ClusterState {
     }
 
     /// The members that could take a vote of this role, which is vacant in this state.
-    func heirs(to role: Role) -> [Int] {
+    func replacements(to role: Role) -> [Int] {
         guard settings.autoPromote, voters.count < Int(settings.maxVoters) else { return [] }
         return waiting.filter { members[$0].asked == role }
     }

@@ -82,7 +82,7 @@ public struct Hello: Hashable, Sendable {
     /// Whether this is the last message of a run that stops cleanly. It gets no reply.
     public var isStopping = false
     /// As in `Ack`.
-    public var hasUnits: Bool?
+    public var hasJob: Bool?
     /// The voters that were recovered while the sender's cluster kept a leader (R25, recovery).
     public var outlived: [NodeID] = []
     /// Set in one Hello of a leader that gives up, and may not send a Release.
@@ -113,7 +113,7 @@ public enum Resignation: UInt8, Hashable, Sendable {
     /// Its disk has failed or is too slow.
     case unfit = 2
     /// It must hand over, and its companion cannot end the units.
-    case abdication = 3
+    case steppedDown = 3
 }
 
 public struct HeardNumber: Hashable, Sendable {
@@ -278,14 +278,13 @@ public struct Heartbeat: Hashable, Sendable {
         public var isHeard: Bool
         public var isReady: Bool
         /// Nil if the leader does not know, and for all members if none has units.
-        public var hasUnits: Bool?
+        public var hasJob: Bool?
 
-        public init(writeNumber: UInt64, isHeard: Bool, isReady: Bool = true, hasUnits: Bool? = nil)
-        {
+        public init(writeNumber: UInt64, isHeard: Bool, isReady: Bool = true, hasJob: Bool? = nil) {
             self.writeNumber = writeNumber
             self.isHeard = isHeard
             self.isReady = isReady
-            self.hasUnits = hasUnits
+            self.hasJob = hasJob
         }
     }
 
@@ -331,7 +330,7 @@ public struct Ack: Hashable, Sendable {
     /// Whether the sender can do the leader's work. The grant does not depend on it.
     public var isReady: Bool
     /// Whether the sender has units for the leader; nil from an older release.
-    public var hasUnits: Bool?
+    public var hasJob: Bool?
 
     public init(
         ballot: Ballot,
@@ -343,7 +342,7 @@ public struct Ack: Hashable, Sendable {
         alsoHears: [NodeID] = [],
         leaderAddress: String? = nil,
         isReady: Bool = true,
-        hasUnits: Bool? = nil
+        hasJob: Bool? = nil
     ) {
         self.ballot = ballot
         self.slot = slot
@@ -354,7 +353,7 @@ public struct Ack: Hashable, Sendable {
         self.alsoHears = alsoHears
         self.leaderAddress = leaderAddress
         self.isReady = isReady
-        self.hasUnits = hasUnits
+        self.hasJob = hasJob
     }
 }
 

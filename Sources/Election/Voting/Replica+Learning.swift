@@ -41,7 +41,7 @@ extension Replica {
         if isMember(me) || !joining.wasMember {
             if phase == .departing {
                 abandonBallots()
-                finishLeaving(at: now)
+                finishStopping(at: now)
             }
         } else if phase == .departing || (isExpected && mayHaveVoted) {
             // This host must now ask the voters of the newer decree.

@@ -51,7 +51,7 @@ extension Replica {
             at: now
         )
         guard let (reply, after) = answer else { return }
-        if node != me { stepDown(for: reply.promise.ballot, at: now) }
+        if node != me { yieldBallots(for: reply.promise.ballot, at: now) }
         send(to: node, .promise(reply), after: after)
     }
 
@@ -85,7 +85,7 @@ extension Replica {
             at: now
         )
         guard let (reply, after) = answer else { return }
-        if node != me { stepDown(for: ballot, at: now) }
+        if node != me { yieldBallots(for: ballot, at: now) }
         send(to: node, .accepted(reply), after: after)
     }
 
@@ -115,7 +115,7 @@ extension Replica {
                 return send(to: node, .refuse(refusal))
             }
             after = voter.grant(heartbeat, &recordState, at: now)
-            if node != me { stepDown(for: heartbeat.ballot, at: now) }
+            if node != me { yieldBallots(for: heartbeat.ballot, at: now) }
         }
         let ack = Ack(
             ballot: heartbeat.ballot,
@@ -127,7 +127,7 @@ extension Replica {
             alsoHears: heardDown(of: decided, at: now),
             leaderAddress: newAddress(of: node, by: decided),
             isReady: isReady,
-            hasUnits: job.hasUnits
+            hasJob: job.hasJob
         )
         send(to: node, .ack(ack), after: after)
     }
@@ -161,13 +161,13 @@ extension Replica {
         }
         let members = decided.state.members
         guard heartbeat.table.count == members.count else { return }
-        let heardSince = now - lately
+        let heardSince = now - livenessWindow
         for (member, entry) in zip(members, heartbeat.table) {
             if member.id == me {
                 checkImage(told: entry.writeNumber, by: node)
             } else {
                 withPeer(member.id) {
-                    $0.described(by: entry, knowsUnits: heartbeat.job != nil, at: now)
+                    $0.described(by: entry, knowsJobs: heartbeat.job != nil, at: now)
                     if entry.isHeard { $0.seenInCluster(at: heardSince) }
                 }
             }

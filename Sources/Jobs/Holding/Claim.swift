@@ -3,7 +3,7 @@
 // Hold and KeepHold have the same phases:
 //
 //      waiting ──▶ held ──▶ lettingGo ──▶ overdue        each of these three ──▶ lost
-//                   ◀── called off ─┴────────┘
+//                   ◀── aborted ─┴────────┘
 //
 // Hold gets a reply for each change. KeepHold fetches each reply with a call:
 //
@@ -30,7 +30,7 @@ package struct HoldNews: Equatable {
 
 /// The claim of one program on the leadership of this host.
 struct Claim {
-    struct Order {
+    struct Terms {
         var lease: JobControl.Lease?
         /// The limit for a program that is asked to stop now; nil if programs may work.
         var letGoBy: Instant?
@@ -73,17 +73,17 @@ struct Claim {
 
     mutating func lose() { if !isWaiting { phase = .lost } }
 
-    mutating func follow(_ order: Order, at now: Instant, _ effects: inout [JobControl.Effect]) {
+    mutating func follow(_ terms: Terms, at now: Instant, _ effects: inout [JobControl.Effect]) {
         let old = phase
-        if order.lease?.epoch != epoch { lose() }
-        if let lease = order.lease, phase != .lost {
-            (phase, epoch) = (next(order, at: now), lease.epoch)
+        if terms.lease?.epoch != epoch { lose() }
+        if let lease = terms.lease, phase != .lost {
+            (phase, epoch) = (next(terms, at: now), lease.epoch)
         }
         guard awaitsReply, !isWaiting else { return }
         var news = HoldNews(state: phase == .held ? .held : .letGo, epoch: epoch)
         if phase == .lost {
             (news.state, isOver) = (.lost, true)
-        } else if isKept, let lease = order.lease {
+        } else if isKept, let lease = terms.lease {
             guard addTimes(to: &news, lease, at: now, &effects) else { return }
             awaitsReply = false
         } else {
@@ -93,11 +93,11 @@ struct Claim {
         effects.append(.reply(news, to: connection))
     }
 
-    private func next(_ order: Order, at now: Instant) -> Phase {
-        guard let letGoBy = order.letGoBy else { return .held }
+    private func next(_ terms: Terms, at now: Instant) -> Phase {
+        guard let letGoBy = terms.letGoBy else { return .held }
         if phase == .held { return .lettingGo(until: letGoBy) }
         guard let until, until <= now else { return phase }
-        return order.killsLate ? .lost : .overdue
+        return terms.killsLate ? .lost : .overdue
     }
 
     /// Returns false if the call of KeepHold must continue to wait.

@@ -62,14 +62,14 @@ package struct CompanionWatch {
 /// The companion's half: decides when its report says that systemd hangs.
 package struct SystemdWatch {
     /// systemd does not answer during a reload, which can take seconds.
-    package static let patience = Span.seconds(10)
+    package static let timeout = Span.seconds(10)
     private var silentSince: Instant?
 
     package init() {}
 
     package mutating func failure(isSilent: Bool, at now: Instant) -> String? {
         silentSince = isSilent ? silentSince ?? now : nil
-        let isLost = now - (silentSince ?? now) >= Self.patience
+        let isLost = now - (silentSince ?? now) >= Self.timeout
         return isLost ? "electd-switch cannot reach systemd" : nil
     }
 }

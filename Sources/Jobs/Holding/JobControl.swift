@@ -12,7 +12,7 @@
 // not release the voters: the guard ends the units while the lease runs out.
 //
 // If the companion is missing or systemd hangs, the list stays. The guard then stops the units, or
-// says that it can kill them, and the leader abdicates: it gives up its lease, again without a
+// says that it can kill them, and the leader steps down: it gives up its lease, again without a
 // release.
 //
 // A restart of electd closes the connections, while the lease and the programs continue. So the next
@@ -43,7 +43,7 @@ package struct JobControl {
         package var handsOver = false
         /// Whether the cluster has agreed on `jobs=off`.
         package var isOff = false
-        /// Whether elections are paused. No other host could follow an abdication then.
+        /// Whether elections are paused. No other host could follow a step-down then.
         package var isPaused = false
         /// The silence of the network that the job survives.
         package var silence = Span.zero
@@ -71,7 +71,7 @@ package struct JobControl {
 
     package enum Effect: Equatable {
         /// Writes or removes the files for both. After a failure the caller calls `retryWrite`.
-        case write(Block?, HandOver?)
+        case write(Block?, StopRequest?)
         /// Stores the latest end that a reply of KeepHold has allowed, for the next run.
         case promise(until: Instant)
         case reply(HoldNews, to: UInt64)
@@ -82,8 +82,8 @@ package struct JobControl {
         case held(Bool)
         case ready(Bool)
         /// Units have not stopped in time, or a demotion has failed.
-        case callOff
-        case abdicate
+        case abort
+        case stepDown
         case stop
     }
 
@@ -97,7 +97,7 @@ package struct JobControl {
     package var holdLimit: Span
     package var readiness = Readiness()
     package private(set) var block: Block?
-    package private(set) var handOver: HandOver?
+    package private(set) var handOver: StopRequest?
     /// When to write those two even if they have not changed. The last run may have left files.
     private var writeAt = Instant.zero
     /// Whether the replica knows that the leadership is held.
@@ -113,7 +113,7 @@ package struct JobControl {
     /// Programs that called KeepHold in the last run may still be stopping until then.
     private var formerWorkEndsBy: Instant?
     /// How long a hand-over waits for units, and when to check them again; nil if it does not wait.
-    private var unitsWait: (until: Instant, lookAt: Instant)?
+    private var unitsWait: (until: Instant, pollAt: Instant)?
 
     /// - Parameter block: as the last run has left it.
     package init(holdLimit: Span, block: Block? = nil) {
@@ -122,7 +122,7 @@ package struct JobControl {
 
     /// The latest time for the next step.
     package var deadline: Instant {
-        var next = min(readiness.deadline, writeAt, unitsWait?.lookAt ?? .never)
+        var next = min(readiness.deadline, writeAt, unitsWait?.pollAt ?? .never)
         next = min(next, holdersReturnBy ?? .never, formerWorkEndsBy ?? .never)
         return claims.reduce(next) { min($0, $1.until ?? .never) }
     }
@@ -210,7 +210,7 @@ package struct JobControl {
             return [setHeld(true)]
         }
         let due: Block? = isBlocked ? (isHeld ? .stopping : .stopped) : nil
-        var awaited: HandOver?
+        var awaited: StopRequest?
         if leads, facts.hasUnits, mustEnd {
             if handsOver { awaited = isStopping ? .final : .revocable }
             if isUnattended, isStopping || isBlocked || !facts.isPaused { awaited = .unattended }
@@ -224,11 +224,11 @@ package struct JobControl {
             return [.ready(isReady)]
         }
         let units = waitForUnits(facts, handsOver: handsOver, at: now)
-        if units == .callOff { return [.callOff] }
-        if units == .abdicate { return [.abdicate] }
+        if units == .abort { return [.abort] }
+        if units == .stepDown { return [.stepDown] }
 
         var effects: [Effect] = []
-        let order = Claim.Order(
+        let order = Claim.Terms(
             lease: facts.lease,
             letGoBy: mustEnd ? now + holdLimit : nil,
             killsLate: killsUnits(facts)
@@ -265,13 +265,13 @@ package struct JobControl {
             || (isStopping && companion.hasLeft)
     }
 
-    /// Whether to kill units that do not stop in time. Otherwise the hand-over is called off.
+    /// Whether to kill units that do not stop in time. Otherwise the hand-over is aborted.
     private func killsUnits(_ facts: Facts) -> Bool {
         facts.hasUnits && (isStopping || holdLimit == .zero)
     }
 
     private enum UnitsVerdict {
-        case none, hold, callOff, abdicate
+        case none, hold, abort, stepDown
         /// A stop may continue, but must not release the voters.
         case keepVoters
     }
@@ -287,7 +287,7 @@ package struct JobControl {
         unitsWait = (until, now + Self.unitsLook)
         let isLate = until + (killsUnits(facts) ? Self.killLimit : .zero) <= now
         if isStopping {
-            // Waiting does not help a failed demotion, and a stop cannot be called off.
+            // Waiting does not help a failed demotion, and a stop cannot be aborted.
             if facts.hasFailedDemotion { return isUnattended ? .keepVoters : .none }
             return facts.hasGuardStopped || isLate ? .keepVoters : .hold
         }
@@ -295,10 +295,10 @@ package struct JobControl {
         if isUnattended, !isFutile, facts.hasGuardStopped || (isLate && facts.canGuardKill) {
             // Other programs keep their time to end.
             let isAwaited = formerWorkEndsBy != nil || claims.contains(where: \.delays)
-            return isLate || !isAwaited ? .abdicate : .hold
+            return isLate || !isAwaited ? .stepDown : .hold
         }
         guard isLate || isFutile || facts.hasFailedDemotion else { return .hold }
         unitsWait = nil
-        return .callOff
+        return .abort
     }
 }

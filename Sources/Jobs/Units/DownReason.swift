@@ -22,8 +22,8 @@ package struct UnitNote: Equatable {
         package init(start: UInt64, isStop: Bool) { (self.start, self.isStop) = (start, isStop) }
     }
 
-    /// `Grant.since`. A note counts only until the gate closes.
-    package var grant: UInt64
+    /// `OpenGate.since`. A note counts only until the gate closes.
+    package var gate: UInt64
     /// Whether it was seen active. It may have been started before the gate opened.
     package var hasRun = false
     /// Whether this forking service was seen with processes. Some scripts never leave one.
@@ -32,17 +32,17 @@ package struct UnitNote: Equatable {
     /// The unit whose own end has stopped this one.
     package var cause: String?
 
-    package init(grant: UInt64) { self.grant = grant }
+    package init(gate: UInt64) { self.gate = gate }
 
     /// The same note for a gate that has opened again.
-    func carried(to new: Grant) -> UnitNote {
+    func carried(to new: OpenGate) -> UnitNote {
         var note = self
-        (note.grant, note.hasRun) = (new.since, true)
+        (note.gate, note.hasRun) = (new.since, true)
         return note
     }
 }
 
-enum Outage: Equatable {
+enum DownReason: Equatable {
     /// It was enabled later, was skipped before the gate opened, or waits for a failed unit.
     case notStarted
     case stopped(cause: String?)
@@ -58,10 +58,10 @@ extension Observation {
     /// The notes that fit the present states.
     var dueNotes: [String: UnitNote] {
         var notes: [String: UnitNote] = [:]
-        for (side, grant) in files.grants {
+        for (side, gate) in files.gates {
             for unit in set[side].expected.union([set[side].target]) {
-                let due = note(on: unit, side, grant)
-                if due != UnitNote(grant: grant.since) { notes[unit] = due }
+                let due = note(on: unit, side, gate)
+                if due != UnitNote(gate: gate.since) { notes[unit] = due }
             }
         }
         return notes
@@ -72,23 +72,23 @@ extension Observation {
         dueNotes.filter { unit, note in
             // Without `hasRun`, the job may be left from the last closing of the gate.
             if self[unit].job == "stop" { return note.hasRun && note.cause == nil }
-            return outage(of: unit, .leader) == .stopped(cause: nil) && !set[unit].isTask
+            return downReason(of: unit, .leader) == .stopped(cause: nil) && !set[unit].isTask
                 && self[unit].refusal == nil
         }
     }
 
     /// Nil if the unit runs, need not run, or is in the hands of systemd.
-    func outage(of unit: String, _ side: Side) -> Outage? {
+    func downReason(of unit: String, _ side: Side) -> DownReason? {
         let state = self[unit]
-        guard let grant = files.grants[side], state.job.isEmpty,
+        guard let gate = files.gates[side], state.job.isEmpty,
             unit == set[side].target || set[side].expected.contains(unit)
         else { return nil }
-        let note = note(on: unit, side, grant)
+        let note = note(on: unit, side, gate)
         if isScriptWithoutProcess(unit) {
             return note.isDaemon || state.hadProcesses ? .noProcess : nil
         }
         guard state.isDown else { return nil }
-        if state.triedAt < grant.since, !note.hasRun { return .notStarted }
+        if state.triedAt < gate.since, !note.hasRun { return .notStarted }
         return note.end?.isStop == true ? .stopped(cause: note.cause) : .failed
     }
 
@@ -99,31 +99,33 @@ extension Observation {
     }
 
     /// How long the companion waits before it starts the unit; nil if it does not.
-    func pauseBeforeStart(of unit: String, _ side: Side) -> Span? {
+    func delayBeforeStart(of unit: String, _ side: Side) -> Span? {
         let (state, facts) = (self[unit], set[unit])
         if state.hasLostRestart { return .zero }
-        guard facts.load == "loaded", let outage = outage(of: unit, side) else { return nil }
-        let pause = max(facts.restartPause, Supervisor.retryTime)
-        switch outage {
+        guard facts.load == "loaded", let downReason = downReason(of: unit, side) else {
+            return nil
+        }
+        let delay = max(facts.restartDelay, Supervisor.retryTime)
+        switch downReason {
         case .notStarted: return .zero
         case .stopped(let cause):
             let isBack = cause.map { self[$0].active == "active" && self[$0].job.isEmpty }
             return isBack == true ? .zero : nil
-        case .noProcess: return pause
+        case .noProcess: return delay
         case .failed:
             let isOurs = facts.restart == nil && !state.isRestartPrevented
             // systemd gives up a restart if a dependency fails, or if a stop job replaces it.
             let isGivenUp =
                 state.active == "inactive"
                 && (state.result != "success" || facts.restart == "always")
-            return isOurs || isGivenUp || state.refusal != nil ? pause : nil
+            return isOurs || isGivenUp || state.refusal != nil ? delay : nil
         }
     }
 
-    private func note(on unit: String, _ side: Side, _ grant: Grant) -> UnitNote {
+    private func note(on unit: String, _ side: Side, _ gate: OpenGate) -> UnitNote {
         let state = self[unit]
-        var note = UnitNote(grant: grant.since)
-        if let old = files.notes[unit], old.grant == grant.since { note = old }
+        var note = UnitNote(gate: gate.since)
+        if let old = files.notes[unit], old.gate == gate.since { note = old }
         // The stop may wait for other units until its cause runs again.
         if state.job == "stop" { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
         guard state.job.isEmpty else { return note }

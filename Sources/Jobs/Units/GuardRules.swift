@@ -50,28 +50,29 @@ package struct GuardRules {
     package init() {}
 
     /// - Parameters:
-    ///   - hasUnits: whether the file `units` exists. It must be read before the lease, because the
+    ///   - hasListedUnits: whether the file `units` exists. It must be read before the lease, because the
     ///     companion writes it after a lease has begun.
     ///   - isWoken: whether a step follows at once when that file appears, or the lease ends early.
-    ///   - isUnattended: whether electd waits for the units with `HandOver.unattended`.
+    ///   - isUnattended: whether electd waits for the units with `StopRequest.unattended`.
     package mutating func step(
-        hasUnits: Bool,
+        hasListedUnits: Bool,
         lease: LeaseTimes?,
         isWoken: Bool = false,
         isUnattended: Bool = false,
         at now: Instant
     ) -> [Action] {
         defer {
-            deadline = lease?.killAt ?? (hasUnits ? killAgainAt : .never)
+            deadline = lease?.killAt ?? (hasListedUnits ? killAgainAt : .never)
             if !isWoken || isUnattended {
-                deadline = min(deadline, now + (hasUnits ? Self.interval : Self.idleInterval))
+                deadline = min(deadline, now + (hasListedUnits ? Self.interval : Self.idleInterval))
             }
         }
         unattendedSince = isUnattended ? unattendedSince ?? now : nil
         let retraction: [Action] = !isUnattended && askAt.take() != nil ? [.retract] : []
-        guard hasUnits, lease == nil else {
+        guard hasListedUnits, lease == nil else {
             (killAt, killAgainAt, hasStopped) = (lease?.killAt, .zero, false)
-            guard hasUnits, isUnattended, askAt ?? now <= now, now + Self.busLimit < killAt ?? .zero
+            guard hasListedUnits, isUnattended, askAt ?? now <= now,
+                now + Self.busLimit < killAt ?? .zero
             else { return retraction }
             askAt = now + Self.busLimit
             let limit = (unattendedSince ?? now) + Supervisor.promotionTime

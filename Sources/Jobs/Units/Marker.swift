@@ -44,7 +44,7 @@ extension Observation {
 
     private func dueMarker(of unit: String) -> Marker? {
         let (old, state, start) = (files.markers[unit], self[unit], self[unit].lastStart)
-        let isOpen = files.grants[.leader] != nil
+        let isOpen = files.gates[.leader] != nil
         guard set[unit].isPromotion else {
             // Without its file, a unit has lost its demotion.
             return set[unit].load == "loaded" || old?.isUndone == true ? nil : old

@@ -9,7 +9,7 @@ package struct UnitState: Equatable {
 
     package struct Details: Equatable {
         /// When systemd last tried to start it, and when it last ceased to be active. Both are on
-        /// the clock of `Grant.since`.
+        /// the clock of `OpenGate.since`.
         package var triedAt: UInt64 = 0
         package var leftAt: UInt64 = 0
         package var result = "success"
@@ -77,7 +77,7 @@ extension LeaseTimes {
 }
 
 /// An open gate.
-package struct Grant: Equatable {
+package struct OpenGate: Equatable {
     package var epoch: UInt64
     /// Microseconds of `CLOCK_MONOTONIC`.
     package var since: UInt64
@@ -87,8 +87,8 @@ package struct Grant: Equatable {
 
 /// The contents of the companion's directory; see `SwitchFile`.
 package struct SwitchState: Equatable {
-    package var grants: [Side: Grant] = [:]
-    package var opening: Grant?
+    package var gates: [Side: OpenGate] = [:]
+    package var opening: OpenGate?
     package var notes: [String: UnitNote] = [:]
     package var environments: [Side: String] = [:]
     package var listed: [String]?
@@ -138,7 +138,7 @@ package struct Observation {
     /// Whether that hand-over is a stop of electd.
     package var isFinal = false
     /// False stops the units of the leader although this host leads.
-    package var mayRun = true
+    package var isJobAllowed = true
     /// Whether the companion has got SIGTERM.
     package var isEnding = false
     package var files = SwitchState()

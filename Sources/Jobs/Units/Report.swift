@@ -18,7 +18,7 @@ extension Observation {
 
     /// The first unit of the leader that fails, and how. One that was stopped by hand does not.
     package var failure: String? {
-        guard files.grants[.leader] != nil else { return nil }
+        guard files.gates[.leader] != nil else { return nil }
         let failures = states.filter { $0.kind == .missing && $0.detail != Self.stopped }
             .map { "\($0.unit) \($0.detail)" }
         // A unit that was not started may wait for the one that fails.
@@ -27,7 +27,7 @@ extension Observation {
 
     private func line(of unit: String, _ side: Side) -> UnitReport.Line {
         let (state, facts) = (self[unit], set[unit])
-        guard files.grants[side] != nil else { return line(ofClosed: unit, side) }
+        guard files.gates[side] != nil else { return line(ofClosed: unit, side) }
         if isMasked(unit), set[side].members.contains(unit) { return .init(.idle, unit, "masked") }
         guard set[side].expected.contains(unit), facts.load != "masked" else {
             return .init(state.isDown ? .idle : .running, unit)
@@ -41,13 +41,13 @@ extension Observation {
             }
             return .init(.missing, unit, "deactivating \(state.result)")
         }
-        guard let outage = outage(of: unit, side) else {
+        guard let downReason = downReason(of: unit, side) else {
             let isAtWork = !state.isDown && (state.active != "activating" || facts.isTask)
             if isScriptWithoutProcess(unit) { return .init(.running, unit, Self.noProcess) }
             return .init(isAtWork ? .running : .starting, unit)
         }
         let reason: String
-        switch outage {
+        switch downReason {
         case _ where facts.load != "loaded": reason = facts.load
         case .notStarted: reason = "not-started"
         case .noProcess: reason = Self.noProcess
@@ -75,7 +75,7 @@ extension Observation {
         let isAwaited =
             side == .leader
             ? files.listed != nil && lease != nil && !state.hasEnded
-            : files.grants[.leader] == nil && state.runs
+            : files.gates[.leader] == nil && state.runs
         if isAwaited {
             var what = state.hasAddress ? "has left its address" : "has a queued job"
             if state.hasProcesses { what = "has left processes" }

@@ -7,7 +7,7 @@ package import ElectTypes
 //
 //          list, prepare, open          close                  all have ended: no list
 //      down ───────────────▶ up ─────────────────▶ stopping ───────────────────────────▶ down
-//                             ◀─── called off ────────┘
+//                             ◀─── aborted ────────┘
 //
 // The phase is not a field. It follows from the files `units` and `permitted`, so a companion can
 // crash after any action, and the next one continues. The fields only space out repetitions.
@@ -80,9 +80,9 @@ package struct Supervisor {
     private var stoppingSince: Instant?
     private var endingSince: Instant?
     private var leadingSince: Instant?
-    /// These units start again if the hand-over is called off.
+    /// These units start again if the hand-over is aborted.
     private var ranBefore: [String] = []
-    /// An administrator had stopped these units, so they do not start if the hand-over is called off.
+    /// An administrator had stopped these units, so they do not start if the hand-over is aborted.
     private var stoppedBefore: (epoch: UInt64, notes: [String: UnitNote])?
     private var knownStrays: [String] = []
     private var knownMembers: [Side: Set<String>] = [:]
@@ -99,16 +99,16 @@ package struct Supervisor {
         endingSince = seen.isEnding ? endingSince ?? now : nil
         leadingSince = seen.lease == nil ? nil : leadingSince ?? now
         // `jobs=on` starts all units, so it ends a repair.
-        if !seen.mayRun { stoppedBefore = nil }
-        if let grant = seen.files.opening {
-            finishOpening(seen, grant, at: now)
+        if !seen.isJobAllowed { stoppedBefore = nil }
+        if let gate = seen.files.opening {
+            finishOpening(seen, gate, at: now)
             return actions
         }
         var seen = seen
         if seen.isCurrent { updateMarkers(&seen) }
         stepFollower(seen, at: now)
-        if let grant = seen.files.grants[.leader] {
-            stepWhileUp(seen, grant, at: now)
+        if let gate = seen.files.gates[.leader] {
+            stepWhileUp(seen, gate, at: now)
         } else if seen.files.listed != nil {
             stepWhileStopping(seen, at: now)
         } else {
@@ -133,34 +133,34 @@ package struct Supervisor {
 
     private mutating func open(_ seen: Observation, at now: Instant) {
         guard let lease = seen.lease, let environment = seen.environments[.leader],
-            seen.files.grants[.follower] == nil,
+            seen.files.gates[.follower] == nil,
             seen.set.follower.units.isEmpty
                 || seen.all(.follower).allSatisfy({ !seen[$0].runs || isGivenUp($0, at: now) })
         else { return }
         // List and markers come first, so that the guard and a hand-over know every unit that starts.
         actions += [.list(seen.names(.leader)), .clearDemotion]
         var opened = seen
-        opened.files.grants[.leader] = Grant(epoch: lease.epoch, since: 0)
+        opened.files.gates[.leader] = OpenGate(epoch: lease.epoch, since: 0)
         if seen.files.isFenced { opened.files.markers = [:] }
         updateMarkers(&opened)
         actions += [.setEnvironment(.leader, environment), .prepare(epoch: lease.epoch)]
     }
 
-    private mutating func finishOpening(_ seen: Observation, _ grant: Grant, at now: Instant) {
-        guard seen.reasonToStop(grant, at: now) == nil else { return actions = [.close(.leader)] }
+    private mutating func finishOpening(_ seen: Observation, _ gate: OpenGate, at now: Instant) {
+        guard seen.reasonToStop(gate, at: now) == nil else { return actions = [.close(.leader)] }
         let target = seen.set.leader.target
-        let stopped = stoppedBefore?.epoch == grant.epoch ? stoppedBefore?.notes ?? [:] : [:]
+        let stopped = stoppedBefore?.epoch == gate.epoch ? stoppedBefore?.notes ?? [:] : [:]
         let due = ([target] + ranBefore).filter { stopped[$0] == nil }
         if stopped.isEmpty {
             actions = [.open(.leader)] + due.map { .start($0) }
         } else {
             // A group would start its stopped units too. Its other units are started by name.
             let groups = due.filter { $0.isTarget || seen.set[$0].isPlaceholder }
-            actions = [.note(stopped.mapValues { $0.carried(to: grant) }), .open(.leader)]
+            actions = [.note(stopped.mapValues { $0.carried(to: gate) }), .open(.leader)]
             actions += due.filter { !groups.contains($0) }.map { .start($0) }
             actions += groups.map { .startAlone($0) }
         }
-        actions.append(.log("this host leads under epoch \(grant.epoch): starting \(target)"))
+        actions.append(.log("this host leads under epoch \(gate.epoch): starting \(target)"))
         (attempts, deadSince) = ([.start(.leader): now], [:])
         (stoppingSince, ranBefore, stoppedBefore) = (nil, [], nil)
     }
@@ -170,11 +170,11 @@ package struct Supervisor {
         unit.isMount && now >= (leadingSince ?? now) + Self.shortStop
     }
 
-    private mutating func stepWhileUp(_ seen: Observation, _ grant: Grant, at now: Instant) {
-        if let reason = seen.reasonToStop(grant, at: now) {
+    private mutating func stepWhileUp(_ seen: Observation, _ gate: OpenGate, at now: Instant) {
+        if let reason = seen.reasonToStop(gate, at: now) {
             ranBefore = seen.set.leader.units.filter { !seen[$0].isDown }
-            let isHandOver = seen.mayRun && (seen.hold == .letGo || seen.handsOver)
-            stoppedBefore = isHandOver ? (grant.epoch, seen.stoppedByHand) : nil
+            let isHandOver = seen.isJobAllowed && (seen.hold == .letGo || seen.handsOver)
+            stoppedBefore = isHandOver ? (gate.epoch, seen.stoppedByHand) : nil
             actions.append(.close(.leader))
             var closed = seen
             closed.isCurrent = false
@@ -198,7 +198,7 @@ package struct Supervisor {
         let since = stoppingSince ?? now
         stoppingSince = since
         let all = seen.all(.leader)
-        // electd names the first of the list if the hand-over is called off.
+        // electd names the first of the list if the hand-over is aborted.
         let left =
             all.filter { !seen[$0].hasEnded && !seen[$0].awaitsStop }
             + all.filter { seen[$0].awaitsStop }
@@ -296,7 +296,7 @@ package struct Supervisor {
         let target = seen.set.follower.target
         let mayFollow = seen.lease == nil && seen.files.listed == nil && !seen.isEnding
         let environment = seen.environments[.follower]
-        if seen.files.grants[.follower] != nil {
+        if seen.files.gates[.follower] != nil {
             if mayFollow, environment == nil || environment == seen.files.environments[.follower] {
                 if seen.isCurrent { startMissing(.follower, seen, at: now) }
                 return
@@ -315,7 +315,7 @@ package struct Supervisor {
         guard seen.isCurrent, !seen.set.follower.units.isEmpty else { return }
         let left = seen.all(.follower).filter { seen[$0].runs }
         stop(left, .follower, seen, at: now)
-        if !left.isEmpty, let leadingSince, seen.files.grants[.leader] == nil {
+        if !left.isEmpty, let leadingSince, seen.files.gates[.leader] == nil {
             isPolling = true
             if now >= leadingSince + Self.shortStop, isDue(.kill(.follower), at: now) {
                 actions.append(.kill(left))
@@ -344,10 +344,10 @@ package struct Supervisor {
         if notes != seen.files.notes { actions.append(.note(notes)) }
         var (due, waiting) = ([String](), [String: Instant]())
         for unit in seen.all(side) {
-            guard let pause = seen.pauseBeforeStart(of: unit, side) else { continue }
+            guard let delay = seen.delayBeforeStart(of: unit, side) else { continue }
             let since = deadSince[unit] ?? now
             waiting[unit] = since
-            if since + pause <= now { due.append(unit) }
+            if since + delay <= now { due.append(unit) }
         }
         deadSince = waiting
         guard !due.isEmpty, !seen.isShuttingDown, isDue(.start(side), at: now) else { return }
@@ -400,7 +400,7 @@ package struct Supervisor {
 extension Observation {
     /// Nil if the units of the leader may run.
     fileprivate func reasonToStop(at now: Instant) -> String? {
-        if !mayRun { return "jobs=off or Strict=yes forbids the job" }
+        if !isJobAllowed { return "jobs=off or Strict=yes forbids the job" }
         if hold == .letGo || handsOver { return "this host is about to hand over leadership" }
         if isEnding { return "electd-switch stops" }
         guard let lease, hold != .lost else { return "this host no longer leads" }
@@ -408,8 +408,8 @@ extension Observation {
     }
 
     /// The same for the units of one opening of the gate.
-    fileprivate func reasonToStop(_ grant: Grant, at now: Instant) -> String? {
-        let isUnbroken = lease?.epoch == grant.epoch && !files.isFenced
+    fileprivate func reasonToStop(_ gate: OpenGate, at now: Instant) -> String? {
+        let isUnbroken = lease?.epoch == gate.epoch && !files.isFenced
         return reasonToStop(at: now)
             ?? (isUnbroken ? nil : "the lease of this host was interrupted")
     }

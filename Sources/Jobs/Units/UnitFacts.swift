@@ -44,7 +44,7 @@ package struct UnitFacts: Equatable {
     package var remainsAfterExit = false
     /// `Restart=`; nil if no file sets it.
     package var restart: String?
-    package var restartPause = Span.zero
+    package var restartDelay = Span.zero
     package var hasStopCommand = false
     /// Its only program is true(1), as in a service that stands for its instances.
     package var isPlaceholder = false

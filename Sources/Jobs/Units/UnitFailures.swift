@@ -11,7 +11,7 @@ package import ElectTypes
 /// time, or a job that fails on every host would move from one to the next forever at the same pace.
 package struct UnitFailures {
     private let moveAfter: Span
-    private var grant: Grant?
+    private var gate: OpenGate?
     private var restarts: [String: UInt64] = [:]
     /// The first of the present failures, and when they are forgotten unless another one follows.
     private var series: (unit: String, since: Instant, until: Instant)?
@@ -42,10 +42,10 @@ package struct UnitFailures {
 
     /// Returns why this host is not ready; nil if it is.
     package mutating func step(_ seen: Observation, at now: Instant) -> String? {
-        if seen.files.grants[.leader] != grant {
-            (grant, restarts, series) = (seen.files.grants[.leader], [:], nil)
+        if seen.files.gates[.leader] != gate {
+            (gate, restarts, series) = (seen.files.gates[.leader], [:], nil)
         }
-        if grant != nil, seen.isCurrent { count(seen, at: now) }
+        if gate != nil, seen.isCurrent { count(seen, at: now) }
         return verdict.flatMap { now < $0.until ? $0.reason : nil }
     }
 
@@ -71,7 +71,8 @@ package struct UnitFailures {
             let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"
             let length = lengthOfVerdict(failingSince: since, at: now)
             verdict = (reason, length, now + length)
-        } else if let unit = series?.unit, case .stopped(nil)? = seen.outage(of: unit, .leader) {
+        } else if let unit = series?.unit, case .stopped(nil)? = seen.downReason(of: unit, .leader)
+        {
             series = nil
         } else if let until = series?.until, until <= now {
             // A moment without a start proves nothing about the units.

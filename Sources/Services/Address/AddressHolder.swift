@@ -31,8 +31,8 @@ struct AddressHolder: ~Copyable {
 
     /// Announcements begin with a burst, because some get lost. They never end, because a former
     /// leader that was paused may still answer an old request of a client.
-    private static let burst = (count: 5, pause: Span.milliseconds(100))
-    private static let announcementPause = Span.seconds(5)
+    private static let burst = (count: 5, interval: Span.milliseconds(100))
+    private static let announcementInterval = Span.seconds(5)
     private static let pauseWithoutLease = Span.milliseconds(100)
 
     init(_ place: InterfaceAddress, socket: String, log: @escaping (String) -> Void)
@@ -57,25 +57,25 @@ struct AddressHolder: ~Copyable {
 
     mutating func run() throws {
         defer { try? isHeld ? place.remove() : place.removeLeftover() }
-        var lookAt = Instant.zero
+        var pollAt = Instant.zero
         while true {
             let now = Instant.now()
-            if now >= lookAt { lookAt = try look(now) }
-            let due = isHeld ? min(lookAt, announce(now)) : lookAt
+            if now >= pollAt { pollAt = try poll(now) }
+            let due = isHeld ? min(pollAt, announce(now)) : pollAt
             // The watchdog removes the address, so it must wait as long as the lease does.
             notifier.finishTurn(at: now, extraTime: leaseLeft(now))
             try timer.arm(at: min(due, notifier.due))
             for ready in try poller.wait() {
                 switch ready.token {
                 case 0: return
-                case 1: if try changes.concern(place.index) { (announced, lookAt) = (0, now) }
+                case 1: if try changes.concern(place.index) { (announced, pollAt) = (0, now) }
                 default: timer.acknowledge()
                 }
             }
         }
     }
 
-    private mutating func look(_ now: Instant) throws -> Instant {
+    private mutating func poll(_ now: Instant) throws -> Instant {
         let host = place.address.host
         let failure = InterfaceAddress.linkFailure(of: place.interface)
         readiness.report(failure.map { "\(host) needs \(place.interface): \($0)" }, of: "address")
@@ -116,7 +116,8 @@ struct AddressHolder: ~Copyable {
 
     /// Two announcements have a pause between them, even after a change of the interface.
     private var announceAt: Instant {
-        announcedAt + (announced < Self.burst.count ? Self.burst.pause : Self.announcementPause)
+        announcedAt
+            + (announced < Self.burst.count ? Self.burst.interval : Self.announcementInterval)
     }
 
     /// Returns the time of the next announcement.

@@ -42,7 +42,7 @@ final class Host {
     /// The latest end of a lease that these programs have read. They may need until then to end.
     var jobUntil = Instant.zero
     /// Whether it has units for the leader; nil in a story without a job, or for an older release.
-    var hasUnits: Bool?
+    var hasJob: Bool?
     /// The state of the job that its replica knows.
     var job: JobState.Kind?
     /// Whether it ignores the tag for future voters, as release 0.1.0 does.

@@ -103,12 +103,12 @@ extension Stage {
             note("\(host.label) is " + (verb == "ready" ? "ready" : "not ready"))
             step(host, .asked(.ready(verb == "ready")))
         case "units", "nounits":
-            host.hasUnits = verb == "units"
+            host.hasJob = verb == "units"
             note("\(host.label) has " + (verb == "units" ? "units" : "no units"))
             step(host, .asked(.units(verb == "units")))
         case "calloff":
             note("\(host.label)'s programs do not end in time")
-            step(host, .asked(.callOff("job.service did not stop in time")))
+            step(host, .asked(.abort("job.service did not stop in time")))
         case "outdated": host.isOutdated = true
         case "image": host.image = host.record
         case "rollback": host.record = host.image ?? host.record
@@ -227,7 +227,7 @@ extension Stage {
         }
         let command = try command(words.filter { !$0.hasPrefix("--") })
         let ask = Ask(id: id, command: command, force: words.contains("--force"))
-        step(host, .asked(.command(ask, isPatient: words.contains("--patient"))))
+        step(host, .asked(.command(ask, retriesIfPostponed: words.contains("--patient"))))
     }
 
     /// `transfer n2`, `add n4 witness`, `remove n3`, `replace n3 n4`, `set n3 role=observer`, `set

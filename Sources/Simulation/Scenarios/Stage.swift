@@ -105,7 +105,7 @@ final class Stage {
         recovered.hasAskedToLeave = host.leaving == host.member.id
         host.job = nil
         step(host, .started(recovered))
-        if let hasUnits = host.hasUnits { step(host, .asked(.units(hasUnits))) }
+        if let hasJob = host.hasJob { step(host, .asked(.units(hasJob))) }
         greetAll(host)
     }
 
@@ -146,9 +146,9 @@ final class Stage {
 
     /// In a story the units of a leader always run.
     private func passJobState(_ host: Host) {
-        guard let hasUnits = host.hasUnits, let replica = host.replica else { return }
+        guard let hasJob = host.hasJob, let replica = host.replica else { return }
         let kind: JobState.Kind =
-            hasUnits || host.isHeld ? .running : replica.jobExists ? .absent : .none
+            hasJob || host.isHeld ? .running : replica.jobExists ? .absent : .none
         guard kind != host.job else { return }
         host.job = kind
         step(host, .asked(.job(JobState(kind))))

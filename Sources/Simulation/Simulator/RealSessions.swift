@@ -203,7 +203,7 @@ extension World {
 }
 
 extension NodeID {
-    fileprivate init(_ peer: Peer) {
+    fileprivate init(_ peer: PeerIdentity) {
         self.init(name: peer.name, key: peer.key)
     }
 }

@@ -42,7 +42,7 @@ package struct Shape: Sendable {
     }
 
     /// Ten minutes. A longer failover counts as endless.
-    static let patience: Moment = 600_000_000_000
+    static let timeout: Moment = 600_000_000_000
     /// An ordinary virtual machine can stand still this long, under load or when it is moved.
     private static let ordinaryPause = Span.milliseconds(500)
     private static let second: Moment = 1_000_000_000
@@ -50,7 +50,7 @@ package struct Shape: Sendable {
     package func play(failures: Int) -> Outcome {
         var world = World(Plan(seed: 1, shape: self))
         var outcome = Outcome()
-        guard world.waitForLeader(Self.patience) != nil else {
+        guard world.waitForLeader(Self.timeout) != nil else {
             return Outcome(failovers: [nil])
         }
         // In this time the lease adapts to the network and the disks.
@@ -59,7 +59,7 @@ package struct Shape: Sendable {
             outcome.leaderlessPPM += Int(world.pass(20 * Self.second) / (20_000 * Int64(failures)))
             guard let leader = world.leader else { continue }
             world.crash(leader, power: true)
-            let failover = world.waitForLeader(Self.patience)
+            let failover = world.waitForLeader(Self.timeout)
             outcome.failovers.append(failover.map { Span(nanoseconds: $0) })
             world.queue.plan(.boot(host: leader), at: world.now + 1)
             _ = world.pass(10 * Self.second + world.faultDice.pick(0...Self.second))
@@ -91,7 +91,7 @@ package struct Shape: Sendable {
     /// The link is good for about 30 seconds between two silences.
     package func watchJob(for time: Span) -> JobOutcome? {
         var world = World(Plan(seed: 1, shape: self))
-        guard world.waitForLeader(Self.patience) != nil else { return nil }
+        guard world.waitForLeader(Self.timeout) != nil else { return nil }
         _ = world.pass(60 * Self.second)
         for host in world.hosts.indices.filter({ !world.leads($0) }).suffix(down) {
             world.crash(host, power: true)
@@ -122,7 +122,7 @@ package struct Shape: Sendable {
         for lease in JobMargin.roundLeases {
             (shape.lease, shape.heartbeat) = (lease, lease / 10)
             guard shape.margin.silence >= shape.silence,
-                let job = shape.watchJob(for: Span(nanoseconds: Self.patience))
+                let job = shape.watchJob(for: Span(nanoseconds: Self.timeout))
             else { continue }
             if job.ended == 0, job.leaderChanges == 0, job.lease == lease { return shape }
         }

@@ -409,10 +409,10 @@ extension World {
         successorsAreLive(host, proposing: value, after: before)
         guard value.quorum != before.quorum else { return }
         let (now, node) = (local(host), hosts[host].node)
-        let lately = before.state.settings.heartbeat * 2
+        let window = before.state.settings.heartbeat * 2
         let isAnswered = value.quorum.isMet { voter in
             voter == node
-                || process.reports[voter].map { $0.slot >= before.slot && now - $0.at <= lately }
+                || process.reports[voter].map { $0.slot >= before.slot && now - $0.at <= window }
                     ?? false
         }
         if isAnswered { return }

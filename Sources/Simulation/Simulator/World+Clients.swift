@@ -31,7 +31,7 @@ struct ClientRequest: Hashable {
 
 extension World {
     /// The applications on all hosts read their pages at the same moment.
-    mutating func look() {
+    mutating func poll() {
         readersNeverBothHold()
         for host in hosts.indices where leads(host) {
             guard let decree = hosts[host].page.decree, clientDice.one(in: 2) else { continue }
@@ -45,7 +45,7 @@ extension World {
             let way = clientDice.pickLog(quickest...max(quickest, plan.lease * 4))
             queue.plan(.request(request), at: now + way)
         }
-        queue.plan(.look, at: now + clientDice.pick(plan.lease / 4...plan.lease))
+        queue.plan(.poll, at: now + clientDice.pick(plan.lease / 4...plan.lease))
     }
 
     mutating func arrive(_ request: ClientRequest) {

@@ -26,7 +26,7 @@ extension World {
             switch fault {
             case .readiness: plan.lease / 20...plan.lease * 4
             case .turnover, .upkeep: plan.lease / 4...plan.lease * 6
-            case .ripple: ripplePause...ripplePause * 2
+            case .ripple: rippleInterval...rippleInterval * 2
             case .blackout: plan.lease * 4...plan.lease * 32
             case .wipe, .recovery: plan.lease * 6...plan.lease * 40
             default: plan.lease / 2...plan.lease * 12

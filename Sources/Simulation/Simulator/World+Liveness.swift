@@ -23,7 +23,7 @@ extension World {
             if process.isPaused { wake(host, process.run) }
             freeDisk(of: host)
         }
-        if plan.has(.control) { return queue.plan(.control(.look), at: now + bound) }
+        if plan.has(.control) { return queue.plan(.control(.poll), at: now + bound) }
         if plan.profile == .jobs { return expectJob() }
         queue.plan(.deadline, at: now + bound)
         observe()
@@ -160,7 +160,7 @@ extension World {
         }
         decreesPassNarrowLinks()
         slotsAgreed = histories.map(\.highest)
-        slotLooked = slotsAgreed.reduce(0, +)
+        slotPolled = slotsAgreed.reduce(0, +)
         // The cluster is not idle while a new decree is under way.
         isIdle = agree
         settledAt = now
@@ -200,9 +200,9 @@ extension World {
     /// under way, so after a new one the check is repeated a lease later, up to eight times.
     mutating func stillAgreed() {
         let slot = histories.reduce(0) { $0 + $1.highest }
-        if isElectable, !agree, slot > slotLooked, looks < 8 {
+        if isElectable, !agree, slot > slotPolled, polls < 8 {
             waive(.newDecree)
-            (looks, slotLooked) = (looks + 1, slot)
+            (polls, slotPolled) = (polls + 1, slot)
             queue.plan(.end, at: now + plan.lease)
             return
         }

@@ -168,13 +168,13 @@ extension World {
             return Wrong("leaderComesToRest", "\(member.id) is not forgotten")
         }
         guard state.voters.count == 3,
-            let heir = state.members.first(where: {
+            let replacement = state.members.first(where: {
                 $0.isUp && !$0.isDrained && $0.asked == member.role
             })
         else { return nil }
         return Wrong(
             "votesReachTheLiving",
-            "\(member.id) is down, and \(heir.id) waits for its vote"
+            "\(member.id) is down, and \(replacement.id) waits for its vote"
         )
     }
 

@@ -70,8 +70,11 @@ extension World {
             overlapCommand(of: host, &dice)
         }
         trace.note(now, host, 17, 0, "is asked: \(request)")
-        let isPatient = calmSince == nil && dice.one(in: 2)
-        step(host, .asked(list == nil ? .command(ask, isPatient: isPatient) : request))
+        let retriesIfPostponed = calmSince == nil && dice.one(in: 2)
+        step(
+            host,
+            .asked(list == nil ? .command(ask, retriesIfPostponed: retriesIfPostponed) : request)
+        )
     }
 
     /// Plans a second command. Sometimes the first asker also hears nothing until the leader has carried

@@ -57,9 +57,9 @@ struct World {
     /// The newest slot of each cluster at the beginning of the idle time.
     var slotsAgreed: [Slot] = [0]
     /// The sum of the newest slots at the last check.
-    var slotLooked: Slot = 0
+    var slotPolled: Slot = 0
     /// How often that check was repeated.
-    var looks = 0
+    var polls = 0
     var isOver = false
     /// Whether this is the idle time at the end, in which messages are counted.
     var isIdle = false
@@ -95,7 +95,7 @@ struct World {
         case follow(host: Int)
         case replacement(host: Int, isRebuilt: Bool)
         case retry(session: Int, tries: Int)
-        case look
+        case poll
         case job(Part, host: Int)
         case watchJob
         case control(ControlStep)
@@ -171,7 +171,7 @@ struct World {
             queue.plan(.boot(host: at), at: faultDice.pickLog(1...plan.lease))
         }
         for fault in plan.faults where fault.isTimed { planFault(fault) }
-        queue.plan(.look, at: plan.lease)
+        queue.plan(.poll, at: plan.lease)
         queue.plan(.calm, at: plan.safety)
     }
 
@@ -222,7 +222,7 @@ struct World {
         case .follow(let host): follow(host)
         case .replacement(let host, let isRebuilt): replace(host, isRebuilt: isRebuilt)
         case .retry(let session, let tries): retry(session, tries)
-        case .look: look()
+        case .poll: poll()
         case .job(let part, let host): turn(of: part, on: host)
         case .watchJob: watchJob()
         case .control(let step): giveBackControl(step)

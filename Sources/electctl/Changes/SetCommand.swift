@@ -55,7 +55,7 @@ struct SetCommand: ParsableCommand {
 
     /// Waits until the leader reports that the job has ended. The leader may change meanwhile.
     private func waitForJob(since began: Instant) throws(Failure) {
-        let limit = options.patience.limit(at: options.socket.path)
+        let limit = options.timeoutOption.limit(at: options.socket.path)
         var hasReported = options.quiet
         while true {
             var electd = try options.socket.connect()

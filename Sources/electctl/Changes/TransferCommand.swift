@@ -24,7 +24,7 @@ struct TransferCommand: ParsableCommand {
         completion: memberCompletion()
     )
     var to: String?
-    @OptionGroup var patience: PatienceOption
+    @OptionGroup var timeoutOption: TimeoutOption
     @Flag(help: "Wait until the next leader has its lease.") var wait = false
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
     @Flag(help: "Print the reply as JSON.") var json = false
@@ -51,7 +51,7 @@ struct TransferCommand: ParsableCommand {
         electd.replyGrace = electd.timeout
         electd.delayNotice = (silence, { reportWait(for: "the decree", at: path) })
         do {
-            return try electd.transfer(to: to, timeout: patience.limit(at: path))
+            return try electd.transfer(to: to, timeout: timeoutOption.limit(at: path))
         } catch {
             throw Failure(changing: error)
         }
@@ -61,7 +61,7 @@ struct TransferCommand: ParsableCommand {
     /// If another host gets the lease because that one is too slow, waiting ends.
     private func waitFor(_ reply: TransferReply, taken: Span) throws {
         let wanted = WaitLeader(.anyone, afterEpoch: max(reply.epoch, 1) - 1)
-        let left = patience.limit(at: socket.path).map { max(.zero, $0 - Duration(taken)) }
+        let left = timeoutOption.limit(at: socket.path).map { max(.zero, $0 - Duration(taken)) }
         let answer: LeaderReply
         do {
             answer = try Electd.waitLeader(wanted, socket: socket.path, timeout: left)

@@ -18,7 +18,7 @@ extension Configuration {
         if Self.isSameFile(directory, runtimeDirectory) { return false }
         // The status file outlasts its daemon.
         if unsafe access("\(runtimeDirectory)/status.json", F_OK) == 0 { return true }
-        guard let text = Look.file(directory + "status.json"),
+        guard let text = HostProbe.file(directory + "status.json"),
             let status = try? JSONDecoder().decode(Status.self, from: Data(text.utf8))
         else { return false }
         return status.cluster != clusterName

@@ -48,7 +48,7 @@ struct ConfigurationOption: ParsableArguments {
 
     /// Whether systemd runs here, and the units of electd read this configuration.
     var belongsToService: Bool {
-        Look.hasSystemd && Configuration.variables.isEmpty
+        HostProbe.hasSystemd && Configuration.variables.isEmpty
             && [nil, Configuration.defaultPath].contains(config)
     }
 
@@ -114,7 +114,7 @@ extension Failure {
     do { return try Span(timeSpan: text) } catch { throw ValidationError(error.description) }
 }
 
-struct PatienceOption: ParsableArguments {
+struct TimeoutOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Exit with status 124 after this time; 0 is never. Default: HoldLimit= plus 10s.",
@@ -135,7 +135,7 @@ struct PatienceOption: ParsableArguments {
 }
 
 struct ChangeOptions: ParsableArguments {
-    @OptionGroup var patience: PatienceOption
+    @OptionGroup var timeoutOption: TimeoutOption
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
     @Flag(help: "Print the reply as JSON.") var json = false
     @OptionGroup var socket: SocketOption
@@ -147,7 +147,7 @@ struct ChangeOptions: ParsableArguments {
         electd.delayNotice = (silence, { reportWait(for: "the decree", at: path) })
         let reply: ChangeReply
         do {
-            reply = try electd.make(change, force: force, timeout: patience.limit(at: path))
+            reply = try electd.make(change, force: force, timeout: timeoutOption.limit(at: path))
         } catch {
             // electd 0.1.0 can only replace all labels.
             if error == .answered(.invalidParameter("label_keys")),

@@ -181,7 +181,7 @@ extension Diagnosis {
             own: figures.setup?.own.filter { !outdated.contains($0.address) } ?? [],
             port: figures.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first
                 ?? configuration?.listen.first?.port ?? Endpoint.defaultPort,
-            rules: Look.program("nft", "list", "ruleset")
+            rules: HostProbe.program("nft", "list", "ruleset")
         ).examined()
     }
 
@@ -231,7 +231,7 @@ extension Diagnosis {
         {
             return holder
         }
-        return isMainUnit ? Look.mainProcess(of: "electd.service") : nil
+        return isMainUnit ? HostProbe.mainProcess(of: "electd.service") : nil
     }
 }
 

@@ -100,8 +100,8 @@ struct ClockFigures {
             hosts: hosts,
             drift: UInt64(ClockBound.slewed.ppm),
             rate: ClockRate.measured(),
-            source: Look.file(path),
-            isGuest: Look.program("systemd-detect-virt", "--vm") != nil
+            source: HostProbe.file(path),
+            isGuest: HostProbe.program("systemd-detect-virt", "--vm") != nil
         )
     }
 }
@@ -277,13 +277,13 @@ struct ProcessFigures {
 
     func examined() -> Examination {
         var findings: [ProcessFinding] = []
-        let users = Look.value("Uid", in: status)?.split(separator: "\t") ?? []
+        let users = HostProbe.value("Uid", in: status)?.split(separator: "\t") ?? []
         if users.contains("0") { findings.append(.isRoot) }
-        if Look.value("NoNewPrivs", in: status) == "0" { findings.append(.mayGain) }
+        if HostProbe.value("NoNewPrivs", in: status) == "0" { findings.append(.mayGain) }
         if let files = openFiles, files < SocketLimit.openFiles {
             findings.append(.fewFiles(files))
         }
-        let locked = Look.value("VmLck", in: status)?.split(separator: " ").first
+        let locked = HostProbe.value("VmLck", in: status)?.split(separator: " ").first
         if policy == 1 || policy == 2, locked == "0" { findings.append(.swappable) }
         if expendability > 0 { findings.append(.expendable) }
         let user = users.first.map { "user \($0)" } ?? "unknown user"
@@ -297,10 +297,10 @@ struct ProcessFigures {
     }
 
     init?(of process: Int32) {
-        guard let status = Look.file("/proc/\(process)/status"),
-            let limits = Look.file("/proc/\(process)/limits"),
-            let adjustment = Look.file("/proc/\(process)/oom_score_adj"),
-            let stat = Look.file("/proc/\(process)/stat")
+        guard let status = HostProbe.file("/proc/\(process)/status"),
+            let limits = HostProbe.file("/proc/\(process)/limits"),
+            let adjustment = HostProbe.file("/proc/\(process)/oom_score_adj"),
+            let stat = HostProbe.file("/proc/\(process)/stat")
         else { return nil }
         // The name in brackets may contain anything. The policy is the 39th word after it: proc(5).
         let words = stat[(stat.lastIndex(of: ")") ?? stat.startIndex)...].split(separator: " ")

@@ -29,7 +29,7 @@ struct MemoryFigures {
     func examined() -> Examination? {
         guard !processes.isEmpty else { return nil }
         let unlocked = processes.filter {
-            Look.value("VmLck", in: $0.status)?.split(separator: " ").first == "0"
+            HostProbe.value("VmLck", in: $0.status)?.split(separator: " ").first == "0"
         }
         return Examination(
             "memory",
@@ -44,13 +44,14 @@ struct MemoryFigures {
         var named = daemon.map { [("electd", $0)] } ?? []
         if isMainUnit {
             named +=
-                Look.mainProcess(of: "electd-guard.service").map { [("electd-guard", $0)] } ?? []
+                HostProbe.mainProcess(of: "electd-guard.service").map { [("electd-guard", $0)] }
+                ?? []
             named += ProcessStatus.all().filter { $0.name == "run-guard" }
                 .map { ("electctl run", $0.process) }
         }
         return MemoryFigures(
             processes: named.compactMap { name, process in
-                Look.file("/proc/\(process)/status").map { (name, process, $0) }
+                HostProbe.file("/proc/\(process)/status").map { (name, process, $0) }
             }
         )
     }

@@ -131,7 +131,7 @@ struct AddressFigures {
             guard let endpoint = try? Endpoint(address),
                 SocketAddress(numericHost: endpoint.host, port: 1) == nil
             else { continue }
-            let isKnown = Look.program("getent", "ahosts", endpoint.host) != nil
+            let isKnown = HostProbe.program("getent", "ahosts", endpoint.host) != nil
             if !isKnown { unknown.append(address) }
         }
     }
@@ -145,7 +145,7 @@ struct AddressFigures {
     /// Looks for the addresses of the enabled units `electd-address@ADDRESS-PREFIX.service`.
     mutating func lookForFloating() {
         let wants = "systemd/system/electd-leader.target.wants"
-        let names = ["/etc", "/run"].compactMap { Look.program("ls", "\($0)/\(wants)") }
+        let names = ["/etc", "/run"].compactMap { HostProbe.program("ls", "\($0)/\(wants)") }
         let enabled = names.joined().split(separator: "\n").compactMap { name -> SocketAddress? in
             let start = "electd-address@"
             guard name.hasPrefix(start) else { return nil }

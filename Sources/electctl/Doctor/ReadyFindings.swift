@@ -67,7 +67,7 @@ func examine(readinessOf status: Status, _ configuration: Configuration?) -> Exa
     let others = status.unready.filter { $0 != status.selfName }
     if !others.isEmpty { findings.append(.members(others)) }
     for unit in settings.values(of: .unit) {
-        let lines = Look.program("systemctl", "cat", "--", unit)?.split(separator: "\n") ?? []
+        let lines = HostProbe.program("systemctl", "cat", "--", unit)?.split(separator: "\n") ?? []
         if lines.contains("ConditionPathExists=\(SwitchFile.permitted.path())") {
             findings.append(.leaderUnit(unit))
         }

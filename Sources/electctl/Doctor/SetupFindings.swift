@@ -160,7 +160,7 @@ struct KeyFigures {
         let path = file.path
         self.path = path
         rightful = [0, geteuid()]
-        if let user = Look.user(named: "electd") { rightful.append(user) }
+        if let user = HostProbe.user(named: "electd") { rightful.append(user) }
         var status = stat()
         owner = unsafe stat(path, &status) == 0 && !file.isSecret ? status.st_uid : nil
         isHidden = false

@@ -170,7 +170,7 @@ extension StateFigures {
     }
 }
 
-enum Look {
+enum HostProbe {
     /// Whether systemd manages this host, as in sd_booted(3).
     static var hasSystemd: Bool { unsafe access("/run/systemd/system", F_OK) == 0 }
 

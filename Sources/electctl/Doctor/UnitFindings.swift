@@ -140,7 +140,7 @@ struct ReportedUnit: Finding {
 extension UnitReport {
     /// Empty if no companion runs for the daemon of that directory.
     init(runtime: String) {
-        let companion = Look.file(SwitchFile.pid.path(runtime: runtime)).flatMap { pid_t($0) }
+        let companion = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap { pid_t($0) }
         let isAlive = companion.map { kill($0, 0) == 0 || errno == EPERM } ?? false
         let bytes = try? File.contents(SwitchFile.report.path(runtime: runtime), limit: 1 << 20)
         self.init(text: isAlive ? String(decoding: bytes ?? [], as: UTF8.self) : "")
@@ -209,8 +209,8 @@ struct UnitFigures {
             findings.append(.noCompanion(state: companion))
         }
         for part in unguarded.split(separator: "\n\n").map(String.init) {
-            guard let unit = Look.value("Id", in: part, "="),
-                let timeout = Look.value("TimeoutStopUSec", in: part, "=")
+            guard let unit = HostProbe.value("Id", in: part, "="),
+                let timeout = HostProbe.value("TimeoutStopUSec", in: part, "=")
             else { continue }
             // `infinity` is not a time span.
             if (try? Span(timeSpan: timeout)).map({ $0 > stopGuard }) ?? true {
@@ -242,7 +242,7 @@ struct UnitFigures {
         {
             // The daemon names the directory of the report, so a name may look like an option.
             let question = ["systemctl", "show", "-p", "Id", "-p", "TimeoutStopUSec", "--"]
-            figures.unguarded = Look.program(question + units) ?? ""
+            figures.unguarded = HostProbe.program(question + units) ?? ""
         }
         return figures
     }
@@ -251,18 +251,18 @@ struct UnitFigures {
     private static func withSessions(_ units: [String]) -> [String] {
         guard !units.isEmpty else { return [] }
         let sessions = "cat /sys/fs/cgroup/user.slice/*/session-*.scope/cgroup.procs || true"
-        let processes = (Look.program("sh", "-c", sessions) ?? "").split(separator: "\n")
+        let processes = (HostProbe.program("sh", "-c", sessions) ?? "").split(separator: "\n")
         let groups = processes.flatMap { process -> [Substring] in
             // The parent is the second field after the name of the command.
-            let fields = Look.file("/proc/\(process)/stat")?.split(separator: ")").last
+            let fields = HostProbe.file("/proc/\(process)/stat")?.split(separator: ")").last
             let parent = fields?.split(separator: " ").dropFirst().first ?? ""
-            return Look.file("/proc/\(parent)/cgroup")?.split(separator: "/") ?? []
+            return HostProbe.file("/proc/\(parent)/cgroup")?.split(separator: "/") ?? []
         }
         return units.filter { groups.contains($0[...]) }
     }
 
     private static func show(_ property: String, of unit: String) -> [String]? {
-        Look.program("systemctl", "show", "-P", property, unit)?
+        HostProbe.program("systemctl", "show", "-P", property, unit)?
             .split(whereSeparator: \.isWhitespace).map(String.init)
     }
 }

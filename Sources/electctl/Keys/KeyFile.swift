@@ -47,7 +47,7 @@ struct KeyFile {
 
     /// The file that systemd passes to a unit as `cluster.key`. `systemctl show` cannot print it.
     static func credentialSource(of unit: String) -> String? {
-        Look.program("systemctl", "cat", "--", unit).flatMap(credentialSource(inUnitText:))
+        HostProbe.program("systemctl", "cat", "--", unit).flatMap(credentialSource(inUnitText:))
     }
 
     /// Returns nil if only systemd can tell the path, because it is relative or has a specifier.
@@ -79,7 +79,7 @@ struct KeyFile {
 extension Configuration {
     /// The file with the cluster key. A credential of `electd.service` comes before `Key=`.
     var keySource: String {
-        guard runtimeDirectory == SwitchFile.defaultRuntime, Look.hasSystemd,
+        guard runtimeDirectory == SwitchFile.defaultRuntime, HostProbe.hasSystemd,
             let source = KeyFile.credentialSource(of: "electd.service"),
             unsafe access(source, F_OK) == 0
         else { return clusterKeyPath }

@@ -6,7 +6,7 @@ import Control
 struct DownVoter: Finding, Equatable {
     let name: String
     /// The member that could take its vote.
-    let heir: String?
+    let replacement: String?
     /// Whether the cluster has no voter to spare.
     let isCritical: Bool
 
@@ -21,7 +21,8 @@ struct DownVoter: Finding, Equatable {
 
     var step: String {
         let command =
-            heir.map { "'electctl replace \(name) --by \($0)'" } ?? "'electctl join' on a new host"
+            replacement.map { "'electctl replace \(name) --by \($0)'" }
+            ?? "'electctl join' on a new host"
         return "start it, or if it is lost, run \(command)"
     }
 }
@@ -39,8 +40,8 @@ extension Status {
         var waiting = members.filter { $0.up && $0.waitsFor != nil }
         return members.filter { $0.role != .observer && !$0.up }.map { voter in
             let at = waiting.firstIndex { $0.waitsFor == voter.role }
-            let heir = at.map { waiting.remove(at: $0).name }
-            return DownVoter(name: voter.name, heir: heir, isCritical: spare == 0)
+            let replacement = at.map { waiting.remove(at: $0).name }
+            return DownVoter(name: voter.name, replacement: replacement, isCritical: spare == 0)
         }
     }
 }

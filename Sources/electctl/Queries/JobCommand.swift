@@ -27,7 +27,7 @@ struct JobCommand: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
     @Flag(help: "Print the state as JSON.") var json = false
 
-    private static let pause = Span.milliseconds(50)
+    private static let pollInterval = Span.milliseconds(50)
 
     func validate() throws {
         if timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
@@ -79,7 +79,7 @@ struct JobCommand: ParsableCommand {
                 standardError("electctl: waiting for the job: \(obstacle)")
                 noticeAt = .never
             }
-            sleep(for: Self.pause)
+            sleep(for: Self.pollInterval)
         }
     }
 }

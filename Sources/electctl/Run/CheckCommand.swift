@@ -29,10 +29,10 @@ struct CheckCommand: ParsableCommand {
         guard once else { return try Checker(log: standardError).run(read: file.read) }
         let configuration = try file.read()
         if configuration.ready.checks.isEmpty { return standardError(Checker.nothingToCheck) }
-        let ownUser = Look.program("id", "-un")?.split(separator: "\n").first ?? "\(geteuid())"
+        let ownUser = HostProbe.program("id", "-un")?.split(separator: "\n").first ?? "\(geteuid())"
         if unsafe getenv(Self.mark) != nil {
             unsafe unsetenv(Self.mark)
-        } else if effectiveUser() == 0, Look.hasSystemd {
+        } else if effectiveUser() == 0, HostProbe.hasSystemd {
             if let hasPassed = runWithDropIns() {
                 if hasPassed { return }
                 throw Failure(.no)
@@ -52,12 +52,18 @@ struct CheckCommand: ParsableCommand {
     /// Has systemd run this command in a transient service, with the drop-ins of the checker. Returns
     /// whether the checks have passed; nil if there are no drop-ins, or they cannot be applied.
     private func runWithDropIns() -> Bool? {
-        let shown = Look.program("systemctl", "show", "-P", "DropInPaths", "electd-check.service")
+        let shown = HostProbe.program(
+            "systemctl",
+            "show",
+            "-P",
+            "DropInPaths",
+            "electd-check.service"
+        )
         // The drop-ins of all services apply to a transient one anyway.
         let paths = (shown ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
             .filter { $0.contains("/electd-") }
         if paths.isEmpty { return nil }
-        let settings = paths.flatMap { Self.settings(in: Look.file($0) ?? "") }
+        let settings = paths.flatMap { Self.settings(in: HostProbe.file($0) ?? "") }
         let path = file.config ?? Configuration.defaultPath
         // The service starts in the root directory. A link must stay, because it names the drop-ins.
         let absolute = path.hasPrefix("/") ? path : "\(SymbolicLink.resolve("."))/\(path)"
@@ -94,7 +100,10 @@ struct CheckCommand: ParsableCommand {
     /// The environment of the running service must not be copied: a check can name itself as the
     /// main process, and root would then run programs from its PATH.
     private func takeEnvironmentOfServices() throws(Failure) {
-        guard let variables = Look.program("systemctl", "show-environment")?.split(separator: "\n")
+        guard
+            let variables = HostProbe.program("systemctl", "show-environment")?.split(
+                separator: "\n"
+            )
         else { throw Failure(.failure, "cannot ask systemd for the environment of its services") }
         clearenv()
         for parts in variables.map({ $0.split(separator: "=", maxSplits: 1) }) where !parts.isEmpty

@@ -14,8 +14,8 @@ struct GroupSignals {
 
     /// Returns whether the group got this signal, which electctl has just received.
     mutating func take(_ signal: Int32) -> Bool {
-        if let old = sleeper, let status = Look.file("/proc/\(old)/status"),
-            let seen = Look.value("ShdPnd", in: status).flatMap({ UInt64($0, radix: 16) }),
+        if let old = sleeper, let status = HostProbe.file("/proc/\(old)/status"),
+            let seen = HostProbe.value("ShdPnd", in: status).flatMap({ UInt64($0, radix: 16) }),
             seen != 0
         {
             pending |= seen

@@ -42,8 +42,8 @@ struct JobRecord: ~Copyable {
     }
 
     /// Why everything below the guard got SIGTERM; nil until then.
-    var cause: Tenure.Cause? {
-        get { Tenure.Cause(rawValue: memory.load32(at: 8, .acquire)) }
+    var cause: Tenure.EndReason? {
+        get { Tenure.EndReason(rawValue: memory.load32(at: 8, .acquire)) }
         nonmutating set { memory.store32(newValue?.rawValue ?? 0, at: 8, .release) }
     }
 }
@@ -62,7 +62,7 @@ struct JobWatch: ~Copyable {
     private var timer: BootTimer
     /// The time until the next SIGKILL. It grows, because this process may lack the permission to
     /// end a descendant.
-    private var killPause = Span.milliseconds(2)
+    private var killDelay = Span.milliseconds(2)
 
     private let callerGroup = getpgrp()
     /// With a terminal, the command stays in the process group of the caller, so that keys and job
@@ -138,8 +138,8 @@ struct JobWatch: ~Copyable {
         hold = nil
         readiness = nil
         // The lease may have ended since electctl saw it.
-        look()
-        if case .end = tenure.order(at: .now()) {
+        pollLease()
+        if case .end = tenure.decide(at: .now()) {
             record.cause = tenure.cause
             return
         }
@@ -169,17 +169,17 @@ struct JobWatch: ~Copyable {
             }
             let hasStarted = record.process != 0 || record.status != nil
             if hasStarted { try passSignals() }
-            look()
+            pollLease()
             let now = Instant.now()
-            switch tenure.order(at: now) {
+            switch tenure.decide(at: now) {
             case .run(let until):
                 try wait(until: hasStarted ? until : now + .milliseconds(1), hasStarted)
             case .end(let killAt):
                 var due = killAt + tenure.tolerance
                 if record.cause == nil {
                     // A hand-over can wait for a guard that is late; the end of a lease cannot.
-                    let patience = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
-                    due = min(due, tenure.endingSince + patience)
+                    let tolerance = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
+                    due = min(due, tenure.endingSince + tolerance)
                 }
                 if now >= due { kill(guardian, SIGKILL) }
                 try wait(until: max(due, now + .milliseconds(5)), hasStarted)
@@ -195,7 +195,7 @@ struct JobWatch: ~Copyable {
         var lingerUntil = Instant.never
         while try reap(electctl) {
             while try signals.next() != nil {}
-            look()
+            pollLease()
             let now = Instant.now()
             if let status = record.status {
                 // A signal that has ended a wrapper was meant for its children too.
@@ -203,7 +203,7 @@ struct JobWatch: ~Copyable {
                 if now >= lingerUntil { tenure.end(.leftBehind, at: now) }
             }
             if let electctl, getppid() != electctl { tenure.end(.unguarded, at: now) }
-            switch tenure.order(at: now) {
+            switch tenure.decide(at: now) {
             case .run(let until): try wait(until: min(until, lingerUntil))
             case .end(let killAt):
                 if record.cause == nil, let cause = tenure.cause { try endAll(cause) }
@@ -211,15 +211,15 @@ struct JobWatch: ~Copyable {
                     try wait(until: killAt)
                 } else {
                     if try !signalAll(SIGKILL) { Children.killHidden() }
-                    try wait(until: now + killPause)
-                    killPause = min(killPause * 2, .milliseconds(200))
+                    try wait(until: now + killDelay)
+                    killDelay = min(killDelay * 2, .milliseconds(200))
                 }
             }
         }
     }
 
     /// Sends SIGTERM to all descendants, and then SIGCONT, so that stopped processes handle it.
-    private mutating func endAll(_ cause: Tenure.Cause) throws(SystemError) {
+    private mutating func endAll(_ cause: Tenure.EndReason) throws(SystemError) {
         tenure.end(cause, at: .now())
         record.cause = record.status == nil ? tenure.cause : .leftBehind
         for signal in [SIGTERM, SIGCONT] { _ = try signalAll(signal) }
@@ -259,7 +259,7 @@ struct JobWatch: ~Copyable {
         }
     }
 
-    private mutating func look() {
+    private mutating func pollLease() {
         readiness?.renew()
         let now = Instant.now()
         if hold == nil, now >= claimAt {

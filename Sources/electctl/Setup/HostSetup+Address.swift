@@ -17,7 +17,9 @@ extension HostSetup {
                 "warning: no interface of this host has \(host)\(others); \(repair)"
             )
         }
-        guard address.kind == .name, Look.program("getent", "ahosts", host) == nil else { return }
+        guard address.kind == .name, HostProbe.program("getent", "ahosts", host) == nil else {
+            return
+        }
         guard (try? InterfaceAddress.index(of: host)) == nil else {
             let found = localAddresses { $0.interface == host }.first
             throw Failure(

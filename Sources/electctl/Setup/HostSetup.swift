@@ -217,7 +217,7 @@ struct HostSetup: ~Copyable {
             return
         }
         let path = hasFile ? files.dropIn : files.mainFile
-        var lines = [Look.file(path) ?? SetupFiles.header]
+        var lines = [HostProbe.file(path) ?? SetupFiles.header]
         for section in ConfigurationKey.sections {
             let own = additions.filter { $0.key.section == section }
             if own.isEmpty { continue }

@@ -22,7 +22,7 @@ struct LeaveCommand: ParsableCommand {
     @Flag(help: "Leave even if every other voter is needed, or no leader answers. Asks first.")
     var force = false
     @Flag(help: "Do not ask.") var yes = false
-    @OptionGroup var patience: PatienceOption
+    @OptionGroup var timeoutOption: TimeoutOption
     @OptionGroup var file: ConfigurationOption
 
     func run() throws {
@@ -60,7 +60,7 @@ struct LeaveCommand: ParsableCommand {
         try files.stop(service)
         try service?.systemctl("disable")
         // A removed host exits with a status that systemd lists as a failure.
-        if service != nil { _ = Look.program("systemctl", "reset-failed", "electd.service") }
+        if service != nil { _ = HostProbe.program("systemctl", "reset-failed", "electd.service") }
         let hasChanged = try files.setAside()
         standardError(
             hasChanged
@@ -87,7 +87,7 @@ struct LeaveCommand: ParsableCommand {
             electd.replyGrace = electd.timeout
             electd.delayNotice = (silence, { reportWait(for: "the decree", at: socket) })
             let change = Control.Change.removeMember(name: state.name)
-            _ = try electd.make(change, force: force, timeout: patience.limit(at: socket))
+            _ = try electd.make(change, force: force, timeout: timeoutOption.limit(at: socket))
             return true
         } catch {
             // The daemon exits when it learns of its removal, perhaps before it has replied.
@@ -108,7 +108,7 @@ struct LeaveCommand: ParsableCommand {
     /// electd exits by itself when a majority of the remaining voters holds the decree (R22,
     /// leaving).
     private func waitForExit(_ files: SetupFiles) throws(Failure) {
-        let (began, limit) = (Instant.now(), patience.timeout ?? .seconds(30))
+        let (began, limit) = (Instant.now(), timeoutOption.timeout ?? .seconds(30))
         while files.isInUse {
             if limit != .zero, Instant.now() - began >= limit {
                 throw Failure(

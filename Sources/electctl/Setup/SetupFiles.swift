@@ -49,7 +49,7 @@ struct SetupFiles {
 
     /// Whether `create` or `join` has written this configuration file.
     func isOwn(_ path: String) -> Bool {
-        [mainFile, dropIn].contains(path) && Look.file(path)?.hasPrefix(Self.header) ?? false
+        [mainFile, dropIn].contains(path) && HostProbe.file(path)?.hasPrefix(Self.header) ?? false
     }
 
     var tombstone: Tombstone? {
@@ -125,8 +125,11 @@ struct SetupFiles {
 
     /// Lines that a person has added stay in force: a host without its `Fence=` would be unsafe.
     private func takeOwnLines(from path: String, _ ending: String) throws(SystemError) -> Bool {
-        let lines = (Look.file(path) ?? "").split(separator: "\n", omittingEmptySubsequences: false)
-            .map(String.init)
+        let lines = (HostProbe.file(path) ?? "").split(
+            separator: "\n",
+            omittingEmptySubsequences: false
+        )
+        .map(String.init)
         let rest = lines.filter { line in !Self.ownLines.contains { line.hasPrefix($0) } }
         guard rest.dropFirst().contains(where: { !$0.isEmpty && !$0.hasPrefix("[") }) else {
             try rename(path, ending)

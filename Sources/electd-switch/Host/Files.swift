@@ -34,7 +34,7 @@ func overwrite(_ path: String, with text: String) -> Bool {
     return unsafe write(file, text, text.utf8.count) == text.utf8.count
 }
 
-extension HandOver {
+extension StopRequest {
     func exists(in runtime: String) -> Bool { unsafe access("\(runtime)/\(rawValue)", F_OK) == 0 }
 }
 

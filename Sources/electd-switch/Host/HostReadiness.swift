@@ -19,7 +19,7 @@ struct HostReadiness: ~Copyable {
     private let moveAfter: Span
     private var systemd = SystemdWatch()
 
-    private static let searchPause = Span.seconds(2)
+    private static let searchInterval = Span.seconds(2)
 
     init(socket: String, moveAfter: Span) {
         reporter = ReadyReporter(socket: socket)
@@ -54,7 +54,7 @@ struct HostReadiness: ~Copyable {
         if links == nil { links = try? InterfaceChanges() }
         _ = try? links?.concern(0)
         let isDue = searchAt <= now
-        if isDue { searchAt = now + Self.searchPause }
+        if isDue { searchAt = now + Self.searchInterval }
         for unit in units {
             if isDue || interfaces[unit] == nil, let found = Self.interface(of: unit, set[unit]) {
                 interfaces[unit] = found

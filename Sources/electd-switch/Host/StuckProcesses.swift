@@ -7,19 +7,21 @@ import Linux
 struct StuckProcesses {
     private(set) var lines: [UnitReport.Line] = []
     private var waiting: [ProcessStatus] = []
-    private var lookAt = Instant.zero
+    private var pollAt = Instant.zero
 
     /// A thread is stuck if it has not run between two looks.
-    private static let pause = Span.seconds(2)
+    private static let pollInterval = Span.seconds(2)
 
     mutating func update(_ seen: Observation, at now: Instant) {
         let ending = seen.all(.leader).filter {
             seen[$0].active == "deactivating" || seen[$0].isDown && seen[$0].hasProcesses
         }
-        if ending.isEmpty { return (lines, waiting, lookAt) = ([], [], now + Self.pause / 2) }
-        guard lookAt <= now else { return }
+        if ending.isEmpty {
+            return (lines, waiting, pollAt) = ([], [], now + Self.pollInterval / 2)
+        }
+        guard pollAt <= now else { return }
         let before = waiting
-        (lines, waiting, lookAt) = ([], [], now + Self.pause)
+        (lines, waiting, pollAt) = ([], [], now + Self.pollInterval)
         for unit in ending {
             let threads = ControlGroups(of: [unit]).waiting
             waiting += threads

@@ -38,23 +38,23 @@ struct SwitchDirectory: ~Copyable {
         }
         for side in Side.allCases {
             state.environments[side] = read(side.environment)
-            state.grants[side] = grant(in: side.gate)
+            state.gates[side] = gate(in: side.gate)
         }
-        (state.opening, state.notes) = (grant(in: .opening), notes)
+        (state.opening, state.notes) = (gate(in: .opening), notes)
         return state
     }
 
-    private func grant(in file: SwitchFile) -> Grant? {
+    private func gate(in file: SwitchFile) -> OpenGate? {
         guard let numbers = read(file)?.words.compactMap({ UInt64($0) }) else { return nil }
-        return Grant(epoch: numbers.first ?? 0, since: numbers.last ?? 0)
+        return OpenGate(epoch: numbers.first ?? 0, since: numbers.last ?? 0)
     }
 
     private var notes: [String: UnitNote] {
         var notes: [String: UnitNote] = [:]
         for line in read(.notes)?.split(separator: "\n") ?? [] {
             let words = String(line).words
-            guard words.count >= 6, let grant = UInt64(words[1]) else { continue }
-            var note = UnitNote(grant: grant)
+            guard words.count >= 6, let gate = UInt64(words[1]) else { continue }
+            var note = UnitNote(gate: gate)
             (note.hasRun, note.isDaemon) = (words[2] == "true", words[3] == "true")
             note.end = UInt64(words[4]).map { .init(start: $0, isStop: words[5] == "true") }
             note.cause = words.dropFirst(6).first
@@ -67,7 +67,7 @@ struct SwitchDirectory: ~Copyable {
         let lines = notes.map { unit, note in
             let end = note.end.map { "\($0.start) \($0.isStop)" } ?? "- -"
             return
-                "\(unit) \(note.grant) \(note.hasRun) \(note.isDaemon) \(end) \(note.cause ?? "")"
+                "\(unit) \(note.gate) \(note.hasRun) \(note.isDaemon) \(end) \(note.cause ?? "")"
         }
         try write(.notes, lines: lines.sorted())
     }

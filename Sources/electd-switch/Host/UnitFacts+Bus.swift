@@ -57,7 +57,7 @@ extension UnitFacts {
             let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
             restart = UnitText(files: files)["Restart"]
         }
-        restartPause = .microseconds(value("RestartUSec").number)
+        restartDelay = .microseconds(value("RestartUSec").number)
         remainsAfterExit = value("RemainAfterExit").number == 1
         hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty
         variables = value("Environment").texts

@@ -14,10 +14,10 @@ struct UnitWatch: ~Copyable {
     /// Long work is spread over turns of this length, for the same reason.
     private static let turn = Span.milliseconds(50)
     /// While the job runs, states are read no more often than this, so that systemd starts it first.
-    private static let pause = Span.milliseconds(100)
+    private static let pollInterval = Span.milliseconds(100)
 
     /// A service manager that hangs sends no event, so it is asked after this time.
-    private static let probePause = Span.seconds(5)
+    private static let probeInterval = Span.seconds(5)
 
     private(set) var set: UnitSet
     private(set) var states: [String: UnitState] = [:]
@@ -42,7 +42,7 @@ struct UnitWatch: ~Copyable {
     /// Each with the state in which it was read, because a state can arrive before its event.
     private var details: [String: (sub: String, details: UnitState.Details)] = [:]
     private var lastStarts: [String: (sub: String, start: LastStart)] = [:]
-    private var grants: [Side: Grant] = [:]
+    private var gates: [Side: OpenGate] = [:]
     private var isSetStale = true
     private var areStatesStale = true
     private var readAt = Instant.zero
@@ -89,12 +89,12 @@ struct UnitWatch: ~Copyable {
 
     /// Returns whether `set` and `states` are current.
     ///
-    /// - Parameter patience: how long one call may take at most.
-    mutating func update(_ files: SwitchState, patience: Span = limit) -> Bool {
-        limit = max(Self.limit, min(error == nil ? limit : limit * 2, patience))
+    /// - Parameter timeout: how long one call may take at most.
+    mutating func update(_ files: SwitchState, timeout: Span = limit) -> Bool {
+        limit = max(Self.limit, min(error == nil ? limit : limit * 2, timeout))
         bus?.setLimit(limit)
-        if files.grants != grants {
-            (grants, details, lastStarts, areStatesStale) = (files.grants, [:], [:], true)
+        if files.gates != gates {
+            (gates, details, lastStarts, areStatesStale) = (files.gates, [:], [:], true)
             stopped = []
         }
         do throws(BusError) {
@@ -113,7 +113,7 @@ struct UnitWatch: ~Copyable {
             forget()
         }
         if !hasWork, !set.leader.units.isEmpty, probeAt <= .now() {
-            probeAt = .now() + Self.probePause
+            probeAt = .now() + Self.probeInterval
             _ = try bus?.text("ActiveState", of: set.leader.target)
         }
         try readEvents()
@@ -121,7 +121,7 @@ struct UnitWatch: ~Copyable {
             if states.values.contains(where: { $0.isDown && $0.runs }) { readEvidence() }
             return true
         }
-        if grants[.leader] != nil, .now() < readAt + Self.pause { return false }
+        if gates[.leader] != nil, .now() < readAt + Self.pollInterval { return false }
         beginTurn()
         if isSetStale, try !readSet(files) { return false }
         try readStates()
@@ -286,7 +286,7 @@ struct UnitWatch: ~Copyable {
     }
 
     private mutating func readDetails() throws(BusError) -> Bool {
-        for side in grants.keys {
+        for side in gates.keys {
             for unit in set[side].expected.union(dependencies + [set[side].target]) {
                 guard let state = states[unit],
                     state.job != "start" || !state.isDown

@@ -272,7 +272,7 @@ def free(w, x, b):
     ], dict(bound_for=put(w.bound_for, x, to=0), holdoff=put(w.holdoff, x, to=0))
 
 
-# The proposer and the learner: Proposer.swift, Replica+Standing.swift, Replica+Learning.swift.
+# The proposer and the learner: Proposer.swift, Replica+Candidacy.swift, Replica+Learning.swift.
 
 
 @step

@@ -25,8 +25,8 @@ import Testing
             for _ in 0..<20 {
                 let new = jobs.step(facts, at: now)
                 effects += new
-                if new.contains(.abdicate) { facts.lease = nil }
-                if new.contains(.abdicate) || new.contains(.callOff) { facts.handsOver = false }
+                if new.contains(.stepDown) { facts.lease = nil }
+                if new.contains(.stepDown) || new.contains(.abort) { facts.handsOver = false }
                 if new.isEmpty { return }
             }
             Issue.record("the steps do not end")
@@ -150,10 +150,10 @@ import Testing
         host.step()
         #expect(host.jobs.handOver == .revocable)
         host.pass(4000)
-        #expect(host.jobs.handOver == .unattended && !host.effects.contains(.abdicate))
+        #expect(host.jobs.handOver == .unattended && !host.effects.contains(.stepDown))
         host.facts.hasGuardStopped = true
         host.pass(5)
-        #expect(host.effects.contains(.abdicate) && !host.effects.contains(.held(false)))
+        #expect(host.effects.contains(.stepDown) && !host.effects.contains(.held(false)))
     }
 
     @Test("in a pause, a transfer without a companion is called off before the guard acts")
@@ -162,7 +162,7 @@ import Testing
         host.pass(4000)
         (host.facts.handsOver, host.facts.isPaused) = (true, true)
         host.step()
-        #expect(host.effects.contains(.callOff) && !host.effects.contains(.write(nil, .unattended)))
+        #expect(host.effects.contains(.abort) && !host.effects.contains(.write(nil, .unattended)))
     }
 
     @Test("if systemd hangs, HoldLimit= ends as the guard has said", arguments: [false, true])
@@ -173,8 +173,8 @@ import Testing
         host.pass(19_999)
         #expect(host.facts.handsOver)
         host.pass(5)
-        #expect(host.effects.contains(.abdicate) == canKill)
-        #expect(host.effects.contains(.callOff) != canKill)
+        #expect(host.effects.contains(.stepDown) == canKill)
+        #expect(host.effects.contains(.abort) != canKill)
     }
 
     @Test("the guard offers no kill for a mount or an unfenced promotion")

@@ -24,8 +24,8 @@ struct PlacesTests {
     }
 
     /// The warnings of a check at that time; nil if no check is due.
-    private func look(_ places: inout FileWatcher, at time: Instant) throws -> [String]? {
-        guard let job = places.look(at: time) else { return nil }
+    private func poll(_ places: inout FileWatcher, at time: Instant) throws -> [String]? {
+        guard let job = places.poll(at: time) else { return nil }
         let early = places.takeWarnings()
         #expect(early == [], "the worker has not checked yet")
         try job()
@@ -39,7 +39,7 @@ struct PlacesTests {
         var time = Instant.zero
         func next() throws -> [String]? {
             time = time + FileWatcher.intervalMax
-            return try look(&places, at: time)
+            return try poll(&places, at: time)
         }
         #expect(try next() == [])
         #expect(unsafe rename(file, kept) == 0)
@@ -70,28 +70,28 @@ struct PlacesTests {
     @Test("only one check runs at a time, and not too often")
     func pauses() throws {
         var places = places()
-        let early = places.look(at: .zero + FileWatcher.intervalMin - .milliseconds(1))
+        let early = places.poll(at: .zero + FileWatcher.intervalMin - .milliseconds(1))
         #expect(early == nil)
-        let first = places.look(at: .zero + FileWatcher.intervalMin)
+        let first = places.poll(at: .zero + FileWatcher.intervalMin)
         let job = try #require(first)
         // The first check hangs, so no other one begins.
-        let second = places.look(at: .zero + FileWatcher.intervalMin * 9)
+        let second = places.poll(at: .zero + FileWatcher.intervalMin * 9)
         #expect(second == nil)
         try job()
-        let third = places.look(at: .zero + FileWatcher.intervalMin * 9)
+        let third = places.poll(at: .zero + FileWatcher.intervalMin * 9)
         #expect(third != nil)
     }
 
     @Test("checks become rarer, down to one a minute")
     func seldom() throws {
         var places = places()
-        var looks: [Int64] = []
+        var polls: [Int64] = []
         for second in 1...3600 {
-            guard let job = places.look(at: .zero + .seconds(second)) else { continue }
+            guard let job = places.poll(at: .zero + .seconds(second)) else { continue }
             try job()
-            looks.append(Int64(second))
+            polls.append(Int64(second))
         }
-        #expect(looks.prefix(5) == [5, 15, 35, 75, 135])
-        #expect(zip(looks.dropFirst(3), looks.dropFirst(4)).allSatisfy { $1 - $0 == 60 })
+        #expect(polls.prefix(5) == [5, 15, 35, 75, 135])
+        #expect(zip(polls.dropFirst(3), polls.dropFirst(4)).allSatisfy { $1 - $0 == 60 })
     }
 }

@@ -162,13 +162,13 @@ struct HoldTests {
         server.jobs.inherit(leaseEnd: .never, promisedUntil: .zero, at: now)
         server.followJobs(at: now)
         server.followJobs(at: now + .milliseconds(500))
-        #expect(server.callOffs == 0)
+        #expect(server.aborts == 0)
         #expect(try words() == ["held…"])
         server.followJobs(at: now + .milliseconds(1_000))
-        #expect(server.callOffs == 0)
+        #expect(server.aborts == 0)
         #expect(try words() == ["let_go…"])
         server.followJobs(at: now + .milliseconds(1_001))
-        #expect(server.callOffs == 1)
+        #expect(server.aborts == 1)
     }
 
     @Test("a hand-over waits for the units of the target, even if no program holds the leadership")
@@ -181,7 +181,7 @@ struct HoldTests {
         #expect(server.jobs.deadline <= .now() + .milliseconds(5))
         change { $0.unitsMayRun = false }
         #expect(server.heldWords == [true, false, true, false])
-        #expect(server.callOffs == 0)
+        #expect(server.aborts == 0)
     }
 
     @Test("no deadline is left if the lease ends while a hand-over waits for units")
@@ -203,7 +203,7 @@ struct HoldTests {
         holder.close()
         try server.settle()
         change { $0.hasFailedDemotion = true }
-        #expect(server.callOffs == (isStopping ? 0 : 1))
+        #expect(server.aborts == (isStopping ? 0 : 1))
         #expect(server.heldWords == (isStopping ? [true, false] : [true]))
     }
 
@@ -220,7 +220,7 @@ struct HoldTests {
         let end = Instant.now() + .milliseconds(1)
         while .now() <= end {}
         change { _ in }
-        #expect(server.callOffs == 1)
+        #expect(server.aborts == 1)
         #expect(try words().last == "held…")
         #expect(server.heldWords == [true])
     }
@@ -241,7 +241,7 @@ struct HoldTests {
         #expect(server.heldWords == [true])
         change { $0.unitsMayRun = false }
         #expect(server.heldWords == [true, false])
-        #expect(server.callOffs == 0)
+        #expect(server.aborts == 0)
     }
 
     @Test("a stop announces itself, and releases no voter while units may run")

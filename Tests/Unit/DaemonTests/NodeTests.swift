@@ -178,7 +178,7 @@ struct NodeTests {
     func endlessSync() throws {
         let host = try NodeUnderTest()
         while host.node.leader(at: .now()).role != .leader { try host.turn() }
-        host.node.settings.diskPatience = .milliseconds(50)
+        host.node.settings.diskTimeout = .milliseconds(50)
         let record = Record(id: RecordID(1 << 32), node: Samples.db1, origin: .join)
         try host.disk.gate.withLock { _ in
             host.node.writer.write(record, at: .now())
@@ -196,7 +196,7 @@ struct NodeTests {
         // With a short lease the host would step back by itself, since its own grant waits
         // for its disk.
         let host = try NodeUnderTest()
-        host.node.settings.diskPatience = .milliseconds(50)
+        host.node.settings.diskTimeout = .milliseconds(50)
         host.disk.state.withLock { $0.hangs = { record in record.decided != nil } }
         host.disk.gate.withLock { _ in
             let end = Instant.now() + .milliseconds(20_000)

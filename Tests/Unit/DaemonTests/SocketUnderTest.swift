@@ -35,7 +35,7 @@ final class SocketUnderTest: ControlHost {
     var publishedAt = Instant.now()
     var unitsMayRun = false
     var hasFailedDemotion = false
-    private(set) var callOffs = 0
+    private(set) var aborts = 0
     private(set) var hasStopped = false
 
     /// Takes steps of `jobs`, as the daemon does at the end of each turn.
@@ -53,7 +53,7 @@ final class SocketUnderTest: ControlHost {
             case .reply(let news, let token): control?.reply(news, to: token)
             case .overdue: overdue += 1
             case .held(let isHeld): heldWords.append(isHeld)
-            case .callOff: (callOffs, handsOver) = (callOffs + 1, false)
+            case .abort: (aborts, handsOver) = (aborts + 1, false)
             case .stop: hasStopped = true
             default: break
             }
@@ -133,9 +133,9 @@ final class SocketUnderTest: ControlHost {
 
     func ask(_ request: Election.Request) {
         switch request {
-        case .command(let ask, let isPatient):
+        case .command(let ask, let retriesIfPostponed):
             commands.append(ask.command)
-            (lastForce, wasPatient) = (ask.force, isPatient)
+            (lastForce, wasPatient) = (ask.force, retriesIfPostponed)
         case .abandon(let id):
             abandoned.append(id)
             control?.answered(id, outcomeSoFar)

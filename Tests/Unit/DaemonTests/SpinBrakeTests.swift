@@ -17,7 +17,7 @@ struct SpinBrakeTests {
         let times = (0..<1000).map { _ in brake.wakeTime(for: .zero, at: now) { reports += 1 } }
         #expect(reports == 1)
         #expect(times.count { $0 <= now } < SpinBrake.limit)
-        #expect(times.last == now + SpinBrake.pause)
+        #expect(times.last == now + SpinBrake.delay)
         let soon = now + Span(nanoseconds: 1)
         #expect(brake.wakeTime(for: soon, at: now) { reports += 1 } == soon)
     }

@@ -33,13 +33,13 @@ struct DoctorHereTests {
 
     @Test("an existing user has a number, an unknown one has none")
     func users() {
-        #expect(Look.user(named: "root") == 0)
-        #expect(Look.user(named: "no-such-user") == nil)
+        #expect(HostProbe.user(named: "root") == 0)
+        #expect(HostProbe.user(named: "no-such-user") == nil)
     }
 
     @Test("programs in /usr/sbin are found even if PATH lacks this directory")
     func programs() {
-        let path = Look.program("sh", "-c", "echo $PATH")
+        let path = HostProbe.program("sh", "-c", "echo $PATH")
         #expect(path?.hasSuffix(":/usr/sbin:/sbin\n") == true, "\(path ?? "")")
     }
 

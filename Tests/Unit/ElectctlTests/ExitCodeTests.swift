@@ -72,9 +72,9 @@ struct ExitCodeTests {
     )
     func down(command: String) throws {
         // wait-leader also waits for electd.
-        let isPatient = command == "wait-leader"
-        let typed = command + (isPatient ? " --timeout 100ms" : "")
-        let expected = "exit \(isPatient ? 124 : 69)"
+        let retriesIfPostponed = command == "wait-leader"
+        let typed = command + (retriesIfPostponed ? " --timeout 100ms" : "")
+        let expected = "exit \(retriesIfPostponed ? 124 : 69)"
         #expect(try status(typed, socket: "\(directory.path)/nobody") == expected)
         // watch connects again.
         if command != "watch" { #expect(try status(typed, .close) == expected) }

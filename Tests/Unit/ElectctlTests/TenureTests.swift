@@ -44,10 +44,10 @@ struct TenureTests {
     )
     func notRenewed() {
         var tenure = tenure()
-        #expect(tenure.order(at: ms(1000)) == .run(until: ms(1160)))
-        #expect(tenure.order(at: ms(1159)) == .run(until: ms(1160)))
+        #expect(tenure.decide(at: ms(1000)) == .run(until: ms(1160)))
+        #expect(tenure.decide(at: ms(1159)) == .run(until: ms(1160)))
         #expect(tenure.cause == nil)
-        #expect(tenure.order(at: ms(1160)) == .end(killAt: ms(1210)))
+        #expect(tenure.decide(at: ms(1160)) == .end(killAt: ms(1210)))
         #expect(tenure.cause == .notRenewed)
     }
 
@@ -55,26 +55,26 @@ struct TenureTests {
     func renewed() {
         var tenure = tenure()
         tenure.see(page(renewedAt: 1100), at: ms(1100))
-        #expect(tenure.order(at: ms(1200)) == .run(until: ms(1260)))
+        #expect(tenure.decide(at: ms(1200)) == .run(until: ms(1260)))
     }
 
     @Test("renewals after SIGTERM give the command its time to stop, and no more")
     func renewedTooLate() {
         var tenure = tenure()
-        #expect(tenure.order(at: ms(1170)) == .end(killAt: ms(1210)))
+        #expect(tenure.decide(at: ms(1170)) == .end(killAt: ms(1210)))
         tenure.see(page(renewedAt: 1180), at: ms(1180))
-        #expect(tenure.order(at: ms(1180)) == .end(killAt: ms(1390)))
+        #expect(tenure.decide(at: ms(1180)) == .end(killAt: ms(1390)))
         tenure.see(page(renewedAt: 11100), at: ms(11100))
-        #expect(tenure.order(at: ms(11100)) == .end(killAt: ms(11170)))
+        #expect(tenure.decide(at: ms(11100)) == .end(killAt: ms(11170)))
     }
 
     @Test("--grace is the time from SIGTERM to SIGKILL, at most half of the lease")
     func grace() {
         var short = tenure(grace: 100)
-        #expect(short.order(at: ms(1000)) == .run(until: ms(1110)))
-        #expect(short.order(at: ms(1110)) == .end(killAt: ms(1210)))
+        #expect(short.decide(at: ms(1000)) == .run(until: ms(1110)))
+        #expect(short.decide(at: ms(1110)) == .end(killAt: ms(1210)))
         var long = tenure(grace: 1000)
-        #expect(long.order(at: ms(1000)) == .run(until: ms(1090)))
+        #expect(long.decide(at: ms(1000)) == .run(until: ms(1090)))
     }
 
     @Test(
@@ -84,28 +84,28 @@ struct TenureTests {
     func lost(answer: LeaseAnswer, epoch: UInt64) {
         var tenure = tenure()
         tenure.see(page(renewedAt: 1100, epoch: epoch, answer), at: ms(1100))
-        #expect(tenure.order(at: ms(1101)) == .end(killAt: ms(1100)))
+        #expect(tenure.decide(at: ms(1101)) == .end(killAt: ms(1100)))
         #expect(tenure.cause == .lost)
         // The lease stays lost, even if this host leads again.
         tenure.see(page(renewedAt: 1120), at: ms(1120))
-        #expect(tenure.order(at: ms(1120)) == .end(killAt: ms(1100)))
+        #expect(tenure.decide(at: ms(1120)) == .end(killAt: ms(1100)))
     }
 
     @Test("a hand-over waits for the command, but not beyond the lease")
     func handOver() {
         var tenure = tenure()
         tenure.letGoBy = ms(9000)
-        #expect(tenure.order(at: ms(1001)) == .end(killAt: ms(1210)))
+        #expect(tenure.decide(at: ms(1001)) == .end(killAt: ms(1210)))
         #expect(tenure.cause == .handOver)
         tenure.see(page(renewedAt: 8900), at: ms(8900))
-        #expect(tenure.order(at: ms(8901)) == .end(killAt: ms(8970)))
+        #expect(tenure.decide(at: ms(8901)) == .end(killAt: ms(8970)))
     }
 
     @Test("processes that the command leaves behind get the same grace")
     func leftBehind() {
         var tenure = tenure(grace: 50)
         tenure.end(.leftBehind, at: ms(1010))
-        #expect(tenure.order(at: ms(1010)) == .end(killAt: ms(1060)))
+        #expect(tenure.decide(at: ms(1010)) == .end(killAt: ms(1060)))
         tenure.end(.unguarded, at: ms(1020))
         #expect(tenure.cause == .leftBehind)
     }
@@ -114,9 +114,9 @@ struct TenureTests {
     func unguarded() {
         var tenure = tenure()
         tenure.end(.unguarded, at: ms(1010))
-        #expect(tenure.order(at: ms(1010)) == .end(killAt: ms(1110)))
+        #expect(tenure.decide(at: ms(1010)) == .end(killAt: ms(1110)))
         var hasty = self.tenure(grace: 20)
         hasty.end(.unguarded, at: ms(1010))
-        #expect(hasty.order(at: ms(1010)) == .end(killAt: ms(1030)))
+        #expect(hasty.decide(at: ms(1010)) == .end(killAt: ms(1030)))
     }
 }

@@ -78,12 +78,12 @@ import Testing
     }
 
     @Test("commands that wait for programs are called off, except a stop")
-    mutating func callOff() {
+    mutating func abort() {
         var stop = order(2)
         stop.isStop = true
         for order in [stop, order(1)] { queue.waitForHolders(order, thenUntil: .never) }
         _ = add(3)
-        let calledOff = queue.callOff()
+        let calledOff = queue.abort()
         #expect(calledOff.map(\.id.number) == [1])
         #expect(queue.waiting.map(\.id.number) == [2, 3])
     }

@@ -40,7 +40,7 @@ import Testing
         leader.hold(true)
         leader.notePublished(Answer(standing: .leader, decree: decree, validUntil: .never))
         leader.notePublished(.unsure)
-        leader.beginTransition(to: decree, patience: .zero, at: .zero)
+        leader.beginTransition(to: decree, timeout: .zero, at: .zero)
         let whileHeld = leader.advanceTransition(of: decree.leader, at: .zero)
         leader.hold(false)
         let afterwards = leader.advanceTransition(of: decree.leader, at: .zero)

@@ -16,7 +16,11 @@ struct HandshakeTests {
         let theirs = try #require(town.hosts[1].established.first)
         #expect(
             ours.peer
-                == Peer(key: town.hosts[1].key, name: "beta", versions: SessionNetwork.versions)
+                == PeerIdentity(
+                    key: town.hosts[1].key,
+                    name: "beta",
+                    versions: SessionNetwork.versions
+                )
         )
         #expect(theirs.peer.key == town.hosts[0].key && theirs.peer.name == "alpha")
         #expect(ours.role == .initiator && theirs.role == .responder)

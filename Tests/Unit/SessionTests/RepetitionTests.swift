@@ -54,7 +54,7 @@ struct RepetitionTests {
     mutating func narrow(millisecondsPerFragment: Int64) {
         let longest = [UInt8](repeating: 120, count: Sessions.messageBytesMax)
         var freeAt = Instant.zero
-        _ = repeatMessage(longest, for: Reassembly.patience) { now in
+        _ = repeatMessage(longest, for: Reassembly.timeout) { now in
             guard now >= freeAt else { return false }
             freeAt = now + .milliseconds(millisecondsPerFragment)
             return true

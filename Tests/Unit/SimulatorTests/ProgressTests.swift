@@ -50,7 +50,7 @@ import Testing
         world.watchJob()
         let outage = world.jobWatch.progress.outage
         #expect(outage > 0 && world.waivers.isEmpty)
-        world.noteAbdication(of: 0)
+        world.noteStepDown(of: 0)
         world.watchJob()
         #expect(world.waivers == [.candidatesYield])
         #expect(world.jobWatch.progress.outage == outage)

@@ -14,7 +14,7 @@ struct FollowerUnitTests {
         var seen = Observation()
         seen.set = UnitSet([target: UnitFacts(needs: ["a.service"]), "a.service": UnitFacts()])
         seen.units = seen.set.facts.mapValues { _ in UnitState(active: "active", triedAt: 2) }
-        seen.files.grants[.follower] = Grant(epoch: 0, since: 1)
+        seen.files.gates[.follower] = OpenGate(epoch: 0, since: 1)
         (seen.environments, seen.files.environments) = ([.follower: "db1"], [.follower: "db1"])
         seen.isCurrent = true
         return seen
@@ -40,7 +40,7 @@ struct FollowerUnitTests {
         var seen = following
         seen.environments = [.follower: "db2"]
         #expect(step(seen).prefix(2) == [.close(.follower), .stop(target, alone: false)])
-        seen.files.grants = [:]
+        seen.files.gates = [:]
         #expect(!step(seen).contains(.open(.follower)))
         seen.units = [:]
         #expect(
@@ -54,7 +54,7 @@ struct FollowerUnitTests {
     func promoted() {
         var seen = following
         (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .held)
-        (seen.environments, seen.files.grants, seen.units[target]) = ([.leader: ""], [:], nil)
+        (seen.environments, seen.files.gates, seen.units[target]) = ([.leader: ""], [:], nil)
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(supervisor.step(seen, at: .zero) == [.stop("a.service", alone: false)])
         let later = supervisor.step(seen, at: .zero + Supervisor.shortStop)

@@ -14,8 +14,13 @@ import Testing
         var rules = GuardRules()
         let lease = LeaseTimes(stopAt: .zero + .seconds(stopAt), killAt: .never, epoch: 1)
         let first = (0..<20).first {
-            rules.step(hasUnits: true, lease: lease, isUnattended: true, at: .zero + .seconds($0))
-                .contains(.stopForCompanion(sparesPromotion: false))
+            rules.step(
+                hasListedUnits: true,
+                lease: lease,
+                isUnattended: true,
+                at: .zero + .seconds($0)
+            )
+            .contains(.stopForCompanion(sparesPromotion: false))
         }
         #expect(first == interruptsAt)
     }

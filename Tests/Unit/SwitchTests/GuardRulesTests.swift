@@ -14,26 +14,28 @@ struct GuardRulesTests {
     @Test("the guard wakes in time for the kill, and polls only if nothing else can wake it")
     func wakesForKill() {
         var rules = GuardRules()
-        #expect(rules.step(hasUnits: true, lease: lease, isWoken: true, at: ms(1)) == [.retract])
+        #expect(
+            rules.step(hasListedUnits: true, lease: lease, isWoken: true, at: ms(1)) == [.retract]
+        )
         #expect(rules.deadline == lease.killAt)
-        #expect(rules.step(hasUnits: true, lease: lease, at: ms(100)) == [])
+        #expect(rules.step(hasListedUnits: true, lease: lease, at: ms(100)) == [])
         #expect(rules.deadline == ms(120))
-        #expect(rules.step(hasUnits: true, lease: lease, at: ms(995)) == [])
+        #expect(rules.step(hasListedUnits: true, lease: lease, at: ms(995)) == [])
         #expect(rules.deadline == lease.killAt)
     }
 
     @Test("the guard kills again until the list of units is gone")
     func killsAgain() {
         var rules = GuardRules()
-        func step(hasUnits: Bool = true, at now: Instant) -> [GuardRules.Action] {
-            rules.step(hasUnits: hasUnits, lease: nil, isWoken: true, at: now)
+        func step(hasListedUnits: Bool = true, at now: Instant) -> [GuardRules.Action] {
+            rules.step(hasListedUnits: hasListedUnits, lease: nil, isWoken: true, at: now)
         }
         #expect(step(at: ms(1000)) == [.close, .readFiles, .retract])
         #expect(step(at: ms(1001)) == [])
         let again = ms(1000) + Supervisor.retryTime
         #expect(rules.deadline == again)
         #expect(step(at: again) == [.close, .readFiles])
-        #expect(step(hasUnits: false, at: again + Supervisor.retryTime) == [])
+        #expect(step(hasListedUnits: false, at: again + Supervisor.retryTime) == [])
         #expect(rules.deadline == .never)
     }
 
@@ -41,7 +43,7 @@ struct GuardRulesTests {
     func noLateCall() {
         func actions(at now: Instant) -> [GuardRules.Action] {
             var rules = GuardRules()
-            return rules.step(hasUnits: true, lease: lease, isUnattended: true, at: now)
+            return rules.step(hasListedUnits: true, lease: lease, isUnattended: true, at: now)
         }
         #expect(actions(at: ms(799)) == [.close, .stopForCompanion(sparesPromotion: true)])
         #expect(actions(at: ms(800)) == [])
@@ -59,9 +61,9 @@ struct GuardRulesTests {
     @Test("the guard retracts its verdict when electd no longer waits for it")
     func retractsVerdict() {
         var rules = GuardRules()
-        _ = rules.step(hasUnits: true, lease: lease, at: ms(1))
-        _ = rules.step(hasUnits: true, lease: lease, isUnattended: true, at: ms(2))
-        #expect(rules.step(hasUnits: true, lease: lease, at: ms(3)) == [.retract])
-        #expect(rules.step(hasUnits: true, lease: lease, at: ms(4)) == [])
+        _ = rules.step(hasListedUnits: true, lease: lease, at: ms(1))
+        _ = rules.step(hasListedUnits: true, lease: lease, isUnattended: true, at: ms(2))
+        #expect(rules.step(hasListedUnits: true, lease: lease, at: ms(3)) == [.retract])
+        #expect(rules.step(hasListedUnits: true, lease: lease, at: ms(4)) == [])
     }
 }

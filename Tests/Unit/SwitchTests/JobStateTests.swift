@@ -45,7 +45,7 @@ import Testing
         #expect(blocked.kind == .stopping)
         #expect(blocked.reason == "hand-over; waiting for process 7 (app) to let go")
         func aborted(_ line: String) -> JobState {
-            state(open(line)) { $0.abortedHandOver = "why" }
+            state(open(line)) { $0.abortedHandover = "why" }
         }
         let note = "a hand-over was aborted: why"
         #expect(aborted("running a") == JobState(.running, reason: note))
@@ -60,7 +60,7 @@ import Testing
         var (target, masked) = (UnitFacts(), UnitFacts())
         (target.needs, masked.load) = (["a.service", "b.service"], "masked")
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked])
-        seen.files.grants[.leader] = Grant(epoch: 7, since: 0)
+        seen.files.gates[.leader] = OpenGate(epoch: 7, since: 0)
         seen.units["b.service"] = UnitState(active: "active", sub: "running", job: "")
         let report = UnitReport(seen.targetLine + seen.states).text
         #expect(state(report) == JobState(.stopped, unit: "a.service", reason: "masked"))

@@ -52,7 +52,7 @@ struct MarkerTests {
         var seen = observation(start, sub: start.isComplete ? "exited" : "dead")
         seen.files.markers[Self.unit] = old
         #expect(seen.dueMarkers[Self.unit] == closed)
-        seen.files.grants[.leader] = Grant(epoch: 1, since: 1)
+        seen.files.gates[.leader] = OpenGate(epoch: 1, since: 1)
         #expect(seen.dueMarkers[Self.unit] == open)
     }
 

@@ -24,7 +24,7 @@ private struct Leader {
         (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .held)
         (seen.set, seen.isCurrent) = (UnitSet(facts), true)
         seen.units = facts.mapValues { _ in UnitState(active: "active", sub: "running", job: "") }
-        seen.files.grants[.leader] = Grant(epoch: 7, since: 10_000_000)
+        seen.files.gates[.leader] = OpenGate(epoch: 7, since: 10_000_000)
         seen.files.listed = seen.names(.leader)
     }
 
@@ -55,14 +55,15 @@ private struct Leader {
     }
 
     /// Begins a hand-over, and calls it off. Returns the starts when the gate opens again.
-    mutating func callOffHandOver(epoch: UInt64 = 7, mayRun: Bool = true) -> [Supervisor.Action] {
-        (seen.hold, seen.mayRun) = (.letGo, mayRun)
+    mutating func abortHandover(epoch: UInt64 = 7, isJobAllowed: Bool = true) -> [Supervisor.Action]
+    {
+        (seen.hold, seen.isJobAllowed) = (.letGo, isJobAllowed)
         #expect(supervisor.step(seen, at: now).contains(.close(.leader)))
-        let grant = Grant(epoch: epoch, since: 30_000_000)
-        (seen.hold, seen.files.grants, seen.files.opening) = (.held, [:], grant)
+        let gate = OpenGate(epoch: epoch, since: 30_000_000)
+        (seen.hold, seen.files.gates, seen.files.opening) = (.held, [:], gate)
         seen.lease?.epoch = epoch
-        seen.mayRun = true
-        defer { (seen.files.grants[.leader], seen.files.opening) = (grant, nil) }
+        seen.isJobAllowed = true
+        defer { (seen.files.gates[.leader], seen.files.opening) = (gate, nil) }
         return starts(within: 0)
     }
 
@@ -90,7 +91,7 @@ struct OutageTests {
 
     @Test("RestartSec= and RestartPreventExitStatus= count without Restart=")
     func ownRules() {
-        var host = Leader { $0[job]?.restartPause = .seconds(5) }
+        var host = Leader { $0[job]?.restartDelay = .seconds(5) }
         host.end()
         #expect(host.starts(within: 4) == [])
         #expect(host.starts(within: 0) == [.start(job)])
@@ -158,7 +159,7 @@ struct OutageTests {
             let due = groups.map(
                 epoch == 7 ? Supervisor.Action.startAlone : Supervisor.Action.start
             )
-            #expect(host.callOffHandOver(epoch: epoch) == due)
+            #expect(host.abortHandover(epoch: epoch) == due)
             host.restartCompanion()
             #expect(host.starts(within: 0) == (epoch == 7 ? [] : [.start(job)]))
         }
@@ -168,7 +169,7 @@ struct OutageTests {
     func switchedOn() {
         var host = Leader()
         host.end(as: "inactive", result: "success")
-        #expect(host.callOffHandOver(mayRun: false).first == .start(Leader.target))
+        #expect(host.abortHandover(isJobAllowed: false).first == .start(Leader.target))
     }
 
     @Test("the first stop of a unit that ran before the gate opened counts, until it opens again")
@@ -179,7 +180,7 @@ struct OutageTests {
         host.restartCompanion()
         #expect(host.starts() == [])
         #expect(host.detail == "inactive stopped")
-        host.seen.files.grants[.leader]?.since = 30_000_000
+        host.seen.files.gates[.leader]?.since = 30_000_000
         #expect(host.starts(within: 0) == [.start(job)])
     }
 

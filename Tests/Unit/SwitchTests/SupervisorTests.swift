@@ -18,7 +18,7 @@ struct SupervisorTests {
             members.merging([target: UnitFacts(needs: members.keys.sorted())]) { $1 }
         )
         seen.units = seen.set.facts.mapValues { _ in UnitState(active: "active", triedAt: 2) }
-        seen.files.grants[.leader] = Grant(epoch: 7, since: 1)
+        seen.files.gates[.leader] = OpenGate(epoch: 7, since: 1)
         seen.files.listed = seen.names(.leader)
         seen.isCurrent = true
         return seen
@@ -34,7 +34,7 @@ struct SupervisorTests {
         var seen = leading(["a.service": UnitFacts()])
         (seen.files, seen.units, seen.environments) = (SwitchState(), [:], [.leader: ""])
         #expect(step(seen).last == .prepare(epoch: 7))
-        seen.files.opening = Grant(epoch: 7, since: 1)
+        seen.files.opening = OpenGate(epoch: 7, since: 1)
         #expect(step(seen).prefix(2) == [.open(.leader), .start(target)])
         seen.lease?.epoch = 8
         #expect(step(seen) == [.close(.leader)])
@@ -45,7 +45,7 @@ struct SupervisorTests {
     @Test("a companion that starts during a hand-over kills when electd would have told it to")
     func lateCompanionKills() {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.hold, seen.handsOver, seen.files.grants) = (.none, true, [:])
+        (seen.hold, seen.handsOver, seen.files.gates) = (.none, true, [:])
         func firstKill(limit: Int) -> Int? {
             var supervisor = Supervisor(holdLimit: .seconds(limit))
             return (0..<9).first {
@@ -61,7 +61,7 @@ struct SupervisorTests {
     @Test("the list begins with the unit that delays a hand-over, not with one that waits for it")
     func culprit() {
         var seen = leading(["a.service": UnitFacts(), "b.service": UnitFacts()])
-        (seen.hold, seen.files.grants, seen.units[target]) = (.letGo, [:], nil)
+        (seen.hold, seen.files.gates, seen.units[target]) = (.letGo, [:], nil)
         seen.units["a.service"]?.job = "stop"
         seen.units["b.service"] = UnitState(active: "deactivating", job: "stop")
         #expect(step(seen) == [.list(["b.service", "a.service"])])
@@ -85,7 +85,7 @@ struct SupervisorTests {
     )
     func evidence(state: UnitState, detail: String) {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.hold, seen.files.grants, seen.files.listed) = (.letGo, [:], ["a.service"])
+        (seen.hold, seen.files.gates, seen.files.listed) = (.letGo, [:], ["a.service"])
         seen.units = ["a.service": state]
         #expect(!step(seen).contains(.list(nil)))
         #expect(seen.states == [.init(.stopping, "a.service", detail)])
@@ -98,7 +98,7 @@ struct SupervisorTests {
         var seen = leading([
             "a.service": UnitFacts(isOneshot: true, remainsAfterExit: true, hasStopCommand: true)
         ])
-        (seen.hold, seen.files.grants) = (.letGo, [:])
+        (seen.hold, seen.files.gates) = (.letGo, [:])
         seen.units["a.service"]?.active = "activating"
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(supervisor.step(seen, at: .zero) == [])
@@ -110,7 +110,7 @@ struct SupervisorTests {
     )
     func shutdown() {
         var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts(before: ["a.service"])])
-        (seen.isEnding, seen.files.grants) = (true, [:])
+        (seen.isEnding, seen.files.gates) = (true, [:])
         seen.units[Observation.shutdown] = UnitState(job: "start")
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(
@@ -132,7 +132,7 @@ struct SupervisorTests {
         var seen = leading(["a.service": UnitFacts()])
         seen.units["a.service"] = UnitState(active: "activating", sub: "auto-restart-queued")
         #expect(step(seen) == [.start("a.service")])
-        (seen.hold, seen.files.grants, seen.units[target]) = (.letGo, [:], nil)
+        (seen.hold, seen.files.gates, seen.units[target]) = (.letGo, [:], nil)
         #expect(step(seen) == [.stop("a.service", alone: false), .list(["a.service"])])
     }
 

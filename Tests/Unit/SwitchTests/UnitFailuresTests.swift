@@ -14,12 +14,12 @@ import Testing
             Side.leader.target: UnitFacts(dependents: ["job.service"], needs: ["job.service"]),
             "job.service": UnitFacts(),
         ])
-        seen.files.grants[.leader] = Grant(epoch: 1, since: 0)
+        seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
         seen.isCurrent = true
         return (0..<400).filter { time in
             seen.units["job.service"] = state(time)
             if failures.step(seen, at: .zero + .seconds(time)) == nil { return false }
-            seen.files.grants[.leader] = nil
+            seen.files.gates[.leader] = nil
             return true
         }
     }
@@ -40,7 +40,7 @@ import Testing
             let isReady = failures.step(seen, at: .zero + .seconds(time)) == nil
             if !isReady { pauses[pauses.count - 1] += 30 }
             if isReady, pauses.last != 0 { pauses.append(0) }
-            seen.files.grants[.leader] = isReady ? Grant(epoch: 1, since: 0) : nil
+            seen.files.gates[.leader] = isReady ? OpenGate(epoch: 1, since: 0) : nil
         }
         #expect(pauses.prefix(6) == [300, 600, 1_200, 2_400, 3_600, 3_600])
     }
@@ -51,7 +51,7 @@ import Testing
         var seen = Observation()
         seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
         (seen.isCurrent, seen.units["job.service"]) = (true, UnitState(active: "failed"))
-        seen.files.grants[.leader] = Grant(epoch: 1, since: 0)
+        seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
         for time in 1...2 { #expect(failures.step(seen, at: .zero + .seconds(time)) == nil) }
         let moves = moveAfter == 0 ? "0" : "4000000000"
         #expect(failures.lines == [.init(.failing, "job.service", "1000000000 \(moves)")])
@@ -73,7 +73,7 @@ import Testing
                 Side.leader.target: UnitFacts(needs: ["job.service"]),
                 "job.service": UnitFacts(isOneshot: isTask),
             ])
-            (seen.isCurrent, seen.files.grants[.leader]) = (true, Grant(epoch: 1, since: 0))
+            (seen.isCurrent, seen.files.gates[.leader]) = (true, OpenGate(epoch: 1, since: 0))
             return (0..<60).filter { time in
                 let restarts = UInt64(crashes.filter { $0 <= time }.count)
                 seen.units["job.service"] = UnitState(active: active, restarts: restarts)

@@ -89,7 +89,7 @@ struct MessageSample: CustomTestStringConvertible {
             .hello(
                 {
                     var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
-                    hello.resignation = .abdication
+                    hello.resignation = .steppedDown
                     return hello
                 }()
             )
@@ -364,7 +364,7 @@ struct MessageSample: CustomTestStringConvertible {
                     lease: lease,
                     durableSlot: 1,
                     writeNumber: 12,
-                    hasUnits: true
+                    hasJob: true
                 )
             )
         ),
@@ -379,7 +379,7 @@ struct MessageSample: CustomTestStringConvertible {
                     lease: lease,
                     leaseLeft: .milliseconds(430),
                     table: [true, false, nil].map {
-                        .init(writeNumber: 12, isHeard: true, hasUnits: $0)
+                        .init(writeNumber: 12, isHeard: true, hasJob: $0)
                     },
                     job: JobState(
                         .failed,

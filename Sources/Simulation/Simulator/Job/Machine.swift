@@ -73,8 +73,8 @@ struct JobSetup {
         setWithoutJob = UnitSet(facts.filter { $0.key == Side.follower.target })
     }
 
-    var hasUnits: Bool { !members.isEmpty }
-    var holder: Part { hasUnits ? .companion : .program }
+    var usesUnits: Bool { !members.isEmpty }
+    var holder: Part { usesUnits ? .companion : .program }
 }
 
 /// Everything of a host that concerns the job and outlasts the daemon, but not a power failure.
@@ -100,7 +100,7 @@ final class Machine {
     var writtenAt = Instant.zero
     var renewedAt = Instant.zero
     var block: JobControl.Block?
-    var handOver: HandOver?
+    var handOver: StopRequest?
     var files = SwitchState()
     var unitReport = UnitReport([])
     var verdicts: [GuardRules.Verdict] = []
@@ -142,7 +142,7 @@ final class Machine {
     var isLeftDown = false
     /// Whether an administrator has stopped the service since the gate opened.
     var isStoppedByHand = false
-    /// The same even after the gate has closed: the stop may outlast a hand-over that is called off.
+    /// The same even after the gate has closed: the stop may outlast a hand-over that is aborted.
     var awaitsStartByHand = false
 
     subscript(part: Part) -> Turns {

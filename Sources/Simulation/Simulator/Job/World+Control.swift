@@ -10,7 +10,7 @@ import Election
 import Paxos
 
 enum ControlStep {
-    case look
+    case poll
     case awaitLeader(until: Moment)
     case awaitEnd(until: Moment)
 }
@@ -34,14 +34,14 @@ extension World {
     mutating func giveBackControl(_ step: ControlStep) {
         let soon = now + plan.lease / 4
         switch step {
-        case .look: lookAtControl()
-        case .awaitLeader where leader != nil: queue.plan(.control(.look), at: now + bound)
+        case .poll: pollControl()
+        case .awaitLeader where leader != nil: queue.plan(.control(.poll), at: now + bound)
         case .awaitLeader(let end) where now < end: queue.plan(.control(step), at: soon)
         case .awaitLeader: violate("resumeBringsLeader", "no host leads; " + activities)
         case .awaitEnd(let end):
             guard let host = hosts.indices.first(where: { runsJob($0) }) else {
                 order(.settings([.jobs: 1]), on: leader)
-                return queue.plan(.control(.look), at: now + bound)
+                return queue.plan(.control(.poll), at: now + bound)
             }
             if now < end { return queue.plan(.control(step), at: soon) }
             violate("jobsStayOff", "\(hosts[host].node) still runs the job")
@@ -50,7 +50,7 @@ extension World {
 
     private var isPaused: Bool { history.newest?.state.pause != nil }
 
-    private mutating func lookAtControl() {
+    private mutating func pollControl() {
         // A command from the time of the faults can wait behind a hand-over.
         let isBusy = hosts.contains { $0.process?.inspect { $0.hasOpenCommands } == true }
         guard let state = history.newest?.state, isElectable,
@@ -65,7 +65,7 @@ extension World {
                 "the commands of the operator have no effect; " + activities
             )
         }
-        if isBusy { return queue.plan(.control(.look), at: now + plan.lease) }
+        if isBusy { return queue.plan(.control(.poll), at: now + plan.lease) }
         if isPaused { return resume(after: state) }
         // A part of a host may still be away, and a unit may hang.
         let time = 20 * Self.second + setup.holdLimit.nanoseconds + Self.unitTimeout * 2
@@ -81,7 +81,7 @@ extension World {
         let able = hosts.indices.filter {
             hosts[$0].process?.isStarted == true && state.member(hosts[$0].node)?.mayLead == true
         }
-        if able.isEmpty { return queue.plan(.control(.look), at: now + plan.lease) }
+        if able.isEmpty { return queue.plan(.control(.poll), at: now + plan.lease) }
         order(.resume, on: faultDice.choose(able))
         // The faults may have made the leader ask for a longer lease.
         let granted = hosts.compactMap { $0.process?.inspect { $0.longestLease.nanoseconds } }.max()

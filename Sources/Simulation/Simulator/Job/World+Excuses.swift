@@ -20,7 +20,8 @@ extension World {
     /// The hosts that can run the job.
     var ableHosts: [Host] {
         hosts.filter { host in
-            !host.staysDown && host.machine.defect == nil && (hasJob(host.index) || !setup.hasUnits)
+            !host.staysDown && host.machine.defect == nil
+                && (hasJob(host.index) || !setup.usesUnits)
                 && history.newest?.state.member(host.node)?.mayLead == true
         }
     }
@@ -29,10 +30,10 @@ extension World {
     var presentExcuse: Excuse? {
         guard isElectable else { return .noLeader }
         guard !ableHosts.isEmpty else { return .noAbleHost }
-        guard let leader, setup.hasUnits else { return nil }
+        guard let leader, setup.usesUnits else { return nil }
         guard hasJob(leader) else { return excuse(ofLeaderWithoutJob: leader) }
         let machine = hosts[leader].machine
-        // Only an unready leader tries again after a hand-over that was called off.
+        // Only an unready leader tries again after a hand-over that was aborted.
         let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
         if machine.defect == .busyMount, !machine[JobSetup.mount].isDown, isUnready {
             return .busyMount
@@ -44,7 +45,7 @@ extension World {
         if lacksCompanion, isPromoted, machine[JobSetup.promotion].active == "failed" {
             return .noDemotion
         }
-        guard machine.files.grants[.leader] != nil else { return nil }
+        guard machine.files.gates[.leader] != nil else { return nil }
         if machine.isLeftDown, machine[JobSetup.service].result == "success", !lacksCompanion {
             return .cleanExit
         }
@@ -60,7 +61,7 @@ extension World {
         switch excuse {
         case .noLeader: return false
         case .noAbleHost where state.kind == .none:
-            return setup.hasUnits && !hosts.contains { !$0.staysDown && hasJob($0.index) }
+            return setup.usesUnits && !hosts.contains { !$0.staysDown && hasJob($0.index) }
         case .noAbleHost: return state.kind != .running && state.kind != .starting
         case .notInstalled, .restartedWithoutJob: return state.kind == .absent
         case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount

@@ -61,7 +61,7 @@ extension World {
             facts.hasJob = hasJob(host)
             facts.isPaused =
                 facts.handsOver && process.replica.view(at: local(host)).pauseLeft != nil
-            facts.isGateOpen = machine.files.grants[.leader] != nil
+            facts.isGateOpen = machine.files.gates[.leader] != nil
             (facts.silence, facts.moveAfter) = (silence(), setup.moveAfter)
             facts.isOff = !process.runsJobs
             let effects = process.jobs.step(facts, at: local(host))
@@ -96,16 +96,16 @@ extension World {
             if !isHeld { handOverWaitsForJob(host) }
             step(host, .asked(.held(isHeld)))
         case .ready(let isReady): step(host, .asked(.ready(isReady)))
-        case .callOff:
+        case .abort:
             handOverReachesUnits(host)
             busyMountIsNamed(host)
-            noteCallOff()
-            step(host, .asked(.callOff("units")))
-        case .abdicate:
+            noteAbort()
+            step(host, .asked(.abort("units")))
+        case .stepDown:
             handOverReachesUnits(host)
             killsEndTheJob(host)
-            noteAbdication(of: host)
-            step(host, .asked(.abdicate("units")))
+            noteStepDown(of: host)
+            step(host, .asked(.stepDown("units")))
         case .stop:
             handOverReachesUnits(host)
             let isHeld = hosts[host].process?.jobs.isHeld == true
@@ -153,7 +153,7 @@ extension World {
             validUntil: hosts[host].page.validUntil,
             at: clock
         )
-        switch machine.tenure?.order(at: clock) {
+        switch machine.tenure?.decide(at: clock) {
         case nil: break
         case .run(let until):
             if !machine.isCommandRunning {

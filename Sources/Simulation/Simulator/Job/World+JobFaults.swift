@@ -24,13 +24,13 @@ extension World {
             }
             end(part, on: host, for: faultDice.one(in: 2) ? Self.second / 5 : time)
         case .check: machine.isCheckFailing = !machine.isCheckFailing && faultDice.one(in: 2)
-        case .systemd where setup.hasUnits && mayFail(.systemd, on: host):
+        case .systemd where setup.usesUnits && mayFail(.systemd, on: host):
             stall(.systemd, on: host, for: time)
-        case .fullRun where setup.hasUnits && mayFail(.companion, on: host):
+        case .fullRun where setup.usesUnits && mayFail(.companion, on: host):
             machine.fullUntil = now + time
-        case .unit where setup.hasUnits && installation.isUneven && faultDice.one(in: 4):
+        case .unit where setup.usesUnits && installation.isUneven && faultDice.one(in: 4):
             toggleInstallation(on: host)
-        case .unit where setup.hasUnits: disturbUnits(on: host)
+        case .unit where setup.usesUnits: disturbUnits(on: host)
         default: break
         }
     }
@@ -118,7 +118,7 @@ extension World {
     }
 
     /// The shortest time between two ripples, so that they do not add up.
-    var ripplePause: Moment { min(plan.lease * 6, plan.lease + 5 * Self.second) }
+    var rippleInterval: Moment { min(plan.lease * 6, plan.lease + 5 * Self.second) }
 
     /// One disturbance that must end no job.
     mutating func ripple() {
@@ -143,7 +143,7 @@ extension World {
             // The next run needs the rest of the silence for its disk and its sessions.
             crash(host, power: false)
             queue.plan(.boot(host: host), at: now + min(time / 4, Self.second / 5))
-        case 3 where setup.hasUnits: stall(.systemd, on: host, for: time)
+        case 3 where setup.usesUnits: stall(.systemd, on: host, for: time)
         case 4:
             let loss = min(Span(nanoseconds: time), Readiness.carrierLimit * 9 / 10)
             process.jobs.readiness

@@ -24,7 +24,7 @@ struct Installation {
 }
 
 extension World {
-    func hasJob(_ host: Int) -> Bool { setup.hasUnits && !installation.lacking.contains(host) }
+    func hasJob(_ host: Int) -> Bool { setup.usesUnits && !installation.lacking.contains(host) }
 
     /// Installs or removes the job while the companion does not act for a leader.
     mutating func toggleInstallation(on host: Int) {
@@ -64,7 +64,7 @@ extension World {
         facts.epoch = leads(host) ? hosts[host].page.decree?.epoch : nil
         facts.jobExists = process.inspect { $0.jobExists }
         facts.report = hosts[host].machine.unitReport
-        facts.hasHolder = !setup.hasUnits && !process.jobs.holders.isEmpty
+        facts.hasHolder = !setup.usesUnits && !process.jobs.holders.isEmpty
         facts.isOff = !process.runsJobs
         facts.take(process.jobs, handsOver: process.handsOver)
         let state = JobState(facts, at: local(host))
@@ -121,11 +121,11 @@ extension World {
     mutating func noHostClaimsDeadJob() {
         guard let leader, hosts[leader].process?.isStarted == true,
             hosts[leader].process?.inspect({ $0.proposers.isEmpty }) == false,
-            setup.hasUnits ? !isJobUp(leader) : !runsJob(leader)
+            setup.usesUnits ? !isJobUp(leader) : !runsJob(leader)
         else { return jobWatch.progress.wrongSince = [:] }
         let notice: Span =
             switch hosts[leader].machine.defect {
-            case .silentSystemd: SystemdWatch.patience
+            case .silentSystemd: SystemdWatch.timeout
             case .noCompanion, .fullRun: CompanionWatch.validity
             default: .zero
             }
@@ -138,7 +138,7 @@ extension World {
         }
     }
 
-    /// Called when a hand-over is called off. The hosts must have named a mount that has held it up.
+    /// Called when a hand-over is aborted. The hosts must have named a mount that has held it up.
     mutating func busyMountIsNamed(_ leader: Int) {
         let machine = hosts[leader].machine
         guard machine.defect == .busyMount, let calmSince, calmSince < jobWatch.announcedAt,

@@ -20,9 +20,9 @@ struct JobProgress {
     var waited: Moment = 0
     var lastFaultAt: Moment = 0
     var isLastFaultDue = false
-    /// When random faults last had a hand-over called off, and the longest pause after that.
-    var callOff: (at: Moment, pause: Moment) = (0, 0)
-    /// For each host that has abdicated, until when it lets the other candidates go first.
+    /// When random faults last had a hand-over aborted, and the longest pause after that.
+    var abort: (at: Moment, backoff: Moment) = (0, 0)
+    /// For each host that has stepped down, until when it lets the other candidates go first.
     var yieldsUntil: [Int: Moment] = [:]
     /// The defect of this world, and whether a service has stayed down by its own `Restart=no`.
     var defect: Machine.Defect?
@@ -36,7 +36,7 @@ struct JobProgress {
 }
 
 extension World {
-    private static let look = second / 10
+    private static let pollInterval = second / 10
     /// After this time, no earlier fault can still end the job.
     private static let settleTime = 15 * second
 
@@ -60,7 +60,7 @@ extension World {
 
     private mutating func breakForGood(_ host: Int) {
         guard !faultDice.one(in: 4), mayFail(.companion, on: host), !hosts[host].staysDown,
-            let defect = setup.hasUnits ? faultDice.choose(Machine.Defect.allCases) : .failingCheck
+            let defect = setup.usesUnits ? faultDice.choose(Machine.Defect.allCases) : .failingCheck
         else { return }
         let machine = hosts[host].machine
         trace.note(now, host, 51, 0, "stays broken: \(defect)")
@@ -82,7 +82,7 @@ extension World {
         (jobWatch.progress.outage, jobWatch.progress.lastFaultAt) = (0, now)
         (jobWatch.progress.up, jobWatch.progress.excuse) = (nil, nil)
         switch faultDice.below(5) {
-        case 0 where setup.hasUnits: kill([JobSetup.service], on: host)
+        case 0 where setup.usesUnits: kill([JobSetup.service], on: host)
         case 1: stop(host)
         case 2:
             // The lease runs out, and the broken host may be the next leader.
@@ -96,15 +96,15 @@ extension World {
         }
     }
 
-    mutating func noteCallOff() {
+    mutating func noteAbort() {
         // A wait that began during the faults may end after them.
         let limit = (setup.holdLimit + JobControl.killLimit).nanoseconds
         guard now < (calmSince ?? now) + limit else { return }
-        let pause = max(jobWatch.progress.callOff.pause * 2, 2 * Self.second)
-        jobWatch.progress.callOff = (now, min(pause, 60 * Self.second))
+        let backoff = max(jobWatch.progress.abort.backoff * 2, 2 * Self.second)
+        jobWatch.progress.abort = (now, min(backoff, 60 * Self.second))
     }
 
-    mutating func noteAbdication(of host: Int) {
+    mutating func noteStepDown(of host: Int) {
         let voters = Int64(history.newest?.quorum.voters.count ?? 0)
         let wait: Moment = plan.lease * 2 * voters
         jobWatch.progress.yieldsUntil[host] = now + wait * 11 / 10
@@ -122,13 +122,13 @@ extension World {
 
     func isJobUp(_ host: Int) -> Bool {
         let machine = hosts[host].machine
-        guard setup.hasUnits else { return machine.isCommandRunning && machine.exitAt == nil }
-        return machine.files.grants[.leader] != nil && machine[JobSetup.service].hasProcesses
+        guard setup.usesUnits else { return machine.isCommandRunning && machine.exitAt == nil }
+        return machine.files.gates[.leader] != nil && machine[JobSetup.service].hasProcesses
             && setup.members.allSatisfy { machine[$0].active == "active" }
     }
 
     mutating func watchJob() {
-        queue.plan(.watchJob, at: now + Self.look)
+        queue.plan(.watchJob, at: now + Self.pollInterval)
         let host = hosts.indices.first { leads($0) && isJobUp($0) }
         if host != jobWatch.progress.up?.host { jobWatch.progress.up = host.map { ($0, now) } }
         noHostClaimsDeadJob()
@@ -141,9 +141,9 @@ extension World {
         if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
         if let reason = waitOfUnreadyLeader ?? (allCandidatesYield ? .candidatesYield : nil) {
             waive(reason)
-            jobWatch.progress.waited += Self.look
+            jobWatch.progress.waited += Self.pollInterval
         } else {
-            jobWatch.progress.outage += Self.look
+            jobWatch.progress.outage += Self.pollInterval
         }
         guard jobWatch.progress.outage > jobBound else { return }
         if let excuse = jobWatch.progress.excuse ?? presentExcuse {
@@ -160,7 +160,7 @@ extension World {
         let progress = jobWatch.progress
         var time = Span.seconds(5)
         // A command may ignore SIGTERM, and these units do not stop.
-        if !setup.hasUnits || [.busyMount, .silentSystemd].contains(progress.defect) {
+        if !setup.usesUnits || [.busyMount, .silentSystemd].contains(progress.defect) {
             time = time + setup.holdLimit + JobControl.killLimit
         }
         if progress.wasLeftDown { time = time + timeToLeave(.failingService) }
@@ -174,23 +174,23 @@ extension World {
         let notice: Span =
             switch defect {
             // Its command may ignore SIGTERM, as that of the leader before it has done.
-            case .failingCheck: setup.ready.interval + (setup.hasUnits ? .zero : setup.holdLimit)
+            case .failingCheck: setup.ready.interval + (setup.usesUnits ? .zero : setup.holdLimit)
             case .failingService: setup.moveAfter
             case .busyMount: .zero
             case .noCompanion, .fullRun: CompanionWatch.validity + max(setup.moveAfter, silence())
-            case .silentSystemd: SystemdWatch.patience + setup.holdLimit
+            case .silentSystemd: SystemdWatch.timeout + setup.holdLimit
             }
         return notice + plan.settings.lease * 2
     }
 
     /// An unready leader may wait for a host that has failed before, and after a hand-over that was
-    /// called off.
+    /// aborted.
     private var waitOfUnreadyLeader: Waiver? {
         guard let leader, hosts[leader].process?.jobs.readiness.reasons.isEmpty == false else {
             return nil
         }
-        let (callOff, lastFaultAt) = (jobWatch.progress.callOff, jobWatch.progress.lastFaultAt)
-        if now - callOff.at < callOff.pause * 11 / 10 { return .abortedHandOver }
+        let (abort, lastFaultAt) = (jobWatch.progress.abort, jobWatch.progress.lastFaultAt)
+        if now - abort.at < abort.backoff * 11 / 10 { return .abortedHandover }
         // A relapse doubles the time of `MoveAfter=`, so all earlier ones together were as long.
         let verdict = setup.moveAfter > .zero ? setup.moveAfter.nanoseconds * 11 + lastFaultAt : 0
         let longestUnready = max(Readiness.waits.upperBound.nanoseconds, verdict)

@@ -21,7 +21,7 @@ extension World {
     /// Without `Fence=`, electd promises nothing about a primary whose demotion fails or is late.
     func runsJob(_ host: Int) -> Bool {
         let machine = hosts[host].machine
-        guard setup.hasUnits else { return machine.isCommandRunning }
+        guard setup.usesUnits else { return machine.isCommandRunning }
         return (machine[JobSetup.service].hasProcesses && !machine.runsOnlyStop)
             || machine[JobSetup.timed].hasProcesses
             || (machine.isPrimary && !setup.set.fence.isEmpty)
@@ -31,7 +31,7 @@ extension World {
         let machine = hosts[host].machine
         guard let decree = hosts[host].page.decree ?? machine.decree else { return }
         trace.note(now, host, 61, decree.epoch, "the job starts under epoch \(decree.epoch)")
-        if !setup.hasUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
+        if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
         machine.decree = decree
         jobsNeverOverlap(host)
     }
@@ -53,7 +53,7 @@ extension World {
     /// Called while the replica may release the voters.
     mutating func handOverWaitsForJob(_ host: Int) {
         // A program that is killed by `HoldLimit=0` needs a moment.
-        guard leads(host), runsJob(host), setup.hasUnits || setup.holdLimit > .zero else { return }
+        guard leads(host), runsJob(host), setup.usesUnits || setup.holdLimit > .zero else { return }
         violate(
             "handOverWaitsForJob",
             "\(hosts[host].node) may release the voters, and runs the job"
@@ -71,7 +71,7 @@ extension World {
             machine[reader].absentUntil,
             machine[.systemd].absentUntil
         )
-        guard leads(host), machine.files.grants[.leader] != nil, !machine[reader].isDead,
+        guard leads(host), machine.files.gates[.leader] != nil, !machine[reader].isDead,
             machine[reader].next != nil, now > max(since, machine.fullUntil) + Self.second
         else { return }
         violate(
@@ -89,7 +89,7 @@ extension World {
         )
     }
 
-    /// Called when a leader abdicates. Nothing may be left that outlasts a kill.
+    /// Called when a leader steps down. Nothing may be left that outlasts a kill.
     mutating func killsEndTheJob(_ host: Int) {
         require(hosts[host].machine[JobSetup.mount].isDown, host, "a leader abdicates with a mount")
     }
@@ -101,7 +101,7 @@ extension World {
             let isOver = setup.set.leader.units.allSatisfy { !machine[$0].runs }
             require(isOver, host, "the list goes before its units")
             let isPromoted = machine.files.markers[JobSetup.promotion]?.isFinishedStart == true
-            // A failed demotion cannot call off a stop of the companion.
+            // A failed demotion cannot abort a stop of the companion.
             let isPlanned =
                 machine.seen.hold == .letGo && machine.seen.lease != nil && !machine.seen.isEnding
             let isSameEpoch =
@@ -113,7 +113,7 @@ extension World {
             )
         case .open(let side):
             guard side == .follower || machine.files.opening != nil else { return }
-            require(machine.files.grants.isEmpty, host, "both gates are open")
+            require(machine.files.gates.isEmpty, host, "both gates are open")
             for unit in [JobSetup.service, JobSetup.timed, JobSetup.follower]
             where machine[unit].hasProcesses {
                 let isCurrent = machine.environments[unit] == machine.files.environments[side]

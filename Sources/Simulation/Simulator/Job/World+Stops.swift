@@ -18,7 +18,7 @@ extension World {
         let units = [Side.leader.target, JobSetup.service]
         guard isJobUp(host), systemdAnswers(host), !machine[.companion].isDead,
             machine.companionRest.isEmpty, machine.seen.isCurrent,
-            machine.seen.files.grants == machine.files.grants,
+            machine.seen.files.gates == machine.files.gates,
             units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].job.isEmpty }),
             machine[Side.leader.target].active == "active"
         else { return }
@@ -29,7 +29,7 @@ extension World {
 
     mutating func startByHand(on host: Int) {
         let machine = hosts[host].machine
-        guard machine.awaitsStartByHand, machine.files.grants[.leader] != nil, hasJob(host) else {
+        guard machine.awaitsStartByHand, machine.files.gates[.leader] != nil, hasJob(host) else {
             return
         }
         (machine.isStoppedByHand, machine.awaitsStartByHand) = (false, false)

@@ -53,7 +53,7 @@ extension World {
         for news in readHold(host) {
             machine.seen.hold = news.state == .held ? .held : news.state == .lost ? .lost : .letGo
         }
-        (machine.seen.handsOver, machine.seen.mayRun) = (
+        (machine.seen.handsOver, machine.seen.isJobAllowed) = (
             machine.handOver != nil, machine.block == nil
         )
         (machine.seen.isFinal, machine.seen.lease) = (machine.handOver == .final, leaseTimes(host))
@@ -106,18 +106,18 @@ extension World {
             machine.files.listed = names
             for part in [Part.daemon, .guardian] { schedule(part, on: host) }
         case .setEnvironment(let side, let text): machine.files.environments[side] = text
-        case .prepare(let epoch): machine.files.opening = Grant(epoch: epoch, since: UInt64(now))
+        case .prepare(let epoch): machine.files.opening = OpenGate(epoch: epoch, since: UInt64(now))
         case .open(let side):
             guard
-                let grant = side == .leader
-                    ? machine.files.opening.take() : Grant(epoch: 0, since: UInt64(now))
+                let gate = side == .leader
+                    ? machine.files.opening.take() : OpenGate(epoch: 0, since: UInt64(now))
             else { return }
             if side == .leader { gateOpensWithinLease(host, hasLease: leaseTimes(host) != nil) }
-            machine.files.grants[side] = grant
+            machine.files.gates[side] = gate
             machine.forgetStops()
             schedule(.guardian, on: host)
         case .close(.leader): closeGate(host)
-        case .close(.follower): machine.files.grants[.follower] = nil
+        case .close(.follower): machine.files.gates[.follower] = nil
         case .note(let notes): machine.files.notes = notes
         case .start(let unit):
             stopIsRespected(host, against: unit)
@@ -148,7 +148,7 @@ extension World {
     private mutating func closeGate(_ host: Int) {
         let machine = hosts[host].machine
         (machine.files.opening, machine.isStoppedByHand) = (nil, false)
-        if machine.files.grants.removeValue(forKey: .leader) != nil { jobIsAskedToEnd(host) }
+        if machine.files.gates.removeValue(forKey: .leader) != nil { jobIsAskedToEnd(host) }
     }
 
     private func fence(_ machine: Machine) {
@@ -160,7 +160,7 @@ extension World {
         let machine = hosts[host].machine
         if machine.guardRest.isEmpty {
             machine.guardRest = machine.guardRules.step(
-                hasUnits: machine.files.listed != nil,
+                hasListedUnits: machine.files.listed != nil,
                 lease: leaseTimes(host),
                 isWoken: true,
                 isUnattended: machine.files.listed != nil && machine.handOver == .unattended,
@@ -188,7 +188,7 @@ extension World {
         case .stop(let units):
             if stop(units, on: host) { return machine.guardRules.noteStop() }
             // It may have stalled after its look at the gate. It does not also die before it ends.
-            guard machine.files.grants[.leader] != nil, jobDice.one(in: 2) else { return }
+            guard machine.files.gates[.leader] != nil, jobDice.one(in: 2) else { return }
             for unit in units { request("stop", of: unit, on: host) }
             while !machine.guardRest.isEmpty { perform(machine.guardRest.removeFirst(), on: host) }
         case .stopForCompanion(let sparesPromotion):
@@ -220,7 +220,7 @@ extension World {
     }
 
     private mutating func stop(_ units: [String], on host: Int) -> Bool {
-        guard systemdAnswers(host), hosts[host].machine.files.grants[.leader] == nil else {
+        guard systemdAnswers(host), hosts[host].machine.files.gates[.leader] == nil else {
             return false
         }
         for unit in units { request("stop", of: unit, on: host) }

@@ -106,7 +106,7 @@ extension World {
             unit == JobSetup.follower || unit == Side.follower.target ? .follower : .leader
         let isRestart = machine[unit].awaitsRestart
         (machine[unit].triedAt, machine[unit].sub, machine[unit].job) = (UInt64(now), "dead", "")
-        guard machine.files.grants[side] != nil else {
+        guard machine.files.gates[side] != nil else {
             if isRestart { machine[unit].active = "failed" }
             return
         }
