@@ -78,7 +78,7 @@ extension Node {
     }
 
     var stopLimit: Span {
-        lease * 2 + .seconds(1) + (jobs.isHeld ? jobs.holdLimit + JobControl.killLimit : .zero)
+        lease * 2 + .seconds(1) + (jobs.isHeld ? jobs.holdLimit + JobTimeout.killedUnits : .zero)
     }
 
     /// SIGTERM: hands over leadership, then ends.

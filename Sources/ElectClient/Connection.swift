@@ -57,23 +57,22 @@ func deadline(after timeout: Duration?) -> Instant {
     timeout.map { .now() + max(.zero, Span($0)) } ?? .never
 }
 
-/// The pauses between attempts to connect to a daemon that is starting:
+/// The delays between attempts to connect to a daemon that is starting:
 ///
 ///     ✕  2 ms  ✕  4 ms  ✕    8 ms    ✕  …  ✕        100 ms        ✕        100 ms        ✓
 struct ConnectBackoff {
     /// Zero before the first attempt.
     private var span = Span.zero
 
-    private static let shortest = Span.milliseconds(2)
-    private static let longest = Span.milliseconds(100)
+    private static let backoff = Backoff(from: .milliseconds(2), to: .milliseconds(100))
 
     /// Sleeps before the next attempt, at most until `end`.
     mutating func wait(until end: Instant) {
         if span > .zero { sleep(for: min(span, end - .now())) }
-        span = min(max(span * 2, Self.shortest), Self.longest)
+        span = Self.backoff.delay(after: span)
     }
 
-    /// Resets the pauses after a success.
+    /// Resets the delay after a success.
     mutating func end() { span = .zero }
 }
 

@@ -214,8 +214,3 @@ extension Instant? {
         return true
     }
 }
-
-extension Span {
-    /// The same mistake of another host is reported at most once in this time.
-    static var reportInterval: Span { .milliseconds(60_000) }
-}

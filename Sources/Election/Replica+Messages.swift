@@ -21,7 +21,7 @@ extension Replica {
         }
         noteReturn(of: node, at: now)
         if message.cluster != nil { heardInOwnCluster(node, at: now) }
-        let (newest, quiet) = (learner.slot, quietOfCopies)
+        let (newest, quiet) = (learner.slot, settings.copyQuarantine)
         let hasMissedDecree =
             message.slot < newest && message.body.isAnswer && hasMissedHeartbeats(node, at: now)
         withPeer(node) { peer in
@@ -60,7 +60,7 @@ extension Replica {
     /// the newest decree.
     private func hasMissedHeartbeats(_ node: NodeID, at now: Instant) -> Bool {
         guard heartbeats, isElector(node) else { return false }
-        return peer(node)?.repliedAt.map { now - $0 > settings.heartbeat * 2 } ?? true
+        return peer(node)?.repliedAt.map { now - $0 > settings.freshnessWindow } ?? true
     }
 
     /// Sends the newest decree to a node that lags, even if it is not a member. If the node has
@@ -81,8 +81,8 @@ extension Replica {
     /// Asks a node for its newer decree. Any message that shows this host's slot would do. This one
     /// asks for nothing else.
     private mutating func pull(from node: NodeID, at now: Instant) {
-        let livenessWindow = livenessWindow
-        let isDue = withPeer(node) { $0.pull(backoff: livenessWindow, at: now) }
+        let window = settings.livenessWindow
+        let isDue = withPeer(node) { $0.pull(backoff: window, at: now) }
         if isDue { refuse(node, .zero, .behind) }
     }
 
@@ -279,7 +279,7 @@ extension Replica {
     }
 
     func isHeard(_ node: NodeID, within span: Span? = nil, at now: Instant) -> Bool {
-        node == me || peer(node)?.isHeard(within: span ?? livenessWindow, at: now) ?? false
+        node == me || peer(node)?.isHeard(within: span ?? settings.livenessWindow, at: now) ?? false
     }
 
     func isMember(_ node: NodeID) -> Bool {
@@ -300,9 +300,6 @@ extension Replica {
             }
         }
     }
-
-    /// A time in which a live peer is heard several times.
-    var livenessWindow: Span { settings.lease * 2 }
 }
 
 extension Message.Body {

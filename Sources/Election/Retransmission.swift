@@ -170,8 +170,7 @@ package struct RoundTrip: Hashable, Sendable {
     /// The time to wait (RFC 6298, 2.3 and 5.5).
     var timeout: Span {
         let base = smoothed == nil ? Self.beforeAnySample : worst
-        let bounded = max(base, Self.shortest)
-        return min(bounded * (1 << min(backoff, 10)), Self.longest)
+        return Backoff(from: max(base, Self.shortest), to: Self.longest).delay(doublings: backoff)
     }
 
     /// The time to wait for an Ack. It is longer than the round trip even if that never varies

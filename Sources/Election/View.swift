@@ -69,17 +69,17 @@ extension Replica {
         let leads = leaseEnd(at: now) != nil
         let follows = !leads && heardLeader(at: now) != nil
         // Without a leader, hosts send messages only when they canvass.
-        let livenessWindow = leads || follows ? livenessWindow : contactInterval * 2
+        let window = leads || follows ? settings.livenessWindow : settings.contactWindow
         func isReachable(_ node: NodeID) -> Bool {
             if node == me { return true }
             guard let peer = peer(node), peer.stoppedAt == nil else { return false }
             // Only a leader sends all members requests all the time.
-            if leads { return peer.repliedAt.map { now - $0 <= livenessWindow } ?? false }
+            if leads { return peer.repliedAt.map { now - $0 <= window } ?? false }
             if follows, heardLeader?.leader != node { return peer.isHeardByLeader }
             // A leader that is back does not answer a canvass of the time before.
             let isUnanswered =
                 !follows && peer.unansweredSince.map { now - $0 > settings.lease } ?? false
-            return peer.isHeard(within: livenessWindow, at: now) && !isUnanswered
+            return peer.isHeard(within: window, at: now) && !isUnanswered
         }
         var view = View(
             decree: held,
@@ -94,7 +94,7 @@ extension Replica {
                     roundTrip: peer?.roundTrip.smoothed
                 )
                 seen.versions = member.id == me ? own.versions : peer?.versions
-                seen.isDeaf = !seen.isReachable && peer?.isDeaf(for: livenessWindow) ?? false
+                seen.isDeaf = !seen.isReachable && peer?.isDeaf(for: window) ?? false
                 seen.isOfOtherCluster = peer?.isOfOtherCluster ?? false
                 return seen
             },

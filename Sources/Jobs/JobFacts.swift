@@ -58,8 +58,6 @@ extension Observation {
 
 extension JobState {
     package static let companion = "electd-switch.service"
-    /// Each unit has not been started for a moment after the gate has opened.
-    private static let startTimeout = Span.seconds(3)
 
     package init(_ facts: JobFacts, at now: Instant) {
         let job = JobState(ofJobAlone: facts, at: now)
@@ -122,7 +120,8 @@ extension JobState {
         }
         let starting = report.all(.starting).first
         let series = report.failures
-        let isLate = starting == nil && series.map { now - $0.since >= Self.startTimeout } ?? false
+        let isLate =
+            starting == nil && series.map { now - $0.since >= JobTimeout.firstStart } ?? false
 
         if let line = failed ?? (isLate && stopped == nil ? unstarted : nil) {
             let words = line.detail.split(separator: " ")

@@ -237,8 +237,8 @@ extension Sessions {
             if now - openings[number].attempt.begun >= limits.openingLife {
                 renewAttempt(number, at: now, &random)
             }
-            let next = max(openings[number].retryDelay * 2, limits.retryFirst)
-            openings[number].retryDelay = min(next, limits.retryMax)
+            let backoff = Backoff(from: limits.retryFirst, to: limits.retryMax)
+            openings[number].retryDelay = backoff.delay(after: openings[number].retryDelay)
             openings[number].retryAt = now + openings[number].retryDelay
             effects.outgoing += Self.message1(of: openings[number])
         }

@@ -160,9 +160,9 @@ struct AddressBook {
             entries[index].dueAt = now + Self.refresh
             return entries[index].found != kept
         case .failure:
-            let wait = Self.retry * (1 << min(entries[index].failures, 6))
+            let backoff = Backoff(from: Self.retry, to: Self.refresh)
+            entries[index].dueAt = now + backoff.delay(doublings: entries[index].failures)
             entries[index].failures += 1
-            entries[index].dueAt = now + min(wait, Self.refresh)
             return false
         }
     }

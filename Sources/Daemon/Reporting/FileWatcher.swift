@@ -93,7 +93,7 @@ struct FileWatcher {
 
     mutating func poll(at now: Instant) -> Worker.Job? {
         guard checkAt <= now, results.begin() else { return nil }
-        interval = min(interval * 2, Self.intervalMax)
+        interval = Backoff(from: Self.intervalMin, to: Self.intervalMax).delay(after: interval)
         checkAt = now + interval
         let (files, results) = (files, results)
         return { () throws(SystemError) in results.end(files.map { $0.check() }) }

@@ -40,7 +40,7 @@ struct Candidate: Hashable, Sendable {
     /// such ballot, up to two leases.
     mutating func backOff(step: Span, lease: Span, _ random: inout SplitMix64, at now: Instant) {
         setbacks = min(setbacks + 1, 6)
-        let bound = min(step * (1 << setbacks), lease * 2).nanoseconds
+        let bound = Backoff(from: step, to: lease * 2).delay(doublings: Int(setbacks)).nanoseconds
         wait(until: now + Span(nanoseconds: Int64(random.below(UInt64(bound)))))
     }
 

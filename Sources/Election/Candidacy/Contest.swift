@@ -15,7 +15,7 @@ struct Contest: Hashable, Sendable {
     private(set) var end = Instant.zero
 
     mutating func newBallot(isOwn: Bool, lease: Span, transferTime: Span, at now: Instant) {
-        if hasBegun { room = min(max(room * 2, lease), transferTime) }
+        if hasBegun { room = Backoff(from: lease, to: transferTime).delay(after: room) }
         if isOwn { ownBallots = min(ownBallots + 1, 6) }
         (hasBegun, end) = (true, now + room)
     }

@@ -93,7 +93,7 @@ extension Replica {
     mutating func canvass(at now: Instant) {
         if phase == .resting { tell(.canvassing(slot: voter.slot)) }
         phase = .canvassing(Canvassing(slot: voter.slot, since: now))
-        candidate.contactRetry.asked(next: now + contactInterval)
+        candidate.contactRetry.asked(next: now + settings.contactInterval)
         for node in electorate where node != me {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
@@ -276,7 +276,7 @@ extension Replica {
     /// Canvasses at once, because the kernel reports that no process listens at the leader's port.
     /// This frees no voter. The report may also come from one dead address of a host that is alive.
     mutating func unreachable(_ node: NodeID, at now: Instant) {
-        if peer(node)?.isHeard(within: settings.heartbeat * 2, at: now) ?? false { return }
+        if peer(node)?.isHeard(within: settings.freshnessWindow, at: now) ?? false { return }
         guard node == learner.decided?.leader, phase == .resting, mayStand,
             voter.voterGuard.grantedTo == node || candidate.successor == node,
             pauseEnd(at: now) == nil
@@ -310,7 +310,7 @@ extension Replica {
     }
 
     mutating func retryContact(at now: Instant) {
-        candidate.contactRetry.asked(next: now + contactInterval)
+        candidate.contactRetry.asked(next: now + settings.contactInterval)
         for node in askedAround where node != me && !isAsking(node, .canvass) {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
@@ -320,8 +320,6 @@ extension Replica {
         let other = candidate.contactRetry.next(of: others)
         if !isAsking(other, .canvass) { send(to: other, .canvass(founding.question)) }
     }
-
-    var contactInterval: Span { max(settings.lease, .milliseconds(500)) }
 
     /// The voters. A removed host asks all members, because the voters may have changed since.
     private var askedAround: [NodeID] {

@@ -26,7 +26,7 @@ extension Replica {
 
     /// Returns whether a command that names another leader must wait for programs of this host.
     mutating func waitForHolders(_ order: Order, at now: Instant) -> Bool {
-        if leader.isHeld { queue.waitForHolders(order, thenUntil: now + commandTimeout) }
+        if leader.isHeld { queue.waitForHolders(order, thenUntil: now + settings.commandTimeout) }
         return leader.isHeld
     }
 
@@ -172,8 +172,6 @@ extension Replica {
     // SIGTERM. A leader first hands over, by a command to itself. A decree that is already proposed
     // must be chosen before that, because a ballot has only one value for a slot (R13).
 
-    var stopTimeout: Span { settings.heartbeat * 2 }
-
     mutating func stop(at now: Instant) {
         guard !isStopping else { return }
         isStopping = true
@@ -188,7 +186,9 @@ extension Replica {
                 command: .transfer(to: nil),
                 force: true
             )
-            queue.putBack(Order(ask: request, from: me, deadline: now + stopTimeout, isStop: true))
+            queue.putBack(
+                Order(ask: request, from: me, deadline: now + settings.stopTimeout, isStop: true)
+            )
         } else if learner.decided?.leader == me || phase == .holdingBallot {
             release(to: nil, at: now)
             if leader.releaseUntil == nil { finishStopping(at: now) }
@@ -205,7 +205,7 @@ extension Replica {
         if leaseEnd(at: now) == nil { return true }
         guard let request = leader.proposal else { return false }
         return queue.waiting.contains {
-            $0.isStop && max($0.deadline, request.sentAt + stopTimeout) <= now
+            $0.isStop && max($0.deadline, request.sentAt + settings.stopTimeout) <= now
         }
     }
 
@@ -217,7 +217,7 @@ extension Replica {
         commands.delaysExit = owesResults(at: now)
         if commands.delaysExit {
             commands.takesMore = false
-            return commands.finish(by: now + stopTimeout)
+            return commands.finish(by: now + settings.stopTimeout)
         }
         if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
     }

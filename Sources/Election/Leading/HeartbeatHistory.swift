@@ -34,21 +34,18 @@ struct HeartbeatHistory: Hashable, Sendable {
 
     var seenAt: Instant? { answeredAt.map { max($0, heardAt ?? $0) } ?? heardAt }
 
-    mutating func fell(_ downAfter: Span, at now: Instant) {
-        let isForgiven = now - upSince > downAfter * Self.longestHold
+    /// Earlier falls no longer count once the member has stayed up for the longest back-off.
+    mutating func fell(_ backoff: Backoff, at now: Instant) {
+        let isForgiven = now - upSince > backoff.limit
         falls = isForgiven ? 1 : falls + 1
     }
 
     mutating func rose(at now: Instant) { upSince = now }
 
-    /// How long it must have answered without a gap before it is marked as up: zero the first time,
-    /// then `downAfter`, and twice as long each further time.
-    func hold(_ downAfter: Span) -> Span {
-        falls < 2 ? .zero : downAfter * min(1 << (min(falls, 16) - 2), Self.longestHold)
+    /// How long the member must have answered without a gap before it is marked as up.
+    func probation(_ backoff: Backoff) -> Span {
+        falls < 2 ? .zero : backoff.delay(doublings: falls - 2)
     }
-
-    /// A multiple of `DownAfter`. After so long a time up, earlier falls no longer count.
-    private static var longestHold: Int { 32 }
 
     /// A clean stop shows that the host is not flapping.
     mutating func stopped() {

@@ -27,7 +27,8 @@ struct LeaseDemand: Hashable, Sendable {
         (failures, countsFrom) = (failures + 1, now + settings.heartbeat)
         guard failures >= Self.failureLimit else { return }
         (failures, countsFrom) = (0, now + trial)
-        length = min(max(max(length ?? .zero, settings.lease) * 2, needed), Self.longest)
+        let asked = max(length ?? .zero, settings.lease)
+        length = Backoff(from: needed, to: Self.longest).delay(after: asked)
     }
 
     mutating func succeeded() { failures = 0 }

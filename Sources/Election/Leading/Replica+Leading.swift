@@ -192,7 +192,7 @@ extension Replica {
             send(to: joiner.member.id, .heartbeat(heartbeat))
         }
         for node in future { beat(to: node, at: now) }
-        maintenance.beat(at: now, wait: livenessWindow)
+        maintenance.beat(at: now, wait: settings.livenessWindow)
         leader.renewal.begin(timeout: renewalTimeout(at: now), at: now)
         leader.scheduleHeartbeat(at: now + own.clocks.shortened(settings.heartbeat))
     }
@@ -225,7 +225,7 @@ extension Replica {
             table: decided.state.members.map { member in
                 let node = member.id
                 let peer = peer(node)
-                let isHeard = peer?.repliedAt.map { now - $0 <= livenessWindow } ?? false
+                let isHeard = peer?.repliedAt.map { now - $0 <= settings.livenessWindow } ?? false
                 return Heartbeat.TableEntry(
                     writeNumber: node == me ? recordState.written : peer?.copies.writeNumber ?? 0,
                     isHeard: node == me || isHeard,

@@ -18,12 +18,12 @@ extension Replica {
         // Its greeting was forgotten while it was one of many strangers.
         if spoken(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
         guard let beat = maintenance.number(sentAt: ack.sentAt) else {
-            if now - ack.sentAt <= livenessWindow {
+            if now - ack.sentAt <= settings.livenessWindow {
                 withPeer(node) { $0.heartbeatHistory.heard(at: now) }
             }
             return
         }
-        let gap = livenessWindow
+        let gap = settings.livenessWindow
         // An address that was reported for an older decree may be in the newest one.
         let isOfNewest = ack.slot == learner.slot
         withPeer(node) { peer in
@@ -79,7 +79,7 @@ extension Replica {
     }
 
     mutating func countMaintenance(_ decree: Decree, after before: Decree, at now: Instant) {
-        let downAfter = before.state.settings.downAfter
+        let backoff = before.state.settings.flappingBackoff
         for member in decree.state.members {
             guard let was = before.state.member(member.id) else {
                 withPeer(member.id) { $0.heartbeatHistory.rose(at: now) }
@@ -93,7 +93,7 @@ extension Replica {
                 if member.isUp {
                     peer.heartbeatHistory.rose(at: now)
                 } else if decree.state.askedBy.isEmpty {
-                    peer.heartbeatHistory.fell(downAfter, at: now)
+                    peer.heartbeatHistory.fell(backoff, at: now)
                 }
             }
         }
@@ -112,9 +112,10 @@ extension Replica {
     private func isBack(_ node: NodeID, at now: Instant) -> Bool {
         guard let heartbeatHistory = peer(node)?.heartbeatHistory,
             let at = heartbeatHistory.answeredAt,
-            now - at <= livenessWindow
+            now - at <= settings.livenessWindow
         else { return false }
-        return now - heartbeatHistory.steadySince >= heartbeatHistory.hold(settings.downAfter)
+        return now - heartbeatHistory.steadySince
+            >= heartbeatHistory.probation(settings.flappingBackoff)
     }
 
     /// Removes a pause that has ended, so that no host counts it again after a start.

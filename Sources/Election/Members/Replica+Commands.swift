@@ -5,9 +5,6 @@ import Paxos
 // The leader carries out commands (R26, commands). `Replica+Asking.swift` is the other side.
 
 extension Replica {
-    /// How long a leader waits for a condition of a command.
-    var commandTimeout: Span { settings.heartbeat * 4 }
-
     func carriesOut(at now: Instant) -> Bool {
         leaseEnd(at: now) != nil && phase == .holdingBallot
     }
@@ -54,7 +51,7 @@ extension Replica {
         guard carriesOut(at: now), isCleared else { return reply(to: order, .noLeader) }
         if let verdict = queue.verdict(on: order.id) { return reply(to: order, verdict) }
         guard !isStale else { return reply(to: order, .noLeader) }
-        if queue.add(order, until: now + commandTimeout) { return }
+        if queue.add(order, until: now + settings.commandTimeout) { return }
         refuse(order, .postponed("too many commands wait; try again in a moment"))
     }
 
@@ -174,9 +171,9 @@ extension Replica {
     func health(of peer: Peer, slot: Slot, at now: Instant) -> HostHealth {
         HostHealth(
             id: peer.id,
-            isHeard: peer.isHeard(within: livenessWindow, at: now),
+            isHeard: peer.isHeard(within: settings.livenessWindow, at: now),
             isUpToDate: peer.durableSlot >= slot,
-            isReportNew: peer.hasReported(within: settings.heartbeat * 2, at: now),
+            isReportNew: peer.hasReported(within: settings.freshnessWindow, at: now),
             streak: peer.heartbeatHistory.streak,
             versions: peer.versions,
             isReady: peer.isReady,
@@ -187,7 +184,7 @@ extension Replica {
 
     mutating func settleOrder(_ decree: Decree, at now: Instant) {
         // The successor must have this decree on disk, and reports that with its next reply.
-        queue.extendStop(until: now + stopTimeout)
+        queue.extendStop(until: now + settings.stopTimeout)
         guard let order = queue.settle(by: decree) else { return }
         reply(to: order, .done(slot: decree.slot))
     }

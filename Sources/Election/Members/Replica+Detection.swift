@@ -19,7 +19,7 @@ extension Replica {
         for survivor in hello.outlived where isMember(node) && electorate.contains(survivor) {
             recovery.outlive(survivor)
         }
-        let quiet = quietOfCopies
+        let quiet = settings.copyQuarantine
         let older = peer(node)?.copies.olderImage(shownBy: hello, of: node, session: session)
         let isCopy = withPeer(node) { $0.greeted(hello, session: session, quiet: quiet, at: now) }
         if isCopy {
@@ -56,9 +56,6 @@ extension Replica {
     func isCopied(_ node: NodeID, at now: Instant) -> Bool {
         peer(node).map { $0.copies.copiedUntil > now } ?? false
     }
-
-    /// For how long one of two copies must be silent before the other one counts.
-    var quietOfCopies: Span { max(settings.lease * 2, .milliseconds(1000)) }
 
     /// Halts if another host knows a later write of this host than this run has made (R23a). If two
     /// runs have made a write with the same number, the image lacks one write.

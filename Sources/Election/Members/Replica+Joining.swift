@@ -118,12 +118,12 @@ extension Replica {
     }
 
     var joinDue: Instant? {
-        isJoining ? joining.due(heard: heardLeader, interval: contactInterval) : nil
+        isJoining ? joining.due(heard: heardLeader, interval: settings.contactInterval) : nil
     }
 
     mutating func askToJoin(at now: Instant) {
         guard let decided = learner.decided else { return }
-        let asked = joining.ask(by: decided, interval: contactInterval, at: now)
+        let asked = joining.ask(by: decided, interval: settings.contactInterval, at: now)
         stopResending(.join)
         var join = Join(member: own.member, versions: own.versions)
         if let old = decided.state.member(named: me.name), let since = peer(old.id)?.downSince {

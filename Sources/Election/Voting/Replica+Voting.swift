@@ -161,7 +161,7 @@ extension Replica {
         }
         let members = decided.state.members
         guard heartbeat.table.count == members.count else { return }
-        let heardSince = now - livenessWindow
+        let heardSince = now - settings.livenessWindow
         for (member, entry) in zip(members, heartbeat.table) {
             if member.id == me {
                 checkImage(told: entry.writeNumber, by: node)

@@ -12,7 +12,6 @@ package import ElectTypes
 package struct CompanionWatch {
     /// The name of the report in SetReady. Its time is `MoveAfter=`, if that is set.
     package static let name = ReadySettings.ownPrefix + "companion"
-    package static let validity = Span.seconds(1) + ReadySettings.grace
 
     private var connection: UInt64?
     /// Nil before the first update. The companion then has the usual time to find a new daemon.
@@ -35,7 +34,7 @@ package struct CompanionWatch {
     /// The first report on a connection proves nothing, because a companion may crash at each start.
     mutating func take(failure: String?, moveAfter: Span?, from sender: UInt64, at now: Instant) {
         self.moveAfter = moveAfter
-        if failure == nil, sender == connection { validUntil = now + Self.validity }
+        if failure == nil, sender == connection { validUntil = now + JobTimeout.companionReport }
         (connection, self.failure, hasLeft) = (sender, failure, false)
     }
 
@@ -45,7 +44,7 @@ package struct CompanionWatch {
 
     /// Returns why this host is not ready; nil if it is.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) -> String? {
-        let end = validUntil ?? now + Self.validity
+        let end = validUntil ?? now + JobTimeout.companionReport
         (validUntil, isSilent) = (end, end <= now)
         missingSince = facts.hasJob && isSilent ? missingSince ?? now : nil
         deadline = facts.hasJob ? missingSince ?? end : .never
@@ -61,15 +60,13 @@ package struct CompanionWatch {
 
 /// The companion's half: decides when its report says that systemd hangs.
 package struct SystemdWatch {
-    /// systemd does not answer during a reload, which can take seconds.
-    package static let timeout = Span.seconds(10)
     private var silentSince: Instant?
 
     package init() {}
 
     package mutating func failure(isSilent: Bool, at now: Instant) -> String? {
         silentSince = isSilent ? silentSince ?? now : nil
-        let isLost = now - (silentSince ?? now) >= Self.timeout
+        let isLost = now - (silentSince ?? now) >= JobTimeout.systemd
         return isLost ? "electd-switch cannot reach systemd" : nil
     }
 }

@@ -87,12 +87,7 @@ package struct JobControl {
         case stop
     }
 
-    /// How long the daemon waits for killed units when it stops.
-    package static let killLimit = Span.seconds(5)
-    /// Clients try to connect every 100 ms.
-    package static let returnLimit = Span.seconds(1)
     private static let unitsLook = Span.milliseconds(5)
-    private static let writePause = Span.milliseconds(100)
 
     package var holdLimit: Span
     package var readiness = Readiness()
@@ -153,7 +148,7 @@ package struct JobControl {
     package mutating func inherit(
         leaseEnd: Instant,
         promisedUntil: Instant,
-        returnLimit: Span = returnLimit,
+        returnLimit: Span = JobTimeout.reconnect,
         at now: Instant
     ) {
         guard block != .stopped else { return }
@@ -186,7 +181,7 @@ package struct JobControl {
         for index in claims.indices { claims[index].lose() }
     }
 
-    package mutating func retryWrite(at now: Instant) { writeAt = now + Self.writePause }
+    package mutating func retryWrite(at now: Instant) { writeAt = now + JobTimeout.writeRetry }
 
     /// SIGTERM.
     package mutating func stop() { isStopping = true }
@@ -285,7 +280,7 @@ package struct JobControl {
         }
         let until = unitsWait?.until ?? now + holdLimit
         unitsWait = (until, now + Self.unitsLook)
-        let isLate = until + (killsUnits(facts) ? Self.killLimit : .zero) <= now
+        let isLate = until + (killsUnits(facts) ? JobTimeout.killedUnits : .zero) <= now
         if isStopping {
             // Waiting does not help a failed demotion, and a stop cannot be aborted.
             if facts.hasFailedDemotion { return isUnattended ? .keepVoters : .none }

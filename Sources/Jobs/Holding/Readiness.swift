@@ -49,7 +49,7 @@ package struct Readiness {
     package static let addressName = ReadySettings.ownPrefix + "address"
     /// Clients cannot reach the address in this time, however long the lease is.
     package static let carrierLimit = Span.seconds(2)
-    package static let waits = Span.seconds(2)...Span.seconds(60)
+
     /// A failure within this time after the last one is a relapse.
     private static let memory = Span.seconds(600)
 
@@ -156,7 +156,7 @@ package struct Readiness {
         defer { phase = .failing }
         guard phase == .ready else { return }
         let isRelapse = failedAt.map { now - $0 < Self.memory } ?? false
-        wait = isRelapse ? min(wait * 2, Self.waits.upperBound) : Self.waits.lowerBound
+        wait = Backoff.recovery.delay(after: isRelapse ? wait : .zero)
         failedAt = now
     }
 

@@ -105,7 +105,7 @@ extension Observation {
         guard facts.load == "loaded", let downReason = downReason(of: unit, side) else {
             return nil
         }
-        let delay = max(facts.restartDelay, Supervisor.retryTime)
+        let delay = max(facts.restartDelay, JobTimeout.unitRetry)
         switch downReason {
         case .notStarted: return .zero
         case .stopped(let cause):

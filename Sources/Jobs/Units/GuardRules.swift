@@ -75,12 +75,12 @@ package struct GuardRules {
                 now + Self.busLimit < killAt ?? .zero
             else { return retraction }
             askAt = now + Self.busLimit
-            let limit = (unattendedSince ?? now) + Supervisor.promotionTime
+            let limit = (unattendedSince ?? now) + JobTimeout.promotion
             let mayWait = now < min(limit, lease?.stopAt ?? .zero)
             return [.close, .stopForCompanion(sparesPromotion: mayWait)]
         }
         guard killAgainAt <= now else { return retraction }
-        killAgainAt = now + Supervisor.retryTime
+        killAgainAt = now + JobTimeout.unitRetry
         // The gate closes first, so that systemd restarts no killed service.
         return [.close, .readFiles] + retraction
     }

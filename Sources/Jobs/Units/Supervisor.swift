@@ -61,16 +61,6 @@ package struct Supervisor {
         case kill(Side)
     }
 
-    /// The pause before a start, stop or kill is repeated. It gives `ExecStopPost=` time to run.
-    package static let retryTime = Span.seconds(1)
-    /// From SIGTERM to SIGKILL: for follower units at a promotion, and for the processes that a
-    /// stopped unit leaves behind.
-    static let shortStop = Span.seconds(1)
-    /// How long a planned stop waits for a promotion. systemd does not undo an interrupted one.
-    static let promotionTime = Span.seconds(10)
-    /// How long an ending companion waits for killed units.
-    static let killTime = Span.seconds(5)
-
     private let holdLimit: Span
     private var actions: [Action] = []
     private var attempts: [Attempt: Instant] = [:]
@@ -94,7 +84,7 @@ package struct Supervisor {
     /// If there are actions, the caller must do them, observe again, and take the next step.
     package mutating func step(_ seen: Observation, at now: Instant) -> [Action] {
         (actions, isPolling) = ([], false)
-        attempts = attempts.filter { now < $1 + Self.retryTime }
+        attempts = attempts.filter { now < $1 + JobTimeout.unitRetry }
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
         endingSince = seen.isEnding ? endingSince ?? now : nil
         leadingSince = seen.lease == nil ? nil : leadingSince ?? now
@@ -167,7 +157,7 @@ package struct Supervisor {
 
     /// A busy mount of a follower cannot be killed, and must not keep the job from starting.
     private func isGivenUp(_ unit: String, at now: Instant) -> Bool {
-        unit.isMount && now >= (leadingSince ?? now) + Self.shortStop
+        unit.isMount && now >= (leadingSince ?? now) + JobTimeout.shortStop
     }
 
     private mutating func stepWhileUp(_ seen: Observation, _ gate: OpenGate, at now: Instant) {
@@ -227,7 +217,7 @@ package struct Supervisor {
         }
         if isOver {
             if isDue(.kill(.leader), at: now) { actions.append(.kill(seen.files.killable)) }
-        } else if let lease = seen.lease, now < lease.stopAt, now < since + Self.promotionTime,
+        } else if let lease = seen.lease, now < lease.stopAt, now < since + JobTimeout.promotion,
             seen.mayBePromoting
         {
             return
@@ -235,7 +225,7 @@ package struct Supervisor {
         if mustFence, isOver || (seen.isCurrent && left.isEmpty) { actions.append(.fence) }
         stop(seen.isCurrent ? left : [seen.set.leader.target], .leader, seen, at: now)
 
-        if overdue > Self.killTime {
+        if overdue > JobTimeout.killedUnits {
             actions.append(.warn("cannot end \(left.joined(separator: " ")): exiting anyway"))
             return actions += seen.isShuttingDown ? [.list(nil), .exit] : [.exit]
         }
@@ -317,7 +307,7 @@ package struct Supervisor {
         stop(left, .follower, seen, at: now)
         if !left.isEmpty, let leadingSince, seen.files.gates[.leader] == nil {
             isPolling = true
-            if now >= leadingSince + Self.shortStop, isDue(.kill(.follower), at: now) {
+            if now >= leadingSince + JobTimeout.shortStop, isDue(.kill(.follower), at: now) {
                 actions.append(.kill(left))
             }
         }
@@ -385,7 +375,7 @@ package struct Supervisor {
     }
 
     private mutating func endLeftovers(of unit: String, at now: Instant) {
-        if let last = terminatedAt[unit], now < last + Self.shortStop { return }
+        if let last = terminatedAt[unit], now < last + JobTimeout.shortStop { return }
         actions.append(terminatedAt[unit] == nil ? .terminate(unit) : .kill([unit]))
         terminatedAt[unit] = now
     }

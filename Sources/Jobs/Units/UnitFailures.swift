@@ -24,8 +24,8 @@ package struct UnitFailures {
 
     /// A run that fails within this time is short. After two of them, a run must last this long to count.
     private static let steadyTime = Span.seconds(10)
-    /// The limit of the doubling. A failure that begins later after a verdict is not a relapse.
-    private static let longest = Span.seconds(3_600)
+    /// A failure that begins later than this after a verdict is not a relapse.
+    private static let relapseWindow = Span.seconds(3_600)
 
     package init(moveAfter: Span) { self.moveAfter = moveAfter }
 
@@ -98,8 +98,8 @@ package struct UnitFailures {
     }
 
     private func lengthOfVerdict(failingSince since: Instant, at now: Instant) -> Span {
-        guard let verdict, since < verdict.until + Self.longest else { return moveAfter * 10 }
-        if now < verdict.until { return verdict.length }
-        return max(verdict.length, min(verdict.length * 2, Self.longest))
+        let backoff = Backoff.failingUnits(moveAfter: moveAfter)
+        guard let verdict, since < verdict.until + Self.relapseWindow else { return backoff.first }
+        return now < verdict.until ? verdict.length : backoff.delay(after: verdict.length)
     }
 }

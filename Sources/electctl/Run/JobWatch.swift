@@ -62,7 +62,7 @@ struct JobWatch: ~Copyable {
     private var timer: BootTimer
     /// The time until the next SIGKILL. It grows, because this process may lack the permission to
     /// end a descendant.
-    private var killDelay = Span.milliseconds(2)
+    private var killDelay = Backoff.repeatedKill.first
 
     private let callerGroup = getpgrp()
     /// With a terminal, the command stays in the process group of the caller, so that keys and job
@@ -212,7 +212,7 @@ struct JobWatch: ~Copyable {
                 } else {
                     if try !signalAll(SIGKILL) { Children.killHidden() }
                     try wait(until: now + killDelay)
-                    killDelay = min(killDelay * 2, .milliseconds(200))
+                    killDelay = Backoff.repeatedKill.delay(after: killDelay)
                 }
             }
         }

@@ -91,7 +91,8 @@ struct UnitWatch: ~Copyable {
     ///
     /// - Parameter timeout: how long one call may take at most.
     mutating func update(_ files: SwitchState, timeout: Span = limit) -> Bool {
-        limit = max(Self.limit, min(error == nil ? limit : limit * 2, timeout))
+        let backoff = Backoff(from: Self.limit, to: max(Self.limit, timeout))
+        limit = error == nil ? min(limit, backoff.limit) : backoff.delay(after: limit)
         bus?.setLimit(limit)
         if files.gates != gates {
             (gates, details, lastStarts, areStatesStale) = (files.gates, [:], [:], true)

@@ -8,6 +8,7 @@ import Testing
 @Suite struct HeartbeatHistoryTests {
     private let gap = Span.milliseconds(1000)
     private let downAfter = Span.milliseconds(2000)
+    private var backoff: Backoff { Backoff(from: downAfter, to: downAfter * 32) }
 
     private func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
 
@@ -47,8 +48,8 @@ import Testing
         var now = 100_000
         var holds: [Span] = []
         for _ in 1...9 {
-            heartbeatHistory.fell(downAfter, at: at(now))
-            holds.append(heartbeatHistory.hold(downAfter))
+            heartbeatHistory.fell(backoff, at: at(now))
+            holds.append(heartbeatHistory.probation(backoff))
             now += 1000
             heartbeatHistory.rose(at: at(now))
             now += 1000
@@ -61,10 +62,10 @@ import Testing
     func forgiven() {
         var heartbeatHistory = HeartbeatHistory()
         for fall in 0..<4 {
-            heartbeatHistory.fell(downAfter, at: at(100_000 + fall * 2000))
+            heartbeatHistory.fell(backoff, at: at(100_000 + fall * 2000))
             heartbeatHistory.rose(at: at(101_000 + fall * 2000))
         }
-        heartbeatHistory.fell(downAfter, at: at(107_000 + 65_000))
-        #expect(heartbeatHistory.hold(downAfter) == .zero)
+        heartbeatHistory.fell(backoff, at: at(107_000 + 65_000))
+        #expect(heartbeatHistory.probation(backoff) == .zero)
     }
 }

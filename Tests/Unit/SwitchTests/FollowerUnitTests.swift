@@ -57,7 +57,7 @@ struct FollowerUnitTests {
         (seen.environments, seen.files.gates, seen.units[target]) = ([.leader: ""], [:], nil)
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(supervisor.step(seen, at: .zero) == [.stop("a.service", alone: false)])
-        let later = supervisor.step(seen, at: .zero + Supervisor.shortStop)
+        let later = supervisor.step(seen, at: .zero + JobTimeout.shortStop)
         #expect(later.contains(.kill(["a.service"])) && !later.contains(.prepare(epoch: 7)))
     }
 }

@@ -32,10 +32,10 @@ struct GuardRulesTests {
         }
         #expect(step(at: ms(1000)) == [.close, .readFiles, .retract])
         #expect(step(at: ms(1001)) == [])
-        let again = ms(1000) + Supervisor.retryTime
+        let again = ms(1000) + JobTimeout.unitRetry
         #expect(rules.deadline == again)
         #expect(step(at: again) == [.close, .readFiles])
-        #expect(step(hasListedUnits: false, at: again + Supervisor.retryTime) == [])
+        #expect(step(hasListedUnits: false, at: again + JobTimeout.unitRetry) == [])
         #expect(rules.deadline == .never)
     }
 

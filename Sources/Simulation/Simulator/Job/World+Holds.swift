@@ -15,7 +15,7 @@ extension World {
         process.jobs.configure(setup.ready, leads: process.inherited != nil, at: clock)
         if let end = process.inherited {
             // The worlds of the other profiles may last for less than the real limit.
-            let limit = plan.profile == .jobs ? JobControl.returnLimit : plan.settings.heartbeat
+            let limit = plan.profile == .jobs ? JobTimeout.reconnect : plan.settings.heartbeat
             process.jobs.inherit(leaseEnd: end, promisedUntil: .zero, returnLimit: limit, at: clock)
         }
         wakeParts(of: host)

@@ -125,8 +125,8 @@ extension World {
         else { return jobWatch.progress.wrongSince = [:] }
         let notice: Span =
             switch hosts[leader].machine.defect {
-            case .silentSystemd: SystemdWatch.timeout
-            case .noCompanion, .fullRun: CompanionWatch.validity
+            case .silentSystemd: JobTimeout.systemd
+            case .noCompanion, .fullRun: JobTimeout.companionReport
             default: .zero
             }
         let limit = (notice + plan.settings.heartbeat).nanoseconds * 11 / 10 + Self.second

@@ -98,7 +98,7 @@ extension World {
 
     mutating func noteAbort() {
         // A wait that began during the faults may end after them.
-        let limit = (setup.holdLimit + JobControl.killLimit).nanoseconds
+        let limit = (setup.holdLimit + JobTimeout.killedUnits).nanoseconds
         guard now < (calmSince ?? now) + limit else { return }
         let backoff = max(jobWatch.progress.abort.backoff * 2, 2 * Self.second)
         jobWatch.progress.abort = (now, min(backoff, 60 * Self.second))
@@ -161,7 +161,7 @@ extension World {
         var time = Span.seconds(5)
         // A command may ignore SIGTERM, and these units do not stop.
         if !setup.usesUnits || [.busyMount, .silentSystemd].contains(progress.defect) {
-            time = time + setup.holdLimit + JobControl.killLimit
+            time = time + setup.holdLimit + JobTimeout.killedUnits
         }
         if progress.wasLeftDown { time = time + timeToLeave(.failingService) }
         if let defect = progress.defect { time = time + timeToLeave(defect) }
@@ -177,8 +177,9 @@ extension World {
             case .failingCheck: setup.ready.interval + (setup.usesUnits ? .zero : setup.holdLimit)
             case .failingService: setup.moveAfter
             case .busyMount: .zero
-            case .noCompanion, .fullRun: CompanionWatch.validity + max(setup.moveAfter, silence())
-            case .silentSystemd: SystemdWatch.timeout + setup.holdLimit
+            case .noCompanion, .fullRun:
+                JobTimeout.companionReport + max(setup.moveAfter, silence())
+            case .silentSystemd: JobTimeout.systemd + setup.holdLimit
             }
         return notice + plan.settings.lease * 2
     }
@@ -193,7 +194,7 @@ extension World {
         if now - abort.at < abort.backoff * 11 / 10 { return .abortedHandover }
         // A relapse doubles the time of `MoveAfter=`, so all earlier ones together were as long.
         let verdict = setup.moveAfter > .zero ? setup.moveAfter.nanoseconds * 11 + lastFaultAt : 0
-        let longestUnready = max(Readiness.waits.upperBound.nanoseconds, verdict)
+        let longestUnready = max(Backoff.recovery.limit.nanoseconds, verdict)
         guard now - lastFaultAt < longestUnready * 11 / 10 else { return nil }
         let isAnyReady = ableHosts.contains { $0.process?.jobs.readiness.reasons.isEmpty == true }
         return isAnyReady ? nil : .noReadySuccessor

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The timeouts and back-offs that follow from the cluster's settings. They affect only how quickly
+// the cluster makes progress. The times on which safety depends are in `Voter` and `ClockBound`.
+
+extension Settings {
+    /// A live peer is heard several times within this time, even if some datagrams are lost.
+    var livenessWindow: Span { lease * 2 }
+
+    /// A peer that has answered within this time has missed one heartbeat at most.
+    var freshnessWindow: Span { heartbeat * 2 }
+
+    /// How long a leader keeps a command whose conditions may be met in a moment, for example
+    /// because the successor has not yet reported the newest decree.
+    var commandTimeout: Span { heartbeat * 4 }
+
+    /// The same for the hand-over of a daemon that is stopping.
+    var stopTimeout: Span { heartbeat * 2 }
+
+    /// How often a host without a leader contacts the voters while it is not a candidate.
+    var contactInterval: Span { max(lease, .milliseconds(500)) }
+
+    /// The liveness window while there is no leader, and therefore no heartbeat.
+    var contactWindow: Span { contactInterval * 2 }
+
+    /// How long one of two copies of a host must be silent before the other one counts (R23).
+    var copyQuarantine: Span { max(lease * 2, .seconds(1)) }
+
+    /// How long a member that keeps going down must answer before it is marked as up again.
+    var flappingBackoff: Backoff { Backoff(from: downAfter, to: downAfter * 32) }
+}
+
+extension Backoff {
+    /// How long an unready leader waits after an aborted hand-over. The first delay is short, because
+    /// the service is down meanwhile, and a stop command often succeeds at the second attempt.
+    static var abortedHandover: Backoff { Backoff(from: .seconds(2), to: .seconds(60)) }
+}
+
+extension Span {
+    /// The same mistake of another host is reported at most once in this time.
+    static var reportInterval: Span { .seconds(60) }
+}
