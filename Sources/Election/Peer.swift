@@ -10,25 +10,15 @@ struct Peer: Hashable, Sendable {
     var copies = CopyDetector()
     var address = ObservedAddress()
 
-    private(set) var heardAt: Instant?
+    var liveness = Liveness()
+
     /// Whether its last message named another cluster.
     private(set) var isOfOtherCluster = false
     /// It was still in this cluster at this time, by its own messages or by the leader's (R25).
     private(set) var seenInClusterAt: Instant?
-    /// When it last answered. Unlike `heardAt`, this shows that it receives this host's messages.
-    private(set) var repliedAt: Instant?
-    /// Since when a canvass has been without an answer.
-    private(set) var unansweredSince: Instant?
-    /// Since when it has answered no leader, as far as this host knows. A new leader counts on.
-    private(set) var silentSince: Instant?
-    /// When this host learned that it is down by the decree.
-    private(set) var downSince: Instant?
-    /// When its last run said that it stops; nil once a later run is heard.
-    private(set) var stoppedAt: Instant?
     private(set) var shownSlot: Slot = 0
-    /// The newest slot that it holds on disk, and when it last reported one.
+    /// The newest slot that it holds on disk.
     private(set) var durableSlot: Slot = 0
-    private(set) var durableAt: Instant?
     private var offeredSlot: Slot = 0
     private var offeredAt = Instant.zero
     /// The slot that it showed when it began to miss a long decree, and that time.
@@ -36,14 +26,12 @@ struct Peer: Hashable, Sendable {
     private var missedAt = Instant.zero
     /// When it was last told that this host lags.
     private var pulledAt: Instant?
-    /// By the leader's last heartbeat.
-    private(set) var isHeardByLeader = false
     /// By its last Hello or ack, or by the leader's last heartbeat.
     private(set) var isReady = true
     /// From the same sources; nil for a host of an older release.
     private(set) var hasJob: Bool?
-    /// The last epoch of this host in which its units are no reason for a hand-over, as when it has
-    /// answered without any.
+    /// The last epoch in which this peer may have lacked the job. If the job is installed there later
+    /// in that epoch, a leader without the job does not hand over to it.
     var passedOverIn: UInt64 = 0
     /// When it was last heard as the leader.
     private(set) var ledAt: Instant?
@@ -63,7 +51,8 @@ struct Peer: Hashable, Sendable {
     var roundTrip: RoundTrip { requests.roundTrip }
 
     mutating func heard(showing slot: Slot, newest: Slot, at now: Instant) {
-        (heardAt, isOfOtherCluster, shownSlot) = (now, false, max(shownSlot, slot))
+        liveness.heard(at: now)
+        (isOfOtherCluster, shownSlot) = (false, max(shownSlot, slot))
         if shownSlot >= newest { requests.stopResending(.decided) }
         requests.resendSoon(at: now)
     }
@@ -78,27 +67,27 @@ struct Peer: Hashable, Sendable {
         let before = copies.run
         let isCopy = copies.greeted(hello, session: session, quiet: quiet, at: now)
         // A new run may have lost its last decree (R5).
-        if before != nil, copies.run != before { (shownSlot, stoppedAt) = (0, nil) }
+        if before != nil, copies.run != before {
+            shownSlot = 0
+            liveness.restarted()
+        }
         if copies.run != before { requests.restartMeasuring(at: now) }
         guard copies.run == hello.run else { return isCopy }
         isReady = hello.isReady
         if !hello.isStopping { hasJob = hello.hasJob }
         if hello.isStopping {
-            (stoppedAt, repliedAt) = (stoppedAt ?? now, nil)
+            liveness.stopped(at: now)
             heartbeatHistory.stopped()
         }
         return isCopy
     }
 
-    /// Whether this ack may come from a run that has stopped since. Only a later run can answer a
-    /// later heartbeat.
-    func isLate(_ ack: Ack) -> Bool { stoppedAt.map { ack.sentAt <= $0 } ?? false }
-
     mutating func acknowledged(_ ack: Ack, in epoch: UInt64, at now: Instant) {
         requests.roundTrip.sample(now - ack.sentAt)
         recentTrip.note(now - ack.sentAt, at: now)
         holds(ack.durableSlot, at: now)
-        (isReady, hasJob, stoppedAt) = (ack.isReady, ack.hasJob, nil)
+        liveness.restarted()
+        (isReady, hasJob) = (ack.isReady, ack.hasJob)
         if hasJob == false { passedOverIn = epoch }
     }
 
@@ -113,50 +102,18 @@ struct Peer: Hashable, Sendable {
         let hasLostJob = knowsJobs && entry.isHeard && hasJob == true
         hasJob = entry.hasJob ?? (hasLostJob ? false : hasJob)
         // A leader that has just started takes a member for ready until it has heard it.
-        (isHeardByLeader, isReady) = (entry.isHeard, entry.isReady && (entry.isHeard || isReady))
+        isReady = entry.isReady && (entry.isHeard || isReady)
         copies.wrote(entry.writeNumber, at: now)
-        answersLeader(entry.isHeard, at: now)
+        liveness.describedByLeader(isHeard: entry.isHeard, at: now)
     }
-
-    mutating func answersLeader(_ isHeard: Bool, at now: Instant) {
-        silentSince = isHeard ? nil : silentSince ?? now
-    }
-
-    mutating func listed(isUp: Bool, at now: Instant) { downSince = isUp ? nil : downSince ?? now }
 
     mutating func nominated() { failedHandovers += 1 }
 
     mutating func leads(at now: Instant) { (failedHandovers, ledAt) = (0, now) }
 
-    mutating func canvassed(at now: Instant) { unansweredSince = unansweredSince ?? now }
-
     mutating func holds(_ slot: Slot, at now: Instant) {
         durableSlot = max(durableSlot, slot)
-        durableAt = now
-    }
-
-    func hasReported(within span: Span, at now: Instant) -> Bool {
-        stoppedAt == nil && durableAt.map { now - $0 <= span } ?? false
-    }
-
-    mutating func replied(at now: Instant) {
-        if stoppedAt == nil { (repliedAt, unansweredSince, silentSince) = (now, nil, nil) }
-    }
-
-    /// Its lease has expired. If it has not answered the canvass either, its earlier replies no
-    /// longer show that it is reachable.
-    mutating func lostLeadership() {
-        if unansweredSince != nil { (repliedAt, silentSince) = (nil, heardAt) }
-    }
-
-    /// Whether its messages still arrived after it had answered nothing for this long.
-    func isDeaf(for span: Span) -> Bool {
-        guard let heardAt, let since = unansweredSince ?? repliedAt else { return false }
-        return heardAt - since > span
-    }
-
-    func isHeard(within span: Span, at now: Instant) -> Bool {
-        stoppedAt == nil && heardAt.map { now - $0 <= span } ?? false
+        liveness.reported(at: now)
     }
 
     /// Whether to send it this decree now. Most of its messages that show a lower slot were sent
@@ -174,7 +131,7 @@ struct Peer: Hashable, Sendable {
         return now - missedAt < Decree.transferTime(length: decree.bytes.count)
     }
 
-    /// Whether to ask it for its decree now. If that decree was refused, the pause is at least
+    /// Whether to ask it for its decree now. If that decree was refused, the wait is at least
     /// `backoff`, because the node would send the whole decree again at once.
     mutating func pull(backoff: Span, at now: Instant) -> Bool {
         let isDoubted = contradictedAt.map { now - $0 < .reportInterval } ?? false
@@ -185,7 +142,7 @@ struct Peer: Hashable, Sendable {
 
     mutating func namedOtherCluster(at now: Instant) -> Bool {
         isOfOtherCluster = true
-        return heardAt.note(now, after: .reportInterval)
+        return liveness.heardFromOtherCluster(at: now)
     }
 
     mutating func contradicted(at now: Instant) -> Bool {
@@ -199,10 +156,8 @@ struct Peer: Hashable, Sendable {
         (address, heartbeatHistory) = (ObservedAddress(), HeartbeatHistory())
         (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)
         (alsoHears, joinRefusal, contradictedAt) = ([], RepeatedNotice(), nil)
-        (silentSince, downSince, stoppedAt, missedSlot, missedAt) = (nil, nil, nil, nil, .zero)
-        seenInClusterAt = nil
-        if heardAt != nil { heardAt = .never }
-        if durableAt != nil { durableAt = .never }
+        (missedSlot, missedAt, seenInClusterAt) = (nil, .zero, nil)
+        liveness.forgetIncidentals()
     }
 }
 

@@ -36,7 +36,7 @@ extension Replica {
             // A node without a decree may canvass. It gets the newest decree in any case.
             dispatch(message.body, from: node, at: now)
         }
-        if message.body.isAnswer { withPeer(node) { $0.replied(at: now) } }
+        if message.body.isAnswer { withPeer(node) { $0.liveness.replied(at: now) } }
         // This comes after the message, because a Decided may just have closed the gap.
         if message.slot < learner.slot { serve(node, isBack: hasMissedDecree, at: now) }
         if message.slot > learner.slot { pull(from: node, at: now) }
@@ -50,7 +50,7 @@ extension Replica {
             if withPeer(node, { $0.awaits(decided, at: now) }) {
                 withPeer(node) { $0.heartbeatHistory.heard(at: now) }
                 let leader = heardLeader(at: now)?.leader ?? node
-                if leader != node, peer(node)?.isHeardByLeader ?? false { return }
+                if leader != node, peer(node)?.liveness.answersLeader ?? false { return }
             }
         }
         offerDecree(to: node, at: now)
@@ -60,7 +60,7 @@ extension Replica {
     /// the newest decree.
     private func hasMissedHeartbeats(_ node: NodeID, at now: Instant) -> Bool {
         guard heartbeats, isElector(node) else { return false }
-        return peer(node)?.repliedAt.map { now - $0 > settings.freshnessWindow } ?? true
+        return peer(node)?.liveness.isAnswering(within: settings.freshnessWindow, at: now) != true
     }
 
     /// Sends the newest decree to a node that lags, even if it is not a member. If the node has
@@ -156,7 +156,7 @@ extension Replica {
         outgoing.post(envelope, from: me, after: after, &recordState)
         let sync = recordState.syncTime
         withPeer(node) { $0.requests.ask(kind, envelope, after: after, sync: sync, at: now) }
-        if kind == .canvass { withPeer(node) { $0.canvassed(at: now) } }
+        if kind == .canvass { withPeer(node) { $0.liveness.canvassed(at: now) } }
     }
 
     /// Greets a node over a new session (R23). The greeting is repeated until the node
@@ -261,7 +261,7 @@ extension Replica {
         }
         if strangers.count >= strangersLimit {
             let oldest = strangers.min {
-                (peers[$0].heardAt ?? .zero) < (peers[$1].heardAt ?? .zero)
+                (peers[$0].liveness.heardAt ?? .zero) < (peers[$1].liveness.heardAt ?? .zero)
             }
             if let oldest { peers.remove(at: oldest) }
         }
@@ -279,7 +279,9 @@ extension Replica {
     }
 
     func isHeard(_ node: NodeID, within span: Span? = nil, at now: Instant) -> Bool {
-        node == me || peer(node)?.isHeard(within: span ?? settings.livenessWindow, at: now) ?? false
+        node == me
+            || peer(node)?.liveness.isHeard(within: span ?? settings.livenessWindow, at: now)
+                ?? false
     }
 
     func isMember(_ node: NodeID) -> Bool {
@@ -296,7 +298,7 @@ extension Replica {
             let wait = isVoter && member.role.votes ? .zero : RoundTrip.shortest * observers
             withPeer(member.id) { peer in
                 peer.requests.pace(atLeast: wait)
-                peer.listed(isUp: member.isUp, at: now)
+                peer.liveness.listed(isUp: member.isUp, at: now)
             }
         }
     }

@@ -72,14 +72,14 @@ extension Replica {
         let window = leads || follows ? settings.livenessWindow : settings.contactWindow
         func isReachable(_ node: NodeID) -> Bool {
             if node == me { return true }
-            guard let peer = peer(node), peer.stoppedAt == nil else { return false }
+            guard let liveness = peer(node)?.liveness, !liveness.hasStopped else { return false }
             // Only a leader sends all members requests all the time.
-            if leads { return peer.repliedAt.map { now - $0 <= window } ?? false }
-            if follows, heardLeader?.leader != node { return peer.isHeardByLeader }
+            if leads { return liveness.isAnswering(within: window, at: now) }
+            if follows, heardLeader?.leader != node { return liveness.answersLeader }
             // A leader that is back does not answer a canvass of the time before.
             let isUnanswered =
-                !follows && peer.unansweredSince.map { now - $0 > settings.lease } ?? false
-            return peer.isHeard(within: window, at: now) && !isUnanswered
+                !follows && liveness.ignoresCanvass(for: settings.lease, at: now)
+            return liveness.isHeard(within: window, at: now) && !isUnanswered
         }
         var view = View(
             decree: held,
@@ -90,11 +90,11 @@ extension Replica {
                 var seen = View.Seen(
                     id: member.id,
                     isReachable: isReachable(member.id),
-                    heardAt: peer?.heardAt,
+                    heardAt: peer?.liveness.heardAt,
                     roundTrip: peer?.roundTrip.smoothed
                 )
                 seen.versions = member.id == me ? own.versions : peer?.versions
-                seen.isDeaf = !seen.isReachable && peer?.isDeaf(for: window) ?? false
+                seen.isDeaf = !seen.isReachable && peer?.liveness.isDeaf(for: window) ?? false
                 seen.isOfOtherCluster = peer?.isOfOtherCluster ?? false
                 return seen
             },

@@ -276,7 +276,9 @@ extension Replica {
     /// Canvasses at once, because the kernel reports that no process listens at the leader's port.
     /// This frees no voter. The report may also come from one dead address of a host that is alive.
     mutating func unreachable(_ node: NodeID, at now: Instant) {
-        if peer(node)?.isHeard(within: settings.freshnessWindow, at: now) ?? false { return }
+        if peer(node)?.liveness.isHeard(within: settings.freshnessWindow, at: now) ?? false {
+            return
+        }
         guard node == learner.decided?.leader, phase == .resting, mayStand,
             voter.voterGuard.grantedTo == node || candidate.successor == node,
             pauseEnd(at: now) == nil

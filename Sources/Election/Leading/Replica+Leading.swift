@@ -180,7 +180,7 @@ extension Replica {
         if leader.noteAsked() { giveTime(at: now) }
         var heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
         for (member, entry) in zip(decided.state.members, heartbeat.table) where !entry.isHeard {
-            withPeer(member.id) { $0.answersLeader(false, at: now) }
+            withPeer(member.id) { $0.liveness.missedHeartbeats(at: now) }
         }
         let future = futureVoters
         for member in decided.state.members where !future.contains(member.id) {
@@ -216,6 +216,7 @@ extension Replica {
 
     private func heartbeat(under ballot: Ballot, by decided: Decree, at now: Instant) -> Heartbeat {
         let (answer, jobExists) = (answer(at: now), jobExists)
+        let window = settings.livenessWindow
         return Heartbeat(
             ballot: ballot,
             slot: decided.slot,
@@ -225,7 +226,7 @@ extension Replica {
             table: decided.state.members.map { member in
                 let node = member.id
                 let peer = peer(node)
-                let isHeard = peer?.repliedAt.map { now - $0 <= settings.livenessWindow } ?? false
+                let isHeard = peer?.liveness.isAnswering(within: window, at: now) ?? false
                 return Heartbeat.TableEntry(
                     writeNumber: node == me ? recordState.written : peer?.copies.writeNumber ?? 0,
                     isHeard: node == me || isHeard,
@@ -240,7 +241,7 @@ extension Replica {
 
     mutating func handleAck(_ ack: Ack, from node: NodeID, at now: Instant) {
         guard leader.holds(ack.ballot), ack.sentAt <= now else { return }
-        if node != me, !(peer(node)?.isLate(ack) ?? false) {
+        if node != me, !(peer(node)?.liveness.isLate(ack) ?? false) {
             let epoch = learner.decided?.epoch ?? 0
             withPeer(node) { $0.acknowledged(ack, in: epoch, at: now) }
             if now < job.formerHostsUntil { withPeer(node) { $0.passedOverIn = epoch } }

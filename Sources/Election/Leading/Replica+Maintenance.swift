@@ -68,7 +68,7 @@ extension Replica {
         }
         guard maintenance.batchView(hasChanged: !changed.isEmpty, at: now) else { return false }
         let fallen = changed.filter { state.members[$0].isUp }
-        let stopped = fallen.filter { peer(state.members[$0].id)?.stoppedAt != nil }
+        let stopped = fallen.filter { peer(state.members[$0].id)?.liveness.hasStopped == true }
         // Members that are silent get a later decree than those that have stopped, because a decree
         // has only one cause.
         for at in changed where !state.members[at].isUp { state.members[at].isUp = true }
@@ -101,9 +101,10 @@ extension Replica {
 
     private func isMissed(_ node: NodeID, at now: Instant) -> Bool {
         guard let peer = peer(node) else { return false }
-        if peer.stoppedAt != nil { return true }
+        if peer.liveness.hasStopped { return true }
         // The silence may have begun under an earlier leader, but this one listens for a lease.
-        let seen = peer.heartbeatHistory.seenAt ?? min(peer.silentSince ?? now, maintenance.since)
+        let seen =
+            peer.heartbeatHistory.seenAt ?? min(peer.liveness.silentSince ?? now, maintenance.since)
         // A member that has just joined has had no time to reply.
         return now - max(seen, peer.heartbeatHistory.upSince) >= settings.downAfter
             && now - maintenance.since >= settings.lease

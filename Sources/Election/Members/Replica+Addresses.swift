@@ -109,7 +109,7 @@ extension Replica {
         }
         let others = Succession.successors(of: decided) + decided.state.members.map(\.id)
         let first = others.lazy.compactMap { peer($0) }
-            .first { $0.isHeard(within: settings.livenessWindow, at: now) }
+            .first { $0.liveness.isHeard(within: settings.livenessWindow, at: now) }
         return first?.address.ownLocation
     }
 }

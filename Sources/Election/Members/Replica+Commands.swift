@@ -171,9 +171,9 @@ extension Replica {
     func health(of peer: Peer, slot: Slot, at now: Instant) -> HostHealth {
         HostHealth(
             id: peer.id,
-            isHeard: peer.isHeard(within: settings.livenessWindow, at: now),
+            isHeard: peer.liveness.isHeard(within: settings.livenessWindow, at: now),
             isUpToDate: peer.durableSlot >= slot,
-            isReportNew: peer.hasReported(within: settings.freshnessWindow, at: now),
+            isReportNew: peer.liveness.isReporting(within: settings.freshnessWindow, at: now),
             streak: peer.heartbeatHistory.streak,
             versions: peer.versions,
             isReady: peer.isReady,

@@ -126,7 +126,9 @@ extension Replica {
         let asked = joining.ask(by: decided, interval: settings.contactInterval, at: now)
         stopResending(.join)
         var join = Join(member: own.member, versions: own.versions)
-        if let old = decided.state.member(named: me.name), let since = peer(old.id)?.downSince {
+        if let old = decided.state.member(named: me.name),
+            let since = peer(old.id)?.liveness.downSince
+        {
             join.waited = min(now - since, Join.longestWait)
         }
         ask(asked, .join, .join(join), at: now)
@@ -252,7 +254,8 @@ extension Replica {
     private func isAbsent(_ member: Member, at now: Instant) -> Bool {
         if member.isUp || isHeard(member.id, within: settings.downAfter, at: now) { return false }
         return !peers.contains { peer in
-            peer.alsoHears.contains(member.id) && peer.isHeard(within: settings.downAfter, at: now)
+            peer.alsoHears.contains(member.id)
+                && peer.liveness.isHeard(within: settings.downAfter, at: now)
         }
     }
 

@@ -119,7 +119,7 @@ extension Replica {
         guard next.pause == nil, next.settings.admission == .open else { return nil }
         let due = next.members.filter { member in
             guard !member.isUp, !member.isDrained, let time = member.forgetAfter,
-                let since = peer(member.id)?.downSince
+                let since = peer(member.id)?.liveness.downSince
             else { return false }
             return now - since >= time
         }

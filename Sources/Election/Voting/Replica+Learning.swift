@@ -94,7 +94,7 @@ extension Replica {
         if let before { leader.joins.note(decree.state, after: before, at: now) }
         if let old = before?.leader, old != decree.leader {
             let hasRunOut = candidate.resignation.take() != nil || decree.state.cause == .expired
-            if hasRunOut, let at = place(of: old) { peers[at].lostLeadership() }
+            if hasRunOut, let at = place(of: old) { peers[at].liveness.lostLeadership() }
         }
         voter.open(decree.slot + 1, &recordState)
         recordState.changed(.decided)

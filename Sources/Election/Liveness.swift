@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Answers whether a peer is alive. There are three kinds of evidence, from weak to strong:
+///
+///     heard       any message has arrived, so the peer runs
+///     answering   the peer has replied to this host, so the network works in both directions
+///     reporting   the reply also said which decree is on its disk, so it could take over
+///
+/// A peer that has announced a clean stop counts as none of these, until its next run is heard.
+/// Liveness is only a hint, and no grant or promise depends on it.
+struct Liveness: Hashable, Sendable {
+    private(set) var heardAt: Instant?
+    private var repliedAt: Instant?
+    private var reportedAt: Instant?
+    private var stoppedAt: Instant?
+    /// When this host sent the oldest canvass that the peer has not answered.
+    private var unansweredSince: Instant?
+    /// When the peer stopped answering heartbeats. A new leader inherits this time, so that a
+    /// failover does not delay marking the peer as down.
+    private(set) var silentSince: Instant?
+    /// When this host learned the decree that marks the peer as down.
+    private(set) var downSince: Instant?
+    /// Whether the peer answers the leader, according to the leader's last heartbeat.
+    private(set) var answersLeader = false
+
+    // Questions.
+
+    var hasStopped: Bool { stoppedAt != nil }
+
+    func isHeard(within window: Span, at now: Instant) -> Bool { isRecent(heardAt, window, now) }
+
+    func isAnswering(within window: Span, at now: Instant) -> Bool {
+        isRecent(repliedAt, window, now)
+    }
+
+    func isReporting(within window: Span, at now: Instant) -> Bool {
+        isRecent(reportedAt, window, now)
+    }
+
+    /// Whether the peer's messages still arrived after it had answered nothing for this long.
+    func isDeaf(for span: Span) -> Bool {
+        guard let heardAt, let since = unansweredSince ?? repliedAt else { return false }
+        return heardAt - since > span
+    }
+
+    func ignoresCanvass(for span: Span, at now: Instant) -> Bool {
+        unansweredSince.map { now - $0 > span } ?? false
+    }
+
+    /// Whether this ack may come from a run that has stopped since. Only a later run can answer a
+    /// later heartbeat.
+    func isLate(_ ack: Ack) -> Bool { stoppedAt.map { ack.sentAt <= $0 } ?? false }
+
+    private func isRecent(_ time: Instant?, _ window: Span, _ now: Instant) -> Bool {
+        !hasStopped && time.map { now - $0 <= window } ?? false
+    }
+
+    // Evidence.
+
+    mutating func heard(at now: Instant) { heardAt = now }
+
+    /// Returns whether it is time to report that the peer belongs to another cluster.
+    mutating func heardFromOtherCluster(at now: Instant) -> Bool {
+        heardAt.note(now, after: .reportInterval)
+    }
+
+    mutating func canvassed(at now: Instant) { unansweredSince = unansweredSince ?? now }
+
+    mutating func replied(at now: Instant) {
+        if !hasStopped { (repliedAt, unansweredSince, silentSince) = (now, nil, nil) }
+    }
+
+    mutating func reported(at now: Instant) { reportedAt = now }
+
+    mutating func stopped(at now: Instant) { (stoppedAt, repliedAt) = (stoppedAt ?? now, nil) }
+
+    mutating func restarted() { stoppedAt = nil }
+
+    mutating func missedHeartbeats(at now: Instant) { silentSince = silentSince ?? now }
+
+    mutating func describedByLeader(isHeard: Bool, at now: Instant) {
+        answersLeader = isHeard
+        if isHeard { silentSince = nil } else { missedHeartbeats(at: now) }
+    }
+
+    mutating func listed(isUp: Bool, at now: Instant) { downSince = isUp ? nil : downSince ?? now }
+
+    /// The peer was the leader, and its lease has expired. If it has not answered the canvass either,
+    /// its earlier replies no longer show that it is reachable.
+    mutating func lostLeadership() {
+        if unansweredSince != nil { (repliedAt, silentSince) = (nil, heardAt) }
+    }
+
+    mutating func forgetIncidentals() {
+        (silentSince, downSince, stoppedAt) = (nil, nil, nil)
+        if heardAt != nil { heardAt = .never }
+        if reportedAt != nil { reportedAt = .never }
+    }
+}
