@@ -19,6 +19,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var phase = Phase.resting
     var candidate = Candidate()
     var leader = Leader()
+    var handover = Handover.idle
     var founding = Founding()
     var peers: [Peer] = []
     var heardLeader: HeardLeader?
@@ -103,6 +104,10 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             announce(at: now)
             deadline = soonest
         } while hasHeard || (deadline ?? .never) <= now
+        invariant(
+            handover.waiters.isEmpty || phase == .holdingBallot,
+            "a host drains for \(handover.waiters) while it is \(phase)"
+        )
         let record = beginWrite(at: now)
         if record != nil { deadline = soonest }
         outgoing.finish(withdraw: publishing.publish(), write: record)
@@ -122,7 +127,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             finishStopping(at: now)
         }
         guard !isHalted else { return }
-        if let end = leader.releaseUntil, end <= now { endRelease(at: now) }
+        if let end = handover.deadline, end <= now { endRelease(at: now) }
         advanceTransition(at: now)
         switch phase {
         case .resting:
@@ -140,13 +145,15 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             if let due = contactDue, due <= now { retryContact(at: now) }
         case .halted: break
         }
+        // A host that was elected again at once may begin its next hand-over while it still releases.
+        if handover.endsJob { stopResending(.release) }
     }
 
     private var soonest: Instant? {
         // A halted run waits for nothing. Without this, something would be due forever.
         guard !isHalted else { return nil }
         var next = min(publishing.deadline, commands.deadline, recovery.deadline)
-        next = min(next, min(phaseDue ?? .never, leader.releaseUntil ?? .never))
+        next = min(next, min(phaseDue ?? .never, handover.deadline ?? .never))
         // Each peer is read in place, because it is large.
         for at in peers.indices { next = min(next, peers[at].requests.deadline) }
         return next == .never ? nil : next
@@ -293,6 +300,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         publishing.mayCease(.halted)
         phase = .halted
         leader.abandonBallots()
+        handover.abort()
         leader.disinherit()
         outgoing.dropMessages(&recordState)
         heardLeader = nil

@@ -172,6 +172,9 @@ extension Replica {
         voter.take(ballot, &recordState)
         noteNewBallot(of: me, at: now)
         leader.begin(ballot, after: learner.decided, at: now)
+        // The proposal has ended with the old ballot, and so has a hand-over that rests on it.
+        if handover == .proposing { handover.abort() }
+        handover.withdraw(.chosenDecree)
         if case .canvassing(let canvassing) = phase,
             let answers = founding.answers(to: canvassing, own: own.member)
         {
@@ -268,6 +271,7 @@ extension Replica {
 
     mutating func abandonBallots() {
         leader.abandonBallots()
+        handover.abort()
         phase = .resting
         stopResendingCandidacy()
         turnAwayCommands()

@@ -13,27 +13,22 @@ extension Replica {
 
     /// Whether this leader will hand over soon. Programs that hold its leadership should end, and
     /// no other program should start to hold it.
-    public var handsOver: Bool {
-        guard learner.decided?.leader == me else { return false }
-        let namesSuccessor = leader.proposal.map { $0.accept.value.leader != me } ?? false
-        if leader.transition?.interrupts ?? namesSuccessor { return true }
-        return maintenance.waitsForHolders || queue.waiting.contains(where: \.waitsForHolders)
-    }
+    public var handsOver: Bool { handover.endsJob }
 
     /// Whether a chosen decree has not taken effect yet. It cannot be refused, so a hand-over that
     /// it needs is tried again after each abort, even if this host is ready.
     package var isInTransition: Bool { leader.transition != nil }
 
-    /// Returns whether a command that names another leader must wait for programs of this host.
-    mutating func waitForHolders(_ order: Order, at now: Instant) -> Bool {
-        if leader.isHeld { queue.waitForHolders(order, thenUntil: now + settings.commandTimeout) }
-        return leader.isHeld
-    }
-
+    /// The programs could not end, so this host stays the leader.
     mutating func abortHandover(_ why: String, at now: Instant) {
-        leader.abortTransition(at: now)
-        for order in queue.abort() { refuse(order, .refused(why)) }
-        maintenance.abort(at: now)
+        for waiter in handover.waiters {
+            switch waiter {
+            case .command(let id): if let order = queue.remove(id) { refuse(order, .refused(why)) }
+            case .leader: maintenance.backOffHandover(at: now)
+            case .chosenDecree: leader.abortTransition(at: now)
+            }
+        }
+        handover.abort()
     }
 
     /// The voters are still bound to this host, and would elect it again at once. So the other
@@ -69,7 +64,7 @@ extension Replica {
             ask(node, .release, .release(release), at: now)
         }
         candidate.resigned(me, until: now + settings.lease)
-        leader.beginRelease(until: now + settings.lease)
+        handover = .releasing(until: now + settings.lease)
         if learner.decided?.quorum.isAlone(me) ?? false { endRelease(at: now) }
     }
 
@@ -83,8 +78,10 @@ extension Replica {
         }
     }
 
+    /// Another host leads now, or this one has waited long enough for that.
     mutating func endRelease(at now: Instant) {
-        guard leader.endRelease() else { return }
+        guard handover.deadline != nil else { return }
+        handover = .idle
         stopResending(.release)
         if isStopping { finishStopping(at: now) }
     }
@@ -132,107 +129,37 @@ extension Replica {
         after decided: Decree,
         at now: Instant
     ) -> Bool {
-        let withJob = successorWithJob(by: decided, at: now)
-        let best =
-            withJob
-            ?? (isReady ? preferredSuccessor(by: decided, at: now) : relief(by: decided, at: now))
-        let wanted = pauseEnd(at: now) == nil ? best : nil
-        guard let better = maintenance.handOver(to: wanted, isHeld: leader.isHeld) else {
+        handover.withdraw(.leader)
+        guard let (successor, reason) = betterLeader(by: decided, at: now) else { return false }
+        guard !leader.isHeld else {
+            handover.drain(for: .leader)
             return false
         }
-        withPeer(better) { $0.nominated() }
-        (state.leader, state.epoch, state.cause) = (better, state.epoch + 1, .transfer)
-        let unready = "unready" + (unreadyReason.map { ": \($0)" } ?? "")
-        state.reason = withJob != nil ? "no job" : isReady ? "priority" : unready
+        withPeer(successor) { $0.nominated() }
+        (state.leader, state.epoch, state.cause) = (successor, state.epoch + 1, .transfer)
+        state.reason = reason
         return true
     }
 
-    /// A ready host with a higher priority that has answered for long.
-    private func preferredSuccessor(by decided: Decree, at now: Instant) -> NodeID? {
-        guard let wait = settings.preemptAfter, maintenance.calledOffAt == nil,
-            let own = decided.state.member(me)
-        else { return nil }
-        return readySuccessors(by: decided, at: now).first { peer in
-            guard let member = decided.state.member(peer.id), member.priority > own.priority
-            else { return false }
-            // A host of an older release would hand on to a better one that lacks the job.
-            let lacking = peer.hasJob == nil ? membersWithoutJob : []
-            if lacking.contains(where: {
-                (decided.state.member($0)?.priority ?? 0) > member.priority
-            }) {
-                return false
-            }
-            // A host that was made the leader and never led may be reachable only from
-            // here. It waits longer.
-            let wait = wait * (1 << min(peer.failedHandovers, 10))
-            return now - max(peer.heartbeatHistory.readySince, maintenance.since) >= wait
-        }?.id
-    }
-
-    // SIGTERM. A leader first hands over, by a command to itself. A decree that is already proposed
-    // must be chosen before that, because a ballot has only one value for a slot (R13).
-
-    mutating func stop(at now: Instant) {
-        guard !isStopping else { return }
-        isStopping = true
-        // Only a leader waits for its commands. A follower that lingers could be named as successor.
-        commands.finish(by: carriesOut(at: now) ? now + settings.lease : now)
-        if isHalted { return tell(.stopped) }
-        // The daemon stops a leader that is still held only when it has given up waiting.
-        if carriesOut(at: now), !leader.isHeld {
-            leader.beginRelease(until: now + settings.lease)
-            let request = Ask(
-                id: RequestID(random.next()),
-                command: .transfer(to: nil),
-                force: true
-            )
-            queue.putBack(
-                Order(ask: request, from: me, deadline: now + settings.stopTimeout, isStop: true)
-            )
-        } else if learner.decided?.leader == me || phase == .holdingBallot {
-            release(to: nil, at: now)
-            if leader.releaseUntil == nil { finishStopping(at: now) }
-        } else {
-            finishStopping(at: now)
+    /// Returns the host that should lead instead of this one, and the reason for the history.
+    private func betterLeader(by decided: Decree, at now: Instant) -> (NodeID, String)? {
+        func choose(_ motive: SuccessorChoice.Motive, _ reason: String) -> (NodeID, String)? {
+            let nodes = Succession.successors(of: decided)
+            let others = nodes.compactMap { peer($0) }.map { health(of: $0, by: decided, at: now) }
+            var choice = SuccessorChoice(decided: decided, leader: me, hosts: [ownHealth] + others)
+            choice.ledFor = now - maintenance.since
+            return choice.successor(for: motive, among: nodes).map { ($0, reason) }
         }
-    }
-
-    /// Whether the present proposal delays the stop for too long. Then this host releases its
-    /// leadership without naming a successor.
-    func isStopOverdue(at now: Instant) -> Bool {
-        guard isStopping else { return false }
-        // The voters may be bound for longer than this lease lasted, so they must be released.
-        if leaseEnd(at: now) == nil { return true }
-        guard let request = leader.proposal else { return false }
-        return queue.waiting.contains {
-            $0.isStop && max($0.deadline, request.sentAt + settings.stopTimeout) <= now
+        guard pauseEnd(at: now) == nil else { return nil }
+        if seeksJob, let found = choose(.noJob, "no job") { return found }
+        if !isReady {
+            guard maintenance.handoverRetryAt ?? now <= now else { return nil }
+            return choose(.unready, "unready" + (unreadyReason.map { ": \($0)" } ?? ""))
         }
-    }
-
-    mutating func finishStopping(at now: Instant) {
-        // A removed voter ends by itself when the new voters hold the decree (R22).
-        guard isStopping, !isHalted, phase != .departing else { return }
-        if leaseEnd(at: now) != nil { release(to: nil, at: now) }
-        // Commands that were given here get their result from the next leader first.
-        commands.delaysExit = owesResults(at: now)
-        if commands.delaysExit {
-            commands.takesMore = false
-            return commands.finish(by: now + settings.stopTimeout)
+        // A priority alone is not worth interrupting the job a second time in this epoch.
+        guard let delay = settings.preemptAfter, maintenance.handoverRetryAt == nil else {
+            return nil
         }
-        if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
-    }
-
-    /// Tells the voters, once: if that is lost, the leader notices the silence.
-    mutating func stopped() {
-        var last = Hello(
-            run: own.run,
-            writeNumber: recordState.written,
-            heard: [],
-            versions: own.versions
-        )
-        (last.isReady, last.isStopping) = (isReady, true)
-        for node in electorate where node != me && isMember(me) { send(to: node, .hello(last)) }
-        halt()
-        tell(.stopped)
+        return choose(.priority(after: delay), "priority")
     }
 }

@@ -106,14 +106,4 @@ extension Replica {
 
     /// Whether this leader was elected without the job, and nothing keeps it.
     var seeksJob: Bool { job.state?.kind == .absent && job.settledEpoch != learner.decided?.epoch }
-
-    /// The host to which such a leader hands over: one that had the job before this epoch.
-    func successorWithJob(by decided: Decree, at now: Instant) -> NodeID? {
-        guard seeksJob else { return nil }
-        let able = liveSuccessors(by: decided, at: now).filter { peer in
-            peer.hasJob == true && peer.passedOverIn != decided.epoch
-                && mayNominate(peer, at: now)
-        }
-        return (able.first(where: \.isReady) ?? able.first)?.id
-    }
 }

@@ -24,8 +24,6 @@ struct Leader: Hashable, Sendable {
     /// because they may still be ending after a withdrawal.
     private var publishedEnd = Instant.zero
     private(set) var restarting: Restarting?
-    /// Until when this host repeats its Release to the voters.
-    private(set) var releaseUntil: Instant?
     /// The slot in which this run has last changed the voters.
     private(set) var changedVotersIn: Slot?
     private(set) var inherited: Inherited?
@@ -70,11 +68,6 @@ struct Leader: Hashable, Sendable {
     // A hand-over, and a restart.
 
     mutating func hold(_ held: Bool) { isHeld = held }
-
-    mutating func beginRelease(until end: Instant) { releaseUntil = end }
-
-    /// Returns whether a release was under way.
-    mutating func endRelease() -> Bool { releaseUntil.take() != nil }
 
     mutating func beginRestart(grace: Span, until end: Instant, at now: Instant) {
         guard (restarting?.until ?? now) <= now else { return }

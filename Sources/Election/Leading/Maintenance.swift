@@ -17,14 +17,10 @@ struct Maintenance: Hashable, Sendable {
     private var tooSlowAt = Instant.zero
     /// When they were last fast enough for the lease in force.
     private var fastEnoughAt = Instant.zero
-    /// Whether a better candidate takes over as soon as the programs of this host have ended.
-    private(set) var waitsForHolders = false
-    /// When a hand-over without a command was last aborted. The next one must wait, or the
-    /// programs of this host would be stopped and started again and again.
-    private(set) var calledOffAt: Instant?
-    /// How long an unready leader waits then. It doubles each time, because the service is down
-    /// meanwhile, and a stop command that has failed once often succeeds at the next attempt.
-    private(set) var reliefPause = Span.zero
+    /// The back-off after a hand-over that the leader began by itself was aborted, and its end.
+    /// Without it, the job would be stopped and started again and again.
+    private var handoverDelay = Span.zero
+    private(set) var handoverRetryAt: Instant?
     private(set) var joiners: [Joiner] = []
     private(set) var applicants: [Applicant] = []
     /// When the heartbeats were sent that may still be answered, the newest last.
@@ -90,16 +86,9 @@ struct Maintenance: Hashable, Sendable {
         return set != settings && now - max(since, tooSlowAt) >= Self.leaseTrial ? set : nil
     }
 
-    /// Returns the successor as soon as no program holds the leadership.
-    mutating func handOver(to successor: NodeID?, isHeld: Bool) -> NodeID? {
-        waitsForHolders = successor != nil && isHeld
-        return isHeld ? nil : successor
-    }
-
-    mutating func abort(at now: Instant) {
-        guard waitsForHolders else { return }
-        (waitsForHolders, calledOffAt) = (false, now)
-        reliefPause = min(max(reliefPause * 2, .seconds(2)), .seconds(60))
+    mutating func backOffHandover(at now: Instant) {
+        handoverDelay = Backoff.abortedHandover.delay(after: handoverDelay)
+        handoverRetryAt = now + handoverDelay
     }
 
     /// Notes a request to join. A host with a new name is admitted at once, as an observer.

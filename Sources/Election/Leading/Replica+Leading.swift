@@ -111,6 +111,7 @@ extension Replica {
     private mutating func propose(_ decree: Decree, at now: Instant) {
         leader.propose(decree, to: phaseOneQuorum, lease: firstLease, at: now)
         guard let request = leader.proposal else { return }
+        if learner.decided?.leader == me, request.accept.value.leader != me { handover.propose() }
         if leader.noteAsked() { giveTime(at: now) }
         for node in choosers(of: request.accept.value).voters {
             ask(node, .accept, .accept(request), at: now)
@@ -141,6 +142,7 @@ extension Replica {
     mutating func chose(_ decree: Decree, at now: Instant) {
         let before = learner.decided
         leader.chose(decree, after: before, at: now)
+        handover.withdraw(.chosenDecree)
         stopResending(.accept)
         candidate.succeeded()
         decide(decree, at: now)

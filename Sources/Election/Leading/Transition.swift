@@ -35,7 +35,7 @@ struct Transition: Hashable, Sendable {
     /// The programs could not end. A chosen decree cannot be refused, so they continue for a minute
     /// and are then asked again.
     mutating func abort(at now: Instant) {
-        if interrupts { stage = .asking(until: now + .milliseconds(60_000)) }
+        if interrupts { stage = .asking(until: now + Backoff.abortedHandover.limit) }
     }
 
     /// Returns whether the decree may be learned now.
@@ -72,6 +72,7 @@ extension Replica {
         guard let decree = leader.transition?.decree else { return }
         // A host that stops does not need its lease once its programs have ended.
         guard leader.advanceTransition(of: me, at: now) || (isStopping && !leader.isHeld) else {
+            if leader.transition?.interrupts == true { handover.drain(for: .chosenDecree) }
             return
         }
         // These requests are for the slot that is decided now.

@@ -10,46 +10,6 @@ import Paxos
 //
 // The functions read no clock, and change only the state that they are given.
 
-struct HostHealth: Hashable, Sendable {
-    let id: NodeID
-    var isHeard = false
-    /// Whether it holds the newest decree on disk, by its last report.
-    var isUpToDate = false
-    /// Whether that report came within two heartbeats.
-    var isReportNew = false
-    /// How many heartbeats in a row it has answered.
-    var streak = 0
-    var versions: ClosedRange<UInt8>?
-    var isReady = true
-    /// Nil for a host of an older release, and for one that was not heard.
-    var hasJob: Bool?
-    var lacksJob = false
-
-    /// Whether its release is known to be older than `jobs=off`.
-    var isOlder: Bool { versions != nil && hasJob == nil }
-
-    /// Whether it could lead by these settings (R11).
-    func understands(_ settings: Settings) -> Bool { settings.runsJobs || !isOlder }
-
-    /// The place of such a host in the choice of a leader, from 0.
-    static func choice(isReady: Bool, lacksJob: Bool) -> Int {
-        (lacksJob ? 2 : 0) + (isReady ? 0 : 1)
-    }
-
-    var choice: Int { Self.choice(isReady: isReady, lacksJob: lacksJob) }
-
-    /// Only such a host may take over leadership (R18), or count for new voters.
-    var isLive: Bool { isUpToDate && isReportNew }
-
-    /// A host must answer this many heartbeats in a row before the leader promotes it, or gives it the
-    /// place of its old identity. An operator's `set` or `replace` by another member does not wait.
-    static let probation = 10
-
-    func isFit(for version: UInt8) -> Bool {
-        streak >= Self.probation && isLive && versions?.contains(version) ?? false
-    }
-}
-
 /// The reason why a command is not carried out, and what to do.
 struct Refused: Error, Hashable {
     let sentence: String
@@ -84,11 +44,8 @@ struct ChangeRules {
         health(of: node).isFit(for: decided.state.settings.protocolVersion)
     }
 
-    /// The first of these hosts that can take over. The job counts first, then readiness.
-    private func best(of nodes: [NodeID]) -> NodeID? {
-        let able = nodes.filter { health(of: $0).isLive }
-            .filter { health(of: $0).understands(decided.state.settings) }
-        return able.min { health(of: $0).choice < health(of: $1).choice }
+    private var choice: SuccessorChoice {
+        SuccessorChoice(decided: decided, leader: leader, hosts: hosts)
     }
 
     // Commands of operators.
@@ -153,7 +110,7 @@ struct ChangeRules {
             successor = member.id
         } else {
             let successors = Succession.successors(of: decided)
-            guard let next = best(of: successors) else {
+            guard let next = choice.successor(for: .requested, among: successors) else {
                 try demandRelease(of: successors, for: state.settings)
                 throw Refused(
                     "no other voter that may lead is heard and up to date; start one, undrain it, "
@@ -173,7 +130,8 @@ struct ChangeRules {
         let rivals = ([leader] + Succession.successors(of: decided)).filter {
             !health(of: $0).lacksJob || health(of: successor).lacksJob
         }
-        if !force, !health(of: successor).isReady, let rival = best(of: rivals),
+        if !force, !health(of: successor).isReady,
+            let rival = choice.successor(for: .requested, among: rivals),
             health(of: rival).isReady
         {
             throw Refused("\(successor) is not ready; run 'electctl status' there to see why")
@@ -349,7 +307,7 @@ struct ChangeRules {
         }
         // Some members may be able to lead only by this change.
         let others = state.members.filter { $0.mayLead && $0.isUp }.map(\.id)
-        guard let successor = best(of: successors + others) else {
+        guard let successor = choice.successor(for: .requested, among: successors + others) else {
             try demandRelease(of: successors, for: state.settings)
             let isLagging = state.members.contains { $0.mayLead && health(of: $0.id).isHeard }
             throw Refused(

@@ -8,9 +8,7 @@ struct Order: Hashable, Sendable {
     let from: NodeID
     /// Until then, the command waits for a condition that may come true, such as a late
     /// report of a voter.
-    fileprivate(set) var deadline = Instant.zero
-    /// Whether it waits until the programs that hold this host's leadership have ended.
-    fileprivate(set) var waitsForHolders = false
+    var deadline = Instant.zero
     /// Whether this host gave the command to itself, in order to stop.
     var isStop = false
     /// A whole list of members, in place of the command.
@@ -88,10 +86,9 @@ struct CommandQueue: Hashable, Sendable {
 
     mutating func putBack(_ order: Order) { waiting.insert(order, at: 0) }
 
-    /// The patience for other conditions begins when the holders have ended.
-    mutating func waitForHolders(_ order: Order, thenUntil end: Instant) {
+    mutating func putBack(_ order: Order, until deadline: Instant) {
         putBack(order)
-        (waiting[0].waitsForHolders, waiting[0].deadline) = (true, end)
+        waiting[0].deadline = deadline
     }
 
     mutating func begin(_ order: Order) { inHand = order }
@@ -122,9 +119,7 @@ struct CommandQueue: Hashable, Sendable {
         return waiting + (inHand.map { [$0] } ?? [])
     }
 
-    /// Removes the commands that wait for programs of this host. A stop stays.
-    mutating func abort() -> [Order] {
-        defer { waiting.removeAll { $0.waitsForHolders && !$0.isStop } }
-        return waiting.filter { $0.waitsForHolders && !$0.isStop }
+    mutating func remove(_ id: RequestID) -> Order? {
+        waiting.firstIndex { $0.id == id }.map { waiting.remove(at: $0) }
     }
 }

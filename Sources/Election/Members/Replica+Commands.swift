@@ -66,6 +66,7 @@ extension Replica {
     }
 
     private mutating func reply(to order: Order, _ outcome: Outcome) {
+        handover.withdraw(.command(order.id))
         if order.isStop { return }
         let answer = AskAnswer(id: order.id, outcome: outcome, ticket: order.ask.attempt?.ticket)
         if order.from == me { return handleAnswer(answer, from: me, at: lastStep) }
@@ -107,7 +108,12 @@ extension Replica {
                     reply(to: order, .done(slot: decided.slot))
                     continue
                 }
-                if state.leader != me, waitForHolders(order, at: now) { return nil }
+                if state.leader != me, leader.isHeld {
+                    // The command's timeout begins only when the programs have ended.
+                    queue.putBack(order, until: now + settings.commandTimeout)
+                    handover.drain(for: .command(order.id))
+                    return nil
+                }
                 state.cause = order.isStop ? .stop : state.cause
                 if order.ask.command == .remove(name: order.from.name) { state.cause = .left }
                 state.askedBy = order.from.name
@@ -155,30 +161,13 @@ extension Replica {
     }
 
     func rules(after decided: Decree, at now: Instant) -> ChangeRules {
-        var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
-        (host.versions, host.isReady) = (own.versions, isReady)
-        (host.hasJob, host.lacksJob) = (job.hasJob, lacksJob(me))
-        return ChangeRules(
+        ChangeRules(
             leader: me,
             decided: decided,
-            hosts: [host] + peers.map { health(of: $0, slot: decided.slot, at: now) },
+            hosts: [ownHealth] + peers.map { health(of: $0, by: decided, at: now) },
             joiners: maintenance.joiners,
             needs: presentLeaseNeeds(at: now),
             limits: own.limits
-        )
-    }
-
-    func health(of peer: Peer, slot: Slot, at now: Instant) -> HostHealth {
-        HostHealth(
-            id: peer.id,
-            isHeard: peer.liveness.isHeard(within: settings.livenessWindow, at: now),
-            isUpToDate: peer.durableSlot >= slot,
-            isReportNew: peer.liveness.isReporting(within: settings.freshnessWindow, at: now),
-            streak: peer.heartbeatHistory.streak,
-            versions: peer.versions,
-            isReady: peer.isReady,
-            hasJob: peer.hasJob,
-            lacksJob: lacksJob(peer.id)
         )
     }
 

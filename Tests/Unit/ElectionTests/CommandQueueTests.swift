@@ -76,15 +76,4 @@ import Testing
         queue.remember(.refused("no"), of: RequestID(65), at: at(65))
         #expect(queue.verdict(on: RequestID(1)) == nil && queue.forgottenUntil == at(1))
     }
-
-    @Test("commands that wait for programs are called off, except a stop")
-    mutating func abort() {
-        var stop = order(2)
-        stop.isStop = true
-        for order in [stop, order(1)] { queue.waitForHolders(order, thenUntil: .never) }
-        _ = add(3)
-        let calledOff = queue.abort()
-        #expect(calledOff.map(\.id.number) == [1])
-        #expect(queue.waiting.map(\.id.number) == [2, 3])
-    }
 }

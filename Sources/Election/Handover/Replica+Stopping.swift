@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+// SIGTERM. A leader first hands over, by a command to itself. A decree that is already proposed
+// must be chosen before that, because a ballot has only one value for a slot (R13).
+
+extension Replica {
+    mutating func stop(at now: Instant) {
+        guard !isStopping else { return }
+        isStopping = true
+        // Only a leader waits for its commands. A follower that lingers could be named as successor.
+        commands.finish(by: carriesOut(at: now) ? now + settings.lease : now)
+        if isHalted { return tell(.stopped) }
+        // The daemon stops a leader that is still held only when it has given up waiting.
+        if carriesOut(at: now), !leader.isHeld {
+            handover = .stopping(until: now + settings.lease)
+            let request = Ask(
+                id: RequestID(random.next()),
+                command: .transfer(to: nil),
+                force: true
+            )
+            queue.putBack(
+                Order(ask: request, from: me, deadline: now + settings.stopTimeout, isStop: true)
+            )
+        } else if learner.decided?.leader == me || phase == .holdingBallot {
+            release(to: nil, at: now)
+            if handover.deadline == nil { finishStopping(at: now) }
+        } else {
+            finishStopping(at: now)
+        }
+    }
+
+    /// Whether the present proposal delays the stop for too long. Then this host releases its
+    /// leadership without naming a successor.
+    func isStopOverdue(at now: Instant) -> Bool {
+        guard isStopping else { return false }
+        // The voters may be bound for longer than this lease lasted, so they must be released.
+        if leaseEnd(at: now) == nil { return true }
+        guard let request = leader.proposal else { return false }
+        return queue.waiting.contains {
+            $0.isStop && max($0.deadline, request.sentAt + settings.stopTimeout) <= now
+        }
+    }
+
+    mutating func finishStopping(at now: Instant) {
+        // A removed voter ends by itself when the new voters hold the decree (R22).
+        guard isStopping, !isHalted, phase != .departing else { return }
+        if leaseEnd(at: now) != nil { release(to: nil, at: now) }
+        // Commands that were given here get their result from the next leader first.
+        commands.delaysExit = owesResults(at: now)
+        if commands.delaysExit {
+            commands.takesMore = false
+            return commands.finish(by: now + settings.stopTimeout)
+        }
+        if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
+    }
+
+    /// Tells the voters, once: if that is lost, the leader notices the silence.
+    mutating func stopped() {
+        var last = Hello(
+            run: own.run,
+            writeNumber: recordState.written,
+            heard: [],
+            versions: own.versions
+        )
+        (last.isReady, last.isStopping) = (isReady, true)
+        for node in electorate where node != me && isMember(me) { send(to: node, .hello(last)) }
+        halt()
+        tell(.stopped)
+    }
+}
