@@ -104,7 +104,7 @@ let package = Package(
             dependencies: ["ElectTypes", "Paxos", crypto],
             swiftSettings: pure
         ),
-        .target(name: "Jobs", dependencies: ["ElectTypes"], swiftSettings: pure),
+        .target(name: "Jobs", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
 
         // The operating system and the programs.
         .target(name: "CLinux"),
@@ -162,7 +162,8 @@ let package = Package(
         .target(
             name: "electd-switch",
             dependencies: [
-                "Config", "Control", "ElectClient", "ElectTypes", "Jobs", "Linux", "Systemd",
+                "Config", "Control", "ElectClient", "ElectTypes", "Jobs", "Linux", "Paxos",
+                "Systemd",
                 arguments,
                 system,
             ],

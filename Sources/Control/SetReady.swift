@@ -4,8 +4,6 @@
 /// each `switch` over them in an application.
 package struct SetReady: Hashable, Sendable {
     package static let method = "io.electd.SetReady"
-    /// This file is in the runtime directory while `Strict=yes` or `jobs=off` forbids the leader's jobs.
-    package static let blockedFile = "blocked"
 
     package var name: String
     package var isReady: Bool

@@ -48,14 +48,14 @@ extension Node {
         var recovered = recovered
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())
-        if leads {
-            jobs.inherit(
-                leaseEnd: reporter.publisher.published.validUntil,
-                promisedUntil: reporter.publisher.promisedUntil,
-                at: .now()
+        if decided?.leader == recovered.record.node {
+            let run = FormerRun(
+                leaseEnd: leads ? reporter.publisher.published.validUntil : nil,
+                promisedUntil: reporter.publisher.hasNewPage
+                    ? nil : reporter.publisher.promisedUntil
             )
-        } else if decided?.leader == recovered.record.node {
-            awaitFormerWork(longestLease: max(lease, recovered.record.maxLease))
+            let longest = max(lease, recovered.record.maxLease)
+            for effect in jobs.follow(run, longestLease: longest, at: .now()) { perform(effect) }
         }
         followJobs()
         if let decided { checkClusterName(of: decided) }
@@ -63,22 +63,18 @@ extension Node {
         finishTurn()
     }
 
-    /// The last run led, but this one has not inherited its lease. If the runtime directory was
-    /// removed after a crash, programs still read the old page and may work until its lease ends.
-    /// The new page keeps that time, so that a hand-over also waits after another restart.
-    private func awaitFormerWork(longestLease: Span) {
-        let end = Instant.now() + longestLease
-        if reporter.publisher.hasNewPage { reporter.publisher.promisedUntil = end }
-        jobs.inherit(
-            leaseEnd: end,
-            promisedUntil: reporter.publisher.promisedUntil,
-            returnLimit: .zero,
-            at: .now()
-        )
+    var stopTimer: Timer {
+        Timer("the stop") { [unowned self] in
+            lifetime.stopBy
+        } fire: { [unowned self] _ in
+            warn("hand-over did not finish in time; stopping anyway")
+            lifetime.end(with: .success)
+        }
     }
 
     var stopLimit: Span {
-        lease * 2 + .seconds(1) + (jobs.isHeld ? jobs.holdLimit + JobTimeout.killedUnits : .zero)
+        lease * 2 + .seconds(1)
+            + (jobs.local.isHeld ? jobs.holdLimit + JobTimeout.killedUnits : .zero)
     }
 
     /// SIGTERM: hands over leadership, then ends.
@@ -114,7 +110,7 @@ extension Node {
         }
         let now = Instant.now()
         // The next run may be of an older release, which would start the job under an inherited lease.
-        let keepsLease = replica.runsJobs || jobs.isHeld || !leads
+        let keepsLease = replica.runsJobs || jobs.local.isHeld || !leads
         if lifetime.isRestarting, keepsLease { return reporter.publisher.noteRestart(at: now) }
         reporter.publisher.close(status(at: now), at: now)
     }

@@ -37,8 +37,10 @@ final class Node {
     var leftOut: [PublicKey] = []
     /// Until then, another change of the cluster key needs `--force`.
     var keyIsRecentUntil = Instant.zero
-    var jobs: JobControl
-    lazy var companion = CompanionFiles(in: settings.switchDirectory)
+    var jobs: JobControl { didSet { jobsDueAt = .zero } }
+    /// When `jobs` needs its next step. Any input for it or for the replica makes that step due.
+    var jobsDueAt = Instant.zero
+    var companion: CompanionFiles
     var jobReporter = JobReporter()
     private var requestIDs: SplitMix64
 
@@ -57,7 +59,12 @@ final class Node {
     ) {
         me = state.record.node
         self.settings = settings
-        jobs = JobControl(holdLimit: settings.holdLimit, block: reporter.publisher.block)
+        companion = CompanionFiles(in: settings.switchDirectory)
+        jobs = JobControl(
+            host: state.record.node.name,
+            holdLimit: settings.holdLimit,
+            block: reporter.publisher.block
+        )
         replica = CachedReplica(Replica(seed: seed))
         requestIDs = SplitMix64(seed: ~seed)
         self.network = network
@@ -69,6 +76,9 @@ final class Node {
     func watch(_ loop: EventLoop) throws(SystemError) {
         try network.start(loop)
         try loop.add(writer.descriptor, .readable, token: Token.worker)
+        if let changes = companion.descriptor {
+            try loop.add(changes, .readable, token: Token.companionFiles)
+        }
     }
 
     func makeRequestID() -> RequestID { RequestID(requestIDs.next()) }
@@ -77,6 +87,7 @@ final class Node {
 
     func step(_ input: Input, at now: Instant) {
         let effects = replica.step(input, at: now)
+        jobsDueAt = .zero
         for effect in effects {
             switch effect {
             case .withdraw:
@@ -120,6 +131,11 @@ final class Node {
         for node in network.unreachable(on: port) where node != missedHeartbeats.reminded {
             step(.unreachable(node), at: .now())
         }
+    }
+
+    func takeFileChanges() {
+        companion.noteChange()
+        jobsDueAt = .zero
     }
 
     func takeAddresses() {
@@ -273,38 +289,55 @@ final class Node {
 
     // MARK: Time
 
+    /// In the order in which they fire.
+    private(set) lazy var timers =
+        [electionTimer] + networkTimers + diskTimers + [
+            probeTimer, reminderTimer, publisherTimer, jobTimer, stopTimer,
+        ]
+
     func passTime() {
         let now = Instant.now()
-        if let due = replica.deadline, due <= now { step(.deadline, at: now) }
-        if let due = network.searchAt, due <= now { searchForSilentMembers(at: now) }
-        network.wake(at: now)
+        timers.fireDue(at: now)
         handle(network.takePending(), at: now)
         finishKeyChange()
-        writer.mirrorIfDue(at: now)
-        sendProbes(at: now)
-        remindLeader(at: now)
-        endIfDiskHangs(at: now)
-        if let stopBy = lifetime.stopBy, stopBy <= now {
-            warn("hand-over did not finish in time; stopping anyway")
-            lifetime.end(with: .success)
+    }
+
+    private var electionTimer: Timer {
+        Timer("the election") { [unowned self] in
+            replica.deadline
+        } fire: { [unowned self] in
+            step(.deadline, at: $0)
         }
     }
 
-    var deadline: Instant {
-        // Heartbeats wake the loop often enough to refresh the files. Without them this timer does.
-        let files = reporter.publisher.refreshAt(lease) + lease / 4
-        let published = reporter.publisher.published
-        var next = earlier(files, published.standing != .unsure ? published.validUntil : nil)
-        next = earlier(next, replica.deadline)
-        next = earlier(next, network.deadline)
-        next = earlier(next, network.searchAt)
-        next = earlier(next, writer.deadline)
-        next = earlier(next, diskDeadline)
-        next = earlier(next, jobs.deadline)
-        next = earlier(next, jobReporter.deadline)
-        next = earlier(next, measurements.deadline)
-        next = earlier(next, missedHeartbeats.deadline)
-        return earlier(next, lifetime.stopBy) ?? .never
+    private var networkTimers: [Timer] {
+        [
+            Timer("the search for members") { [unowned self] in
+                network.searchAt
+            } fire: { [unowned self] in
+                searchForSilentMembers(at: $0)
+            },
+            Timer("the network") { [unowned self] in
+                network.deadline
+            } fire: { [unowned self] in
+                network.wake(at: $0)
+            },
+        ]
+    }
+
+    private var diskTimers: [Timer] {
+        [
+            Timer("the record") { [unowned self] in
+                writer.deadline
+            } fire: { [unowned self] in
+                writer.mirrorIfDue(at: $0)
+            },
+            Timer("the disk") { [unowned self] in
+                diskDeadline
+            } fire: { [unowned self] in
+                endForHungDisk(at: $0)
+            },
+        ]
     }
 
     /// The time at which the current write of a leader counts as failed.
@@ -319,8 +352,7 @@ final class Node {
         return since + settings.diskTimeout
     }
 
-    private func endIfDiskHangs(at now: Instant) {
-        guard let deadline = diskDeadline, deadline <= now else { return }
+    private func endForHungDisk(at now: Instant) {
         say(
             .error,
             "a write to the state directory has hung for \(settings.diskTimeout): this host gives up "
@@ -374,16 +406,12 @@ struct CachedReplica: ~Copyable {
     var deadline: Instant? { replica.deadline }
     var renewedAt: Instant { replica.renewedAt }
     var heartbeats: Bool { replica.heartbeats }
-    var handsOver: Bool { replica.handsOver }
-    var isInTransition: Bool { replica.isInTransition }
     var runsJobs: Bool { replica.runsJobs }
-    var unreadyReason: String? { replica.unreadyReason }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
-    var jobExists: Bool { replica.jobExists }
     var outlived: [NodeID] { replica.outlived }
     var hasAskedToLeave: Bool { replica.hasAskedToLeave }
-    func isPaused(at now: Instant) -> Bool { replica.isPaused(at: now) }
+    func electionFacts(at now: Instant) -> ElectionFacts { replica.electionFacts(at: now) }
     func jobState(at now: Instant) -> JobState? { replica.jobState(at: now) }
     func view(at now: Instant) -> View { replica.view(at: now) }
     func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }

@@ -14,6 +14,10 @@ public struct JobState: Hashable, Sendable {
     /// The reason of a failure that no hand-over can cure.
     public static let cannotEnd = "it cannot be ended"
 
+    /// What to do about a process that waits in the kernel.
+    package static let stuckAdvice =
+        "no signal ends it: if its disk does not return, power the host off"
+
     /// How the reason begins while a leader waits to try an aborted hand-over again. The kind
     /// stays as it is, so that hosts of older releases still know whether the job runs.
     package static let abortedHandover = "a hand-over was aborted: "

@@ -72,25 +72,7 @@ public enum Request: Hashable, Sendable {
     /// A whole list of members, checked by the same rules. Only the explorer and
     /// the simulator use it.
     case members([Member], id: RequestID)
-    /// Whether programs of this host hold its leadership. While they do, a planned hand-over waits,
-    /// and `Replica.handsOver` is true.
-    case held(Bool)
-    /// Whether this host can do the leader's work. A replica starts as ready.
-    case ready(Bool)
-    /// Whether this host has units for the leader.
-    case units(Bool)
-    /// The state of the job, if this host leads or would begin to. The replica sets `since`.
-    case job(JobState)
-    /// Why this host is not ready, for the decree of a hand-over.
-    case unreadyReason(String?)
-    /// The programs of this host have not ended in time. Every hand-over that waits for them is
-    /// refused with this sentence.
-    case abort(String)
-    /// The same, but the programs end with the lease. So this host gives up its lease, and releases
-    /// no voter.
-    case stepDown(String)
-    /// This process will stop (SIGTERM). The replica first gives up its leadership.
-    case stop
+    case job(JobRequest)
     /// This process will be restarted (SIGUSR1), and this host keeps its leadership. A leader first
     /// asks for a lease of this length.
     case restart(grace: Span)

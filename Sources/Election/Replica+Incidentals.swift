@@ -17,7 +17,7 @@ extension Replica {
         candidate.forgetIncidentals(promised: voter.promised, at: now)
         leader.forgetIncidentals(at: now)
         (maintenance, joining) = (Maintenance(), Joining(wasMember: joining.wasMember))
-        job = OwnJob()
+        job = OwnJob(unreadyReason: job.unreadyReason)
         queue.forgetIncidentals()
         recovery.forgetIncidentals()
         currentList = CurrentList()

@@ -32,9 +32,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var commands = OpenCommands()
     var commandLog = CommandLog()
     var isStopping = false
-    var isReady = true
     var job = OwnJob()
-    public internal(set) var unreadyReason: String?
 
     var random: SplitMix64
     var lastStep = Instant.zero

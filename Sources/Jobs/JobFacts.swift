@@ -28,32 +28,6 @@ package struct JobFacts: Equatable {
     package var block: String?
 
     package init() {}
-
-    /// Takes the facts that the daemon's rules have.
-    package mutating func take(_ jobs: JobControl, handsOver: Bool) {
-        let (readiness, companion) = (jobs.readiness, jobs.readiness.companion)
-        silence = companion.failure ?? (companion.isMissing ? "electd-switch does not report" : nil)
-        block = readiness.isBlocked ? readiness.reasons.first : nil
-        (awaitsHolders, self.handsOver) = (jobs.awaitsHolders, handsOver || jobs.isStopping)
-    }
-}
-
-extension Observation {
-    fileprivate static let ending = "ending"
-
-    func isMasked(_ unit: String) -> Bool { self.set[unit].load == "masked" && self[unit].isDown }
-
-    /// The line of the report that says for which epoch the other lines hold.
-    package var targetLine: [UnitReport.Line] {
-        // A unit with `PartOf=` stays in the set after it was disabled, but nothing starts it.
-        let hasMember = self.set.leader.members.contains(where: { !isMasked($0) })
-        let isRunning = all(.leader).dropFirst().contains(where: { !self[$0].hasEnded })
-        guard hasMember || (isRunning && files.listed != nil) else { return [] }
-        let closed = files.listed == nil ? "" : Self.ending
-        return [
-            .init(.target, set.leader.target, files.gates[.leader].map { "\($0.epoch)" } ?? closed)
-        ]
-    }
 }
 
 extension JobState {
@@ -75,16 +49,16 @@ extension JobState {
     }
 
     private init(ofJobAlone facts: JobFacts, at now: Instant) {
-        let gate = facts.hasJob ? facts.report.all(.target).first?.detail ?? "" : ""
+        let gate = facts.hasJob ? facts.report.target?.gate ?? .closed : .closed
         let block = facts.block.map { "Strict=yes forbids it: \($0)" }
         let end = facts.isOff ? "jobs=off" : facts.handsOver ? "hand-over" : block
-        let awaited = facts.hasJob ? facts.report.awaited : nil
+        let awaited = facts.hasJob ? facts.report.awaitedUnit : nil
 
         if facts.hasJob, let silence = facts.silence {
             self.init(.unknown, unit: Self.companion, reason: silence)
         } else if let stuck = facts.report.all(.stuck, .undemoted).first, facts.hasJob {
             self.init(.failed, unit: stuck.unit, reason: Self.cannotEnd)
-        } else if let end, !gate.isEmpty || facts.hasHolder {
+        } else if let end, gate != .closed || facts.hasHolder {
             self.init(.stopping, unit: awaited ?? "", reason: end)
         } else if facts.isOff {
             self.init(.off)
@@ -92,10 +66,10 @@ extension JobState {
             self.init(withoutUnits: facts, block: block)
         } else if let end {
             self.init(facts.handsOver ? .stopping : .failed, reason: end)
-        } else if let epoch = facts.epoch, gate == "\(epoch)" {
+        } else if let epoch = facts.epoch, gate == .open(epoch: epoch) {
             self.init(behindOpenGate: facts.report, hasHolder: facts.hasHolder, at: now)
         } else {
-            self.init(gate == Observation.ending ? .stopping : .starting, unit: awaited ?? "")
+            self.init(gate == .ending ? .stopping : .starting, unit: awaited ?? "")
         }
     }
 
@@ -112,61 +86,28 @@ extension JobState {
     }
 
     private init(behindOpenGate report: UnitReport, hasHolder: Bool, at now: Instant) {
-        let missing = report.all(.missing)
-        let stopped = missing.first { $0.detail == "inactive stopped" }
-        let unstarted = missing.first { $0.detail.hasSuffix(" not-started") }
-        let failed = missing.first {
-            $0.detail != stopped?.detail && !$0.detail.hasSuffix(" not-started")
-        }
-        let starting = report.all(.starting).first
-        let series = report.failures
-        let isLate =
-            starting == nil && series.map { now - $0.since >= JobTimeout.firstStart } ?? false
+        let (failure, series) = (report.firstFailure, report.failureSeries)
+        let (stopped, starting) = (report.first(.stoppedByHand), report.first(.starting))
+        let isLate = series.map { now - $0.since >= JobTimeout.firstStart } ?? false
 
-        if let line = failed ?? (isLate && stopped == nil ? unstarted : nil) {
-            let words = line.detail.split(separator: " ")
-            let reason = words.filter { !["failed", "inactive", "active"].contains($0) }
-            self.init(
-                .failed,
-                unit: line.unit,
-                reason: reason.joined(separator: ": "),
-                movesAt: series?.movesAt
-            )
+        if let failure, !failure.isNotStarted || (isLate && starting == nil && stopped == nil) {
+            let words = failure.detail.words.filter {
+                !["failed", "inactive", "active"].contains($0)
+            }
+            let reason = words.joined(separator: ": ")
+            self.init(.failed, unit: failure.unit, reason: reason, movesAt: series?.movesAt)
         } else if let stopped {
             self.init(.stopped, unit: stopped.unit)
-        } else if let line = report.all(.idle).first(where: { !$0.detail.isEmpty }) {
-            // It is masked or skipped.
+        } else if let line = report.first(.masked, .skipped) {
             self.init(.stopped, unit: line.unit, reason: line.detail)
-        } else if let line = starting ?? unstarted {
+        } else if let line = starting ?? failure {
             self.init(.starting, unit: line.unit)
-        } else if let script = report.all(.running).first(where: {
-            $0.detail == Observation.noProcess
-        }) {
+        } else if let script = report.first(.runningWithoutProcess) {
             // A script that only loads rules looks like one whose daemon has failed to start.
             self.init(.running, reason: "\(script.unit) has left no process")
         } else {
             // Tasks that have finished are not a running job.
             self.init(hasHolder || !report.all(.running).isEmpty ? Kind.running : Kind.none)
         }
-    }
-}
-
-extension UnitReport {
-    /// The unit that has not ended. One that is still active only waits for its turn.
-    fileprivate var awaited: String? {
-        let lines = all(.stopping)
-        return
-            (lines.first { !["is active", Observation.waiting].contains($0.detail) } ?? lines.first)?
-            .unit
-    }
-
-    fileprivate var failures: (since: Instant, movesAt: Instant?)? {
-        let numbers = all(.failing).first?.detail.split(separator: " ").compactMap { Int64($0) }
-        // A heartbeat cannot carry other times.
-        guard let numbers, numbers.count == 2, numbers.allSatisfy({ $0 >> 61 == 0 }) else {
-            return nil
-        }
-        let instants = numbers.map(Instant.init(nanoseconds:))
-        return (instants[0], instants[1] == .zero ? nil : instants[1])
     }
 }

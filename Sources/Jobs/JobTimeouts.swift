@@ -34,6 +34,9 @@ package enum JobTimeout {
     /// How long a report of electd-switch is valid. It reports once a second.
     package static let companionReport = Span.seconds(1) + ReadySettings.grace
 
+    /// How long a verdict of the guard is valid.
+    static let guardVerdict = Span.seconds(2)
+
     /// When a silent systemd counts as hung. It also does not answer during a reload, which can
     /// take seconds.
     package static let systemd = Span.seconds(10)

@@ -29,9 +29,6 @@ package struct ProcessStatus: Equatable, Sendable {
 
     package var waitingText: String { "process \(process) (\(name)) waits in the kernel" }
 
-    package static let advice =
-        "no signal ends it: if its disk does not return, power the host off"
-
     /// The descendants of a process, or all processes.
     package static func all(below process: Int32? = nil) -> [ProcessStatus] {
         let found = try? process.map(Children.descendants) ?? Children.processes()

@@ -6,6 +6,7 @@ import ElectClient
 import Glibc
 import Jobs
 import Linux
+import Paxos
 import SystemPackage
 import Systemd
 
@@ -35,7 +36,7 @@ struct Companion: ~Copyable {
     private var failedTurns = 0
     private var readiness: HostReadiness
 
-    /// The longest pause: if nothing happens, if a new leader must be noticed, and while waiting.
+    /// The longest wait: if nothing happens, if a new leader must be noticed, and while waiting.
     private static let pollInterval: (idle: Span, following: Span, polling: Span) = (
         .milliseconds(250), .milliseconds(100), .milliseconds(10)
     )
@@ -57,7 +58,7 @@ struct Companion: ~Copyable {
 
     /// SIGTERM stops the units first; SIGUSR1 leaves them running.
     mutating func run() throws(SystemError) {
-        try files.write(.pid, "\(getpid())\n")
+        try files.write(.pid, CompanionProcess(id: getpid()))
         notifier.finishTurn()
         while true {
             while let signal = try signals.next() {
@@ -93,10 +94,9 @@ struct Companion: ~Copyable {
             say(4, "cannot read the state of the units: \(error)")
         }
         readHold()
-        (seen.handsOver, seen.isFinal) = (
-            StopRequest.revocable.exists(in: runtime), StopRequest.final.exists(in: runtime)
-        )
-        seen.isJobAllowed = unsafe access("\(runtime)/\(SetReady.blockedFile)", F_OK) != 0
+        invariant(hold != nil || seen.hold == .none, "\(seen.hold) without a connection")
+        seen.stopRequest = StopRequest(in: runtime)
+        seen.isJobAllowed = unsafe access("\(runtime)/\(JobBlock.fileName)", F_OK) != 0
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
         seen.lease = lease.times()
         seen.environments = lease.environments(seen.lease)
@@ -113,7 +113,7 @@ struct Companion: ~Copyable {
     private mutating func adoptSet() throws(SystemError) {
         generation = units.generation
         limits = seen.set.limits(runtime: runtime)
-        try files.write(.fence, lines: seen.set.fence)
+        try files.write(.fence, seen.set.fence)
         guard writesGates, !seen.isShuttingDown else { return }
         if GateFiles().update(to: seen.set.missingGates) { units.reload() }
     }
@@ -150,13 +150,13 @@ struct Companion: ~Copyable {
 
     private mutating func perform(_ action: Supervisor.Action) throws(SystemError) {
         switch action {
-        case .list(let names?): try files.write(.units, lines: names)
+        case .list(let names?): try files.write(.units, names)
         case .list(nil): try files.remove(.units)
         case .setEnvironment(let side, let text): try files.write(side.environment, text)
         case .prepare(let epoch): try files.prepare(epoch: epoch)
         case .open(let side): try files.open(side)
         case .close(let side): try files.close(side)
-        case .note(let notes): try files.write(notes)
+        case .note(let notes): try files.write(.notes, notes)
         case .start(let unit): units.start(unit)
         case .startAlone(let unit): units.start(unit, alone: true)
         case .restart(let unit): units.restart(unit)
@@ -167,10 +167,10 @@ struct Companion: ~Copyable {
             if !killed.isEmpty { say(4, "killed the remaining processes of \(killed)") }
         case .fence: files.fence()
         case .mark(let unit, let marker): try files.mark(unit, marker)
-        case .object(let names): try files.write(.undemoted, lines: names)
+        case .object(let names): try files.write(.undemoted, names)
         case .clearDemotion: try files.clearDemotion()
         case .inherit(let names):
-            try files.write(.inherited, lines: names)
+            try files.write(.inherited, names)
             try files.remove(.upgraded)
             // The generator has held back the lines for new members.
             if seen.files.isUpgraded { units.reload() }
@@ -187,8 +187,8 @@ struct Companion: ~Copyable {
         let new = UnitReport(states + stuck.lines + readiness.failures.lines + limits)
         if new != report {
             report = new
-            try files.write(.report, new.text)
-            try files.write(.status, lines: new.all(.missing).map { "\($0.unit) \($0.detail)" })
+            try files.write(.report, new)
+            try files.write(.status, new.statusLines)
         }
         let target = seen.set.leader.target
         notifier.status =

@@ -43,7 +43,7 @@ struct Guard: ~Copyable {
                 hasListedUnits: hasListedUnits,
                 lease: times,
                 isWoken: isWoken,
-                isUnattended: hasListedUnits && StopRequest.unattended.exists(in: runtime),
+                isUnattended: hasListedUnits && StopRequest(in: runtime) == .unattended,
                 at: .now()
             )
             try perform(actions)
@@ -85,12 +85,10 @@ struct Guard: ~Copyable {
         let spared = sparesPromotion ? state.promoted : []
         let states = stop(state.listed ?? [], unlessStarting: spared)
         if spared.contains(where: { states?[$0]?.isStarting == true }) { return }
-        let hasFence = files.read(.fence)?.isEmpty == false
-        let escapes = !UnitReport(text: files.read(.report) ?? "").all(.escapes).isEmpty
-        switch GuardRules.verdict(state, hasFence: hasFence, escapes: escapes, states: states) {
-        case .ended: try? files.write(.ended, "")
-        case .killable: try? files.write(.killable, "")
-        case .undemoted(let units): try? files.write(.undemoted, lines: units)
+        let (hasFence, report) = (!files.fenceUnits.isEmpty, files.report)
+        switch GuardRules.progress(state, hasFence: hasFence, report: report, states: states) {
+        case .verdict(let verdict): try? files.write(verdict.file, "")
+        case .undemoted(let units): try? files.write(.undemoted, units)
         case nil: break
         }
     }
@@ -114,7 +112,7 @@ struct Guard: ~Copyable {
             guard let found = states(of: spared, bus) else { return nil }
             if found.values.contains(where: \.isStarting) { return found }
         }
-        let reachesVital = !UnitReport(text: files.read(.report) ?? "").all(.vital, .link).isEmpty
+        let reachesVital = files.report?.all(.vital, .link).isEmpty == false
         // This process may be late, and the gate open again.
         guard !files.has(.permitted) else { return nil }
         for unit in units { try? bus.stop(unit, alone: reachesVital) }

@@ -4,76 +4,111 @@ internal import ElectTypes
 internal import Glibc
 internal import Jobs
 internal import Linux
+internal import SystemPackage
 
-/// The last reading of the companion's files. Programs may call the daemon far more often than
-/// those files should be read.
-struct CompanionFiles {
+/// Reads the files of electd-switch and the guard whenever the kernel reports a change. It also polls
+/// them slowly, because the directory may not exist yet, or the limit of watches may be reached.
+struct CompanionFiles: ~Copyable {
     private let directory: String
-    /// Whether the file `units` exists.
-    private(set) var mayRun = false
-    private(set) var isGateOpen = false
-    /// Whether the leader's target has units on this host.
-    private(set) var hasJob = false
-    private(set) var report = UnitReport([])
-    /// The connection over which the companion holds the leadership, or waits for it.
+    private let changes: DirectoryChanges
+    private var isWatched = false
+    private var readAt: Instant?
+    private(set) var files = JobFiles()
+    /// The connection over which electd-switch holds the leadership, or waits for it.
     private(set) var connection: UInt64?
-    private(set) var readAt = (gate: Instant.zero, report: Instant.zero, job: Instant.zero)
-    private var reportText = ""
     private var connections: [UInt64] = []
+    private var reportText = ""
+    private var hasChanged = false
 
-    /// How often a leader with units reads the report.
-    static let reportInterval = Span.milliseconds(25)
-
-    init(in directory: String) { self.directory = directory }
-
-    /// - Parameter process: returns the process of a connection.
-    mutating func findCompanion(among connections: [UInt64], process: (UInt64) -> Int32?) {
-        guard connections != self.connections else { return }
-        self.connections = connections
-        let companion = Int32(text(of: .pid).filter(\.isNumber))
-        connection = connections.first { companion != nil && process($0) == companion }
+    init(in directory: String) {
+        self.directory = directory
+        changes = DirectoryChanges(directory)
     }
 
-    /// - Parameter isEnding: whether a hand-over waits, which needs the present state.
-    mutating func read(leads: Bool, isEnding: Bool, at now: Instant) {
-        if isEnding || now - readAt.gate >= .milliseconds(1) {
-            (mayRun, readAt.gate) = (has(.units), now)
-            isGateOpen = mayRun && has(.permitted)
+    /// Readable after a change; nil if the kernel has refused a watch.
+    var descriptor: FileDescriptor? {
+        changes.descriptor < 0 ? nil : FileDescriptor(rawValue: changes.descriptor)
+    }
+
+    private var pollInterval: Span {
+        isWatched || (files.units == .none && !files.hasJob) ? .seconds(1) : .milliseconds(100)
+    }
+
+    /// When a turn should read the files again.
+    var pollAt: Instant { readAt.map { $0 + pollInterval } ?? .zero }
+
+    /// When the loop must wake up for that. Heartbeats usually wake it earlier.
+    var deadline: Instant? { files.units == .none ? nil : pollAt + pollInterval / 2 }
+
+    mutating func noteChange() { hasChanged = true }
+
+    /// - Parameters:
+    ///   - connections: those of all programs that hold the leadership, or wait for it.
+    ///   - isDraining: whether a hand-over waits for the job.
+    mutating func refresh(
+        connections: [UInt64],
+        isDraining: Bool,
+        process: (UInt64) -> Int32?,
+        at now: Instant
+    ) {
+        let isPollDue = pollAt <= now
+        let readsAll = hasChanged || isPollDue
+        if readsAll { (isWatched, hasChanged) = (changes.clear(), false) }
+        let hasNewConnections = connections != self.connections
+        if hasNewConnections {
+            let companion = text(of: .pid).flatMap { CompanionProcess(text: $0).id }
+            self.connections = connections
+            connection = connections.first { companion != nil && process($0) == companion }
         }
-        let isJobDue = now - readAt.job >= .seconds(1)
-        if isJobDue || (leads && hasJob && now - readAt.report >= Self.reportInterval) {
-            let text = text(of: .report)
-            if text != reportText { report = UnitReport(text: text) }
-            (reportText, readAt.report) = (text, now)
-        }
-        if isJobDue { (hasJob, readAt.job) = (findJob(), now) }
+        // Safety must not depend on a watch: electd-switch may list units and die in the next moment.
+        if readsAll || hasNewConnections || isDraining || !isWatched { readUnits(at: now) }
+        if readsAll { readReport(evenIfUnchanged: isPollDue) }
+        if isPollDue { readAt = now }
     }
 
-    /// A connected companion knows best. An older one names no target and sends no reports, so none
-    /// are expected of it. Without a companion the report may be old, so the generator decides, if
-    /// it knows this directory and target.
-    private func findJob() -> Bool {
-        let target = report.all(.target).first?.unit
-        guard connection == nil, directory == SwitchFile.directory(),
-            target == nil || (target == Side.leader.target && !mayRun)
-        else { return target != nil }
-        return unsafe access("/run/systemd/generator/\(SwitchFile.jobMark)", F_OK) == 0
+    private mutating func readUnits(at now: Instant) {
+        var new = files
+        new.noteUnits(
+            listed: text(of: .units).map { [String](text: $0) },
+            isGateOpen: has(.permitted),
+            undemoted: text(of: .undemoted).map { [String](text: $0) },
+            version: { version(of: $0.file) },
+            at: now
+        )
+        files = new
     }
 
-    // These read the file at once.
+    private mutating func readReport(evenIfUnchanged: Bool) {
+        let text = text(of: .report) ?? ""
+        guard text != reportText || evenIfUnchanged else { return }
+        let report = text == reportText ? files.report : UnitReport(text: text)
+        let isFirstDaemon = directory == SwitchFile.directory()
+        reportText = text
+        files.noteReport(
+            report,
+            isCompanionConnected: connection != nil,
+            generatorFoundJob: isFirstDaemon
+                ? Self.exists("/run/systemd/generator/\(SwitchFile.jobMark)") : nil
+        )
+    }
 
-    func has(_ file: SwitchFile) -> Bool { unsafe access(path(of: file), F_OK) == 0 }
+    /// A file that cannot be read, for example for lack of descriptors, counts as empty.
+    private func text(of file: SwitchFile) -> String? {
+        guard has(file) else { return nil }
+        let bytes = try? File.contents(path(of: file), limit: 1 << 20)
+        return String(decoding: bytes ?? [], as: UTF8.self)
+    }
 
-    /// The guard writes its verdict five times a second. An old one may be from a guard that has died.
-    func isFresh(_ file: SwitchFile) -> Bool {
+    /// The time of the last write. It is only compared for equality, so a step of the clock is harmless.
+    private func version(of file: SwitchFile) -> Int? {
         var status = stat()
-        return unsafe stat(path(of: file), &status) == 0 && time(nil) - status.st_mtim.tv_sec <= 2
+        guard unsafe stat(path(of: file), &status) == 0 else { return nil }
+        return status.st_mtim.tv_sec &* 1_000_000_000 &+ status.st_mtim.tv_nsec
     }
 
-    /// Empty if the companion has not written the file.
-    func text(of file: SwitchFile) -> String {
-        String(decoding: (try? File.contents(path(of: file), limit: 1 << 20)) ?? [], as: UTF8.self)
-    }
+    private func has(_ file: SwitchFile) -> Bool { Self.exists(path(of: file)) }
+
+    private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
 
     private func path(of file: SwitchFile) -> String { "\(directory)/\(file.rawValue)" }
 }

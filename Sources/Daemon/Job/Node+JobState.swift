@@ -14,92 +14,15 @@ internal import Linux
 internal import Paxos
 
 struct JobReporter {
-    fileprivate var facts: JobFacts?
-    /// When the report in `facts` was read.
-    fileprivate var readAt = Instant.zero
-    /// As the replica knows it.
-    fileprivate var state: JobState?
-    fileprivate var hasUnits: Bool?
     /// As it was published.
     fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
         nil, nil, []
     )
-    /// The programs that are slow to let go. Their names are read once, and not in each turn.
-    fileprivate var slowHolders: (connections: [UInt64], names: String?) = ([], nil)
-    /// Why the last hand-over was aborted. It is forgotten when this host needs none any longer.
-    var abortedHandover: String?
     fileprivate var downtime = Downtime()
     fileprivate(set) var lastOutage: Outage?
-
-    /// Heartbeats and the companion wake the loop often enough, except for the end of a start or stop.
-    var deadline: Instant? {
-        guard let facts, facts.hasJob, facts.epoch != nil else { return nil }
-        let isChanging = state?.kind == .starting || state?.kind == .stopping
-        return isChanging ? readAt + CompanionFiles.reportInterval : nil
-    }
 }
 
 extension Node {
-    /// The replica must know this before it learns that the host is not ready, and hands over.
-    func passUnits() {
-        guard companion.hasJob != jobReporter.hasUnits else { return }
-        jobReporter.hasUnits = companion.hasJob
-        step(.asked(.units(companion.hasJob)), at: .now())
-    }
-
-    /// Tells the replica the state of this host's job.
-    func followJobState() {
-        let now = Instant.now()
-        var facts = JobFacts()
-        facts.epoch = leads ? reporter.publisher.published.decree?.epoch : nil
-        (facts.hasJob, facts.jobExists) = (companion.hasJob, replica.jobExists)
-        if leads, facts.hasJob { facts.report = companion.report }
-        // The companion holds the leadership even if it has no unit.
-        facts.hasHolder = jobs.holders.contains { $0 != companion.connection }
-        facts.isOff = !replica.runsJobs
-        facts.take(jobs, handsOver: replica.handsOver)
-        facts.slowHolders = nameSlowHolders(at: now)
-        let triesAgain = !jobs.readiness.reasons.isEmpty || replica.isInTransition
-        if !leads || !triesAgain { jobReporter.abortedHandover = nil }
-        facts.abortedHandover = jobReporter.abortedHandover
-        // The same report can mean another state later.
-        guard facts != jobReporter.facts || companion.readAt.report != jobReporter.readAt else {
-            return
-        }
-        (jobReporter.facts, jobReporter.readAt) = (facts, companion.readAt.report)
-        let state = JobState(facts, at: now)
-        guard state != jobReporter.state else { return }
-        jobReporter.state = state
-        step(.asked(.job(state)), at: .now())
-    }
-
-    /// Names the programs that delay the end of the job, and logs when the first of them changes.
-    private func nameSlowHolders(at now: Instant) -> String? {
-        let slow = jobs.slowHolders(at: now).filter { $0 != companion.connection }
-        let known = jobReporter.slowHolders
-        guard slow != known.connections else { return known.names }
-        let names = slow.first.map { first in
-            describeProgram(on: first) + (slow.count > 1 ? " and \(slow.count - 1) more" : "")
-        }
-        jobReporter.slowHolders = (slow, names)
-        if let names, slow.first != known.connections.first {
-            say(
-                .notice,
-                "waiting for \(names) to let go of leadership, for up to \(jobs.holdLimit)"
-            )
-        }
-        return names
-    }
-
-    /// The program at the other end of a connection, such as "process 712 (gunicorn)".
-    func describeProgram(on connection: UInt64) -> String {
-        // The kernel gives no id for a process outside the PID namespace of electd.
-        guard let process = control?.process(of: connection), process > 0 else {
-            return "a process outside the container of electd"
-        }
-        return "process \(process)" + (ProcessStatus(of: process).map { " (\($0.name))" } ?? "")
-    }
-
     /// Publishes a change of the state, and logs each outage that has ended.
     func reportJobState() {
         let now = Instant.now()

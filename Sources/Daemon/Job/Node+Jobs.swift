@@ -17,13 +17,25 @@ extension Node {
 
     func configure(_ ready: ReadySettings) { jobs.configure(ready, leads: leads, at: .now()) }
 
+    /// `finishTurn` does the work, because any input of the turn may concern the job.
+    var jobTimer: Timer {
+        Timer("the job") { [unowned self] in earlier(jobs.deadline, companion.deadline) }
+    }
+
+    /// Most turns only answer a question of a local program, and leave nothing to do here.
+    func followJobsIfDue(at now: Instant) {
+        guard jobsDueAt <= now else { return }
+        followJobs()
+        jobsDueAt = min(jobs.deadline, companion.pollAt)
+        reportReadiness()
+        reportJobState()
+    }
+
     /// Takes steps of `JobControl` until it has no effect left.
     func followJobs() {
         while true {
-            passUnreadyReason()
             let now = Instant.now()
             let effects = jobs.step(jobFacts(at: now), at: now)
-            passUnits()
             if effects.isEmpty { return }
             for effect in effects { perform(effect) }
         }
@@ -33,95 +45,48 @@ extension Node {
         var facts = JobControl.Facts()
         let answer = replica.answer(at: now)
         if answer.standing == .leader, let epoch = answer.decree?.epoch {
-            facts.lease = JobControl.Lease(
-                epoch: epoch,
-                writtenAt: reporter.publisher.writtenAt,
-                validUntil: answer.validUntil
+            let writtenAt = reporter.publisher.writtenAt
+            facts.leadership = .here(
+                .init(epoch: epoch, writtenAt: writtenAt, validUntil: answer.validUntil)
             )
+        } else if answer.standing == .follower {
+            facts.leadership = .elsewhere
         }
-        facts.follows = answer.standing == .follower
-        (facts.handsOver, facts.isOff) = (replica.handsOver, !replica.runsJobs)
-        facts.silence =
-            JobMargin(
-                lease: lease,
-                heartbeat: clusterSettings.heartbeat,
-                settings.stopGuard.map { .stopGuard($0) } ?? .standard
-            ).silence
-        facts.moveAfter = settings.moveAfter
-        let isEnding = facts.handsOver || jobs.isStopping
-        companion.findCompanion(among: jobs.connections) { control?.process(of: $0) }
-        companion.read(leads: facts.lease != nil, isEnding: isEnding, at: now)
-        (facts.hasJob, facts.hasUnits) = (companion.hasJob, companion.mayRun)
-        facts.isGateOpen = companion.isGateOpen
-        if facts.hasUnits, isEnding {
-            facts.hasFailedDemotion = companion.has(.undemoted)
-            facts.hasGuardStopped = companion.has(.ended)
-            facts.canGuardKill = companion.isFresh(.killable)
-            facts.isPaused = replica.isPaused(at: now)
-        }
+        facts.election = replica.electionFacts(at: now)
+        companion.refresh(
+            connections: jobs.connections,
+            isDraining: facts.election.handsOver || jobs.isStopping,
+            process: { control?.process(of: $0) },
+            at: now
+        )
+        (facts.files, facts.companion) = (companion.files, companion.connection)
+        let warning: JobEnd.Warning = settings.stopGuard.map { .stopGuard($0) } ?? .standard
+        let margin = JobMargin(lease: lease, heartbeat: clusterSettings.heartbeat, warning)
+        (facts.survivableOutage, facts.moveAfter) = (margin.silence, settings.moveAfter)
+        facts.program = describeProgram
         return facts
     }
 
-    private func perform(_ effect: JobControl.Effect) {
+    func perform(_ effect: JobControl.Effect) {
         switch effect {
-        case .write(let block, let handOver):
-            if !reporter.publisher.write(block, handOver) { jobs.retryWrite(at: .now()) }
+        case .write(let block, let request):
+            if !reporter.publisher.write(block, request) { jobs.retryWrite(at: .now()) }
         case .promise(let end):
             reporter.publisher.promisedUntil = max(reporter.publisher.promisedUntil, end)
         case .reply(let news, let token): control?.reply(news, to: token)
-        case .overdue(let token):
-            warn(
-                "\(describeProgram(on: token)) did not let go of leadership within "
-                    + "\(jobs.holdLimit): continuing the hand-over"
-            )
-        case .held(let isHeld): step(.asked(.held(isHeld)), at: .now())
-        case .ready(let isReady):
-            passUnreadyReason()
-            step(.asked(.ready(isReady)), at: .now())
-        case .abort: abortHandover()
-        case .stepDown:
-            let why =
-                "electd-switch cannot end the units on \(name), so its guard does, and the next "
-                + "leader is elected when the lease has run out; repeat any command then"
-            warn(why)
-            step(.asked(.stepDown(why)), at: .now())
-        case .stop:
-            if jobs.isHeld, leads {
-                warn("electd-switch has not ended the units: the next leader waits for the lease")
-            }
-            step(.asked(.stop), at: .now())
+        case .log(let text): say(.notice, text)
+        case .warn(let text): warn(text)
+        case .ask(let request): ask(.job(request))
         }
     }
 
-    private func passUnreadyReason() {
-        let reason = jobs.readiness.cause
-        if reason != replica.unreadyReason { step(.asked(.unreadyReason(reason)), at: .now()) }
-    }
-
-    private func abortHandover() {
-        let undemoted = companion.text(of: .undemoted)
-        let units = (undemoted.isEmpty ? companion.text(of: .units) : undemoted).split(
-            separator: "\n"
-        )
-        let first = units.first.map { String($0) } ?? "electd-leader.target"
-        let names = units.count > 1 ? "\(first) and \(units.count - 1) more" : first
-        var why =
-            undemoted.isEmpty
-            ? "\(names) did not stop on \(name) in \(jobs.holdLimit), so \(name) continues to lead: "
-                + "run 'systemctl status \(first)' there, or raise HoldLimit="
-            : "the stop command of \(names) failed on \(name), so \(name) continues to lead: run "
-                + "'journalctl -u \(first)' there, or set Fence="
-        if let stuck = companion.report.all(.stuck).first {
-            why = "\(stuck.unit) cannot end on \(name): \(stuck.detail); \(ProcessStatus.advice)"
+    /// The program at the other end of a connection, such as "process 712 (gunicorn)".
+    private func describeProgram(on connection: UInt64) -> String {
+        // The kernel gives no id for a process outside the PID namespace of electd.
+        guard let process = control?.process(of: connection), process > 0 else {
+            return "a process outside the container of electd"
         }
-        if jobs.isUnattended, replica.isPaused(at: .now()) {
-            why =
-                "electd-switch cannot end the units on \(name), so the next leader must be elected: "
-                + "run 'electctl resume' first"
-        }
-        warn(why)
-        jobReporter.abortedHandover = why
-        step(.asked(.abort(why)), at: .now())
+        return "process \(process)" + (ProcessStatus(of: process).map { " (\($0.name))" } ?? "")
     }
 
     /// Reports changes of the readiness of all members.

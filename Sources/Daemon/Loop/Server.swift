@@ -24,6 +24,7 @@ final class Server {
     private let manager: ServiceManager
     private let reload: () -> Bool
     private var files: FileWatcher
+    private let timers: [Timer]
 
     static let signalNumbers = [SIGTERM, SIGINT, SIGUSR1, SIGHUP]
 
@@ -46,6 +47,7 @@ final class Server {
         self.manager = manager
         self.reload = reload
         self.files = FileWatcher(files, at: .now())
+        timers = node.timers + [control.timer, manager.timer]
         node.control = control
         node.manager = manager
     }
@@ -58,7 +60,7 @@ final class Server {
         manager.ready(node.status(at: .now()), at: .now())
         var brake = SpinBrake()
         while true {
-            let due = brake.wakeTime(for: deadline, at: .now(), report: reportSpin)
+            let due = brake.wakeTime(for: timers.deadline, at: .now(), report: reportSpin)
             try timer.arm(at: due)
             let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
             node.withdrawIfOver()
@@ -90,18 +92,9 @@ final class Server {
 
     var wasToldToEnd: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }
 
-    private var deadline: Instant {
-        min(node.deadline, control.deadline ?? .never, manager.deadline)
-    }
-
     /// Ends a debug build, so that every test with a real daemon finds such a bug.
     private func reportSpin() {
-        let owners = [
-            ("the election", node.replica.deadline), ("the network", node.network.deadline),
-            ("the socket", control.deadline), ("the job", node.jobs.deadline),
-            ("the watchdog", manager.deadline),
-        ]
-        let owner = owners.first { ($0.1 ?? .never) <= .now() }?.0 ?? "the node"
+        let owner = timers.first { $0.isDue(at: .now()) }?.owner ?? "the event loop"
         let text = "a deadline of \(owner) stays in the past: report this bug, and restart electd"
         node.say(.error, text)
         assertionFailure(text)
@@ -115,6 +108,7 @@ final class Server {
         case Token.signals: try takeSignals()
         case Token.worker: node.takeCompletions()
         case Token.resolver: node.takeAddresses()
+        case Token.companionFiles: node.takeFileChanges()
         case Token.sockets:
             let port = Int(ready.token - Token.sockets.lowerBound)
             if ready.error { node.takeErrors(from: port) }
@@ -143,6 +137,7 @@ enum Token {
     static let signals: UInt64 = 2
     static let worker: UInt64 = 3
     static let resolver: UInt64 = 4
+    static let companionFiles: UInt64 = 5
     static let sockets: ClosedRange<UInt64> = 0x100...0xFFFE
     /// Tokens from here on belong to local programs.
     static let listener: UInt64 = 0xFFFF

@@ -31,9 +31,16 @@ struct MissedHeartbeats {
 }
 
 extension Node {
+    var reminderTimer: Timer {
+        Timer("the missed heartbeats") { [unowned self] in
+            missedHeartbeats.deadline
+        } fire: { [unowned self] in
+            remindLeader(at: $0)
+        }
+    }
+
     /// Sends a probe, because every release replies to it and no replica sees it.
-    func remindLeader(at now: Instant) {
-        guard let due = missedHeartbeats.deadline, due <= now else { return }
+    private func remindLeader(at now: Instant) {
         let answer = replica.answer(at: now)
         let leader = missedHeartbeats.due(
             following: answer.standing == .follower ? answer.decree?.leader : nil,

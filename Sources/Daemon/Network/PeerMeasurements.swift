@@ -172,6 +172,14 @@ struct PeerMeasurements {
 }
 
 extension Node {
+    var probeTimer: Timer {
+        Timer("the probes") { [unowned self] in
+            measurements.deadline
+        } fire: { [unowned self] in
+            sendProbes(at: $0)
+        }
+    }
+
     func sendProbes(at now: Instant) {
         guard let probe = measurements.dueProbe(at: now) else { return }
         if probe.prompts { network.own.send() }

@@ -62,6 +62,16 @@ final class KnownReply {
 extension Node {
     // MARK: Publishing
 
+    /// An answer must be withdrawn when it expires. Heartbeats wake the loop often enough to refresh
+    /// the status files, and without them this timer does.
+    var publisherTimer: Timer {
+        Timer("the published answer") { [unowned self] in
+            let published = reporter.publisher.published
+            let refresh = reporter.publisher.refreshAt(lease) + lease / 4
+            return published.standing == .unsure ? refresh : min(refresh, published.validUntil)
+        }
+    }
+
     /// This comes first whenever the process may have slept.
     func withdrawIfOver() {
         let now = Instant.now()
@@ -106,11 +116,8 @@ extension Node {
     }
 
     func finishTurn() {
-        followJobs()
-        followJobState()
-        reportReadiness()
+        followJobsIfDue(at: .now())
         reportIgnoredLines()
-        reportJobState()
         storeOutlived()
         storeLeaveRequest()
         let now = Instant.now()

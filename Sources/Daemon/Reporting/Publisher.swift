@@ -47,20 +47,20 @@ struct Publisher: ~Copyable {
     var hasNewPage: Bool { page.isNew }
 
     /// The file `blocked` as it is now.
-    var block: JobControl.Block? {
-        let text = try? directory.contents(SetReady.blockedFile, limit: 64)
-        return text.map { $0.isEmpty ? .stopped : .stopping }
+    var block: JobBlock? {
+        let text = try? directory.contents(JobBlock.fileName, limit: 64)
+        return text.map { JobBlock(text: String(decoding: $0, as: UTF8.self)) }
     }
 
     /// Returns false after a failure. The status files report the trouble with the directory.
-    func write(_ block: JobControl.Block?, _ handOver: StopRequest?) -> Bool {
+    func write(_ block: JobBlock?, _ request: StopRequest?) -> Bool {
         // On a full file system, an empty file still forbids the jobs.
         var isDone =
-            set(SetReady.blockedFile, to: block?.rawValue)
-            || (block != nil && set(SetReady.blockedFile, to: ""))
-        for file in StopRequest.allCases {
-            let exists = file == handOver || (file == .revocable && handOver != nil)
-            if !set(file.rawValue, to: exists ? "" : nil) { isDone = false }
+            set(JobBlock.fileName, to: block?.text)
+            || (block != nil && set(JobBlock.fileName, to: ""))
+        for name in StopRequest.allFileNames {
+            let exists = request?.fileNames.contains(name) ?? false
+            if !set(name, to: exists ? "" : nil) { isDone = false }
         }
         return isDone
     }

@@ -17,6 +17,8 @@ final class ServiceManager {
     private var refused = false
     private var isStopping = false
 
+    var timer: Timer { Timer("the watchdog") { self.deadline } }
+
     var deadline: Instant { notifier.due }
 
     func ready(_ status: Status, at now: Instant) {

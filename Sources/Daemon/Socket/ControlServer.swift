@@ -72,6 +72,8 @@ final class ControlServer {
         connections.contains { if case .events = $0.waitsFor { true } else { false } }
     }
 
+    var timer: Timer { Timer("the socket") { self.deadline } }
+
     var deadline: Instant? {
         let own = orphans.reduce(acceptAgainAt) { earlier($0, $1.until) }
         return connections.reduce(own) { earlier($0, $1.deadline) }

@@ -130,14 +130,12 @@ extension Request: CustomStringConvertible {
         case .members(let members, _):
             "members "
                 + members.map { "\($0.id)=\($0.role)/\($0.priority)" }.joined(separator: " ")
-        case .held(let held): held ? "held" : "let go"
-        case .ready(let ready): ready ? "ready" : "not ready"
-        case .units(let hasJob): hasJob ? "has units" : "has no units"
-        case .job(let state): "job \(state.kind.rawValue)"
-        case .unreadyReason(let why): "reason: \(why ?? "none")"
-        case .stop: "stop"
-        case .abort(let why): "hand-over called off: \(why)"
-        case .stepDown(let why): "abdicate: \(why)"
+        case .job(.update(let job)):
+            (job.isHeld ? "held" : "not held") + (job.unreadyReason == nil ? "" : ", not ready")
+                + (job.state.map { ", job \($0.kind.rawValue)" } ?? "")
+        case .job(.stop): "stop"
+        case .job(.abort(let why)): "hand-over called off: \(why)"
+        case .job(.stepDown(let why)): "abdicate: \(why)"
         case .restart(let grace): "restart, with \(grace)"
         }
     }

@@ -15,10 +15,6 @@ extension Replica {
     /// no other program should start to hold it.
     public var handsOver: Bool { handover.endsJob }
 
-    /// Whether a chosen decree has not taken effect yet. It cannot be refused, so a hand-over that
-    /// it needs is tried again after each abort, even if this host is ready.
-    package var isInTransition: Bool { leader.transition != nil }
-
     /// The programs could not end, so this host stays the leader.
     mutating func abortHandover(_ why: String, at now: Instant) {
         for waiter in handover.waiters {
@@ -152,9 +148,9 @@ extension Replica {
         }
         guard pauseEnd(at: now) == nil else { return nil }
         if seeksJob, let found = choose(.noJob, "no job") { return found }
-        if !isReady {
+        if let why = job.unreadyReason {
             guard maintenance.handoverRetryAt ?? now <= now else { return nil }
-            return choose(.unready, "unready" + (unreadyReason.map { ": \($0)" } ?? ""))
+            return choose(.unready, why.isEmpty ? "unready" : "unready: \(why)")
         }
         // A priority alone is not worth interrupting the job a second time in this epoch.
         guard let delay = settings.preemptAfter, maintenance.handoverRetryAt == nil else {

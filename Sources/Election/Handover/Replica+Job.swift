@@ -10,11 +10,11 @@ public import Paxos
 // choice. A leader that was elected without the job hands over once. A difference that arises during
 // its epoch moves nothing, so an operator can install or remove a job host by host.
 
-/// The daemon's facts about the job. A replica that was told nothing sends nothing, like one of
-/// an older release.
+/// The replica's copy of `LocalJob`, and what follows from its history. `Leader` keeps `isHeld`.
 struct OwnJob: Hashable, Sendable {
+    var unreadyReason: String?
     var hasJob: Bool?
-    /// It counts only while this host leads.
+    /// With the time at which it began. It counts only while this host leads.
     var state: JobState?
     /// In this epoch, this leader stays even if it lacks the job.
     var settledEpoch: UInt64 = 0
@@ -78,17 +78,28 @@ extension Replica {
         lacksJob(me) && possibleLeaders.contains { hasJob($0) == true }
     }
 
-    mutating func noteUnits(_ hasJob: Bool) {
-        settleIfJobIsHere()
-        job.hasJob = hasJob
+    package func electionFacts(at now: Instant) -> ElectionFacts {
+        var facts = ElectionFacts()
+        (facts.handsOver, facts.isInTransition) = (handsOver, leader.transition != nil)
+        (facts.isOff, facts.isPaused, facts.jobExists) = (!runsJobs, isPaused(at: now), jobExists)
+        return facts
     }
 
-    mutating func noteJob(_ state: JobState, at now: Instant) {
-        let old = job.state
-        job.state = state
-        job.state?.since = old.flatMap { $0.kind == state.kind ? $0.since : nil } ?? now
+    mutating func update(_ local: LocalJob, at now: Instant) {
+        let (old, wasHeld, wasReady) = (job.state, leader.isHeld, isReady)
+        // A leader stays if it has had the job at any time in its epoch, so the old value counts too.
         settleIfJobIsHere()
-        if job.state != old, leaseEnd(at: now) != nil { leader.scheduleHeartbeat(at: now) }
+        leader.hold(local.isHeld)
+        (job.unreadyReason, job.hasJob, job.state) = (
+            local.unreadyReason, local.hasJob, local.state
+        )
+        job.state?.since = old.flatMap { $0.kind == local.state?.kind ? $0.since : nil } ?? now
+        guard leaseEnd(at: now) != nil else { return }
+        if job.state != old { leader.scheduleHeartbeat(at: now) }
+        // The service is down on such a leader, so its hand-over does not wait for a heartbeat.
+        if !isReady || seeksJob, (wasHeld, wasReady) != (leader.isHeld, isReady) {
+            maintenance.hurry(at: now)
+        }
     }
 
     mutating func beginJob(at now: Instant) {

@@ -8,6 +8,8 @@ public import Paxos
 //     member ── ack: not ready ──▶ leader ── heartbeat: these are not ready ──▶ all members
 
 extension Replica {
+    var isReady: Bool { job.unreadyReason == nil }
+
     /// The members that are up and were last reported as not ready, in the order of the decree.
     public var unreadyMembers: [NodeID] {
         if isReady, peers.indices.allSatisfy({ peers[$0].isReady }) { return [] }
@@ -24,10 +26,5 @@ extension Replica {
         let choice = HostHealth.choice(isReady: isReady, lacksJob: yieldsToJob)
         if choice == 0 || decided.leader == me || candidate.successor == me { return .zero }
         return (step * decided.quorum.voters.count + settings.heartbeat) * choice
-    }
-
-    /// The service of an unready leader is down, so its hand-over does not wait for a heartbeat.
-    mutating func hurryIfUnready(at now: Instant) {
-        if !isReady || seeksJob, leaseEnd(at: now) != nil { maintenance.hurry(at: now) }
     }
 }

@@ -11,19 +11,11 @@ extension Replica {
 
     mutating func asked(_ request: Request, at now: Instant) {
         switch request {
-        case .stop: stop(at: now)
         case .restart(let grace): prepareRestart(grace: grace, at: now)
-        case .held(let held):
-            leader.hold(held)
-            hurryIfUnready(at: now)
-        case .ready(let ready):
-            isReady = ready
-            hurryIfUnready(at: now)
-        case .units(let hasJob): noteUnits(hasJob)
-        case .job(let state): noteJob(state, at: now)
-        case .unreadyReason(let why): unreadyReason = why
-        case .abort(let why): abortHandover(why, at: now)
-        case .stepDown(let why): stepDown(why, at: now)
+        case .job(.update(let local)): update(local, at: now)
+        case .job(.abort(let why)): abortHandover(why, at: now)
+        case .job(.stepDown(let why)): stepDown(why, at: now)
+        case .job(.stop): stop(at: now)
         case .members(let members, let id):
             // The list of members replaces the command, which has no effect here.
             open(Ask(id: id, command: .resume, force: true), members: members, at: now)

@@ -3,7 +3,7 @@
 // Hold and KeepHold have the same phases:
 //
 //      waiting ──▶ held ──▶ lettingGo ──▶ overdue        each of these three ──▶ lost
-//                   ◀── aborted ─┴────────┘
+//                   ◀─── aborted ───┴────────┘
 //
 // Hold gets a reply for each change. KeepHold fetches each reply with a call:
 //
@@ -43,6 +43,7 @@ struct Claim {
         case waiting
         case held
         case lettingGo(until: Instant)
+        /// `HoldLimit=` has passed, so a hand-over no longer waits for this program.
         case overdue
         case lost
     }
@@ -64,7 +65,8 @@ struct Claim {
         (self.connection, self.isKept) = (connection, isKept)
     }
 
-    var isWaiting: Bool { phase == .waiting }
+    private var isWaiting: Bool { phase == .waiting }
+    var isLost: Bool { phase == .lost }
     var until: Instant? { if case .lettingGo(let until) = phase { until } else { nil } }
     /// Whether a hand-over waits for this program.
     var delays: Bool { phase == .held || until != nil }

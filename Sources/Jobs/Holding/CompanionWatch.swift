@@ -31,6 +31,9 @@ package struct CompanionWatch {
     /// Whether this host has units, and the last report has expired.
     package var isMissing: Bool { missingSince != nil }
 
+    /// Why electd-switch cannot be relied on now; nil if it can.
+    var trouble: String? { failure ?? (isMissing ? "electd-switch does not report" : nil) }
+
     /// The first report on a connection proves nothing, because a companion may crash at each start.
     mutating func take(failure: String?, moveAfter: Span?, from sender: UInt64, at now: Instant) {
         self.moveAfter = moveAfter
@@ -46,11 +49,12 @@ package struct CompanionWatch {
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) -> String? {
         let end = validUntil ?? now + JobTimeout.companionReport
         (validUntil, isSilent) = (end, end <= now)
-        missingSince = facts.hasJob && isSilent ? missingSince ?? now : nil
-        deadline = facts.hasJob ? missingSince ?? end : .never
-        if let missingSince, staysLeader, facts.isGateOpen {
+        missingSince = facts.files.hasJob && isSilent ? missingSince ?? now : nil
+        deadline = facts.files.hasJob ? missingSince ?? end : .never
+        if let missingSince, staysLeader, facts.files.units.isGateOpen {
             let moveAfter = moveAfter ?? facts.moveAfter
-            deadline = moveAfter == .zero ? .never : missingSince + max(moveAfter, facts.silence)
+            deadline =
+                moveAfter == .zero ? .never : missingSince + max(moveAfter, facts.survivableOutage)
         }
         guard deadline <= now else { return failure }
         deadline = .never

@@ -5,136 +5,59 @@
 //
 //      transfer ──▶ let_go ──▶ they stop, and close ──▶ withdrawn ──▶ released ──▶ next host leads
 //
-// The hand-over waits for programs for HoldLimit= at most, because any program that can open the
-// socket may call Hold. Units of electd-leader.target can prevent a transfer, because their list is
-// a file that only root can write. The file stays if electd-switch dies. So the hand-over is a
-// file too, which the next companion finds. A stop that cannot wait for the units any longer does
-// not release the voters: the guard ends the units while the lease runs out.
-//
-// If the companion is missing or systemd hangs, the list stays. The guard then stops the units, or
-// says that it can kill them, and the leader steps down: it gives up its lease, again without a
-// release.
-//
-// A restart of electd closes the connections, while the lease and the programs continue. So the next
-// run gives them time to connect again before a hand-over can begin. A program that calls KeepHold
-// returns only after its work has ended, so a hand-over also waits for the time that it was allowed.
+// Three things can hold the leadership: a connected program (`Claim`), the units that electd-switch
+// has listed (`UnitDrain`), and the programs of the daemon's last run (`FormerRun`). A hand-over
+// waits for a program for HoldLimit= at most, because anyone who can open the socket may call Hold.
 
 package import ElectTypes
+import Paxos
 
-/// The rules of the daemon about jobs: holds, readiness, `Strict=`, and the wait for units.
+/// All rules of the daemon about the job. The daemon and the simulator only gather the `Facts`, and
+/// perform the effects.
 package struct JobControl {
-    package struct Lease: Equatable {
-        package var epoch: UInt64
-        package var writtenAt: Instant
-        package var validUntil: Instant
-
-        package init(epoch: UInt64, writtenAt: Instant, validUntil: Instant) {
-            (self.epoch, self.writtenAt, self.validUntil) = (epoch, writtenAt, validUntil)
-        }
+    private enum Shutdown {
+        /// The daemon has got SIGTERM, and waits for the job to end.
+        case draining
+        /// The replica was told to stop.
+        case handingOver
     }
-
-    /// The state of the replica and of the companion's files at the time of a step.
-    package struct Facts {
-        /// Nil unless this host leads.
-        package var lease: Lease?
-        /// Whether another host leads, which shows that every lease of this host has ended.
-        package var follows = false
-        /// Whether the replica waits to hand over.
-        package var handsOver = false
-        /// Whether the cluster has agreed on `jobs=off`.
-        package var isOff = false
-        /// Whether elections are paused. No other host could follow a step-down then.
-        package var isPaused = false
-        /// The silence of the network that the job survives.
-        package var silence = Span.zero
-        package var moveAfter = Span.zero
-        /// Whether the leader's target has units on this host, which then needs a companion.
-        package var hasJob = false
-        /// Whether the file `units` exists.
-        package var hasUnits = false
-        package var isGateOpen = false
-        /// Whether those units have ended, but one of them has failed to undo its promotion.
-        package var hasFailedDemotion = false
-        /// Whether the guard has stopped the units, because no companion did.
-        package var hasGuardStopped = false
-        /// Whether the guard can end the units without systemd.
-        package var canGuardKill = false
-
-        package init() {}
-    }
-
-    /// The content of the file by which `Strict=yes` or `jobs=off` forbids the jobs. It outlasts a restart.
-    package enum Block: String {
-        case stopping = "stopping\n"
-        case stopped = ""
-    }
-
-    package enum Effect: Equatable {
-        /// Writes or removes the files for both. After a failure the caller calls `retryWrite`.
-        case write(Block?, StopRequest?)
-        /// Stores the latest end that a reply of KeepHold has allowed, for the next run.
-        case promise(until: Instant)
-        case reply(HoldNews, to: UInt64)
-        /// The hand-over no longer waits for the program on this connection.
-        case overdue(UInt64)
-
-        // Inputs for the replica.
-        case held(Bool)
-        case ready(Bool)
-        /// Units have not stopped in time, or a demotion has failed.
-        case abort
-        case stepDown
-        case stop
-    }
-
-    private static let unitsLook = Span.milliseconds(5)
 
     package var holdLimit: Span
     package var readiness = Readiness()
-    package private(set) var block: Block?
-    package private(set) var handOver: StopRequest?
-    /// When to write those two even if they have not changed. The last run may have left files.
+    /// What the replica has been told.
+    package private(set) var local = LocalJob()
+    /// What the files for electd-switch say.
+    private(set) var block: JobBlock?
+    package private(set) var stopRequest: StopRequest?
+    /// When to write those files even if they have not changed. The last run may have left some.
     private var writeAt = Instant.zero
-    /// Whether the replica knows that the leadership is held.
-    package private(set) var isHeld = false
-    package private(set) var isStopping = false
-    /// The readiness that the replica knows.
-    private var isReady = true
-    private var hasPassedStop = false
+
+    private let host: String
+    private var shutdown: Shutdown?
     private var claims: [Claim] = []
-    /// While the lease of the last run continues, its holders connect again until then, and each
-    /// hand-over waits; nil if all had the time.
-    private var holdersReturnBy: Instant?
-    /// Programs that called KeepHold in the last run may still be stopping until then.
-    private var formerWorkEndsBy: Instant?
-    /// How long a hand-over waits for units, and when to check them again; nil if it does not wait.
-    private var unitsWait: (until: Instant, pollAt: Instant)?
+    private var former = FormerPrograms()
+    /// While a hand-over waits for units: when `HoldLimit=` ends, and when to decide again.
+    private var unitsWait: (until: Instant, deadline: Instant)?
+    /// The programs that are slow to let go. Their names are looked up only when the list changes.
+    private var slowHolders: (connections: [UInt64], names: String?) = ([], nil)
+    /// Why the last hand-over was aborted, as long as this host will try another one.
+    private var abortedHandover: String?
 
     /// - Parameter block: as the last run has left it.
-    package init(holdLimit: Span, block: Block? = nil) {
-        (self.holdLimit, self.block) = (holdLimit, block)
+    package init(host: String = "this host", holdLimit: Span, block: JobBlock? = nil) {
+        (self.host, self.holdLimit, self.block) = (host, holdLimit, block)
     }
 
-    /// The latest time for the next step.
+    /// The latest time for the next step. A change of the facts needs a step at once.
     package var deadline: Instant {
-        var next = min(readiness.deadline, writeAt, unitsWait?.pollAt ?? .never)
-        next = min(next, holdersReturnBy ?? .never, formerWorkEndsBy ?? .never)
+        let next = min(readiness.deadline, writeAt, former.deadline, unitsWait?.deadline ?? .never)
         return claims.reduce(next) { min($0, $1.until ?? .never) }
-    }
-
-    /// The connections whose programs a hand-over would wait for.
-    package var holders: [UInt64] { claims.filter(\.delays).map(\.connection) }
-
-    /// The connections whose programs were asked to let go a second ago or earlier, and have not.
-    package func slowHolders(at now: Instant) -> [UInt64] {
-        claims.filter { $0.until.map { $0 - now <= holdLimit - .seconds(1) } ?? false }
-            .map(\.connection)
     }
 
     /// The connections of all programs that have called Hold or KeepHold.
     package var connections: [UInt64] { claims.map(\.connection) }
 
-    var awaitsHolders: Bool { holdersReturnBy != nil }
+    package var isStopping: Bool { shutdown != nil }
 
     // Inputs. Each takes effect in the next step.
 
@@ -142,18 +65,29 @@ package struct JobControl {
         readiness.configure(ready, isWorking: leads && block == nil, at: now)
     }
 
-    /// Programs may still work under the lease of the last run.
+    /// Called at the start if the newest decree names this host.
     ///
-    /// - Parameter promisedUntil: from the latest `Effect.promise`.
-    package mutating func inherit(
-        leaseEnd: Instant,
-        promisedUntil: Instant,
-        returnLimit: Span = JobTimeout.reconnect,
+    /// - Parameter longestLease: the longest lease that this host has ever granted or agreed to.
+    package mutating func follow(
+        _ run: FormerRun,
+        longestLease: Span,
+        reconnectTimeout: Span = JobTimeout.reconnect,
         at now: Instant
-    ) {
-        guard block != .stopped else { return }
-        holdersReturnBy = now + returnLimit
-        formerWorkEndsBy = min(promisedUntil, leaseEnd, now + holdLimit)
+    ) -> [Effect] {
+        guard block != .stopped else { return [] }
+        let (leaseEnd, holdEnd) = (now + longestLease, now + holdLimit)
+        switch run {
+        case .leftLease(let end, let promised):
+            former.reconnectBy = now + reconnectTimeout
+            former.workEndsBy = min(promised, end, holdEnd)
+        case .leftPage(let promised):
+            former.workEndsBy = min(promised, leaseEnd, holdEnd)
+        case .leftNothing:
+            former.workEndsBy = min(leaseEnd, holdEnd)
+            // A hand-over must also wait after another restart.
+            return [.promise(until: leaseEnd)]
+        }
+        return []
     }
 
     /// A call of Hold.
@@ -184,116 +118,185 @@ package struct JobControl {
     package mutating func retryWrite(at now: Instant) { writeAt = now + JobTimeout.writeRetry }
 
     /// SIGTERM.
-    package mutating func stop() { isStopping = true }
+    package mutating func stop() { shutdown = shutdown ?? .draining }
 
     // Steps.
 
-    /// If there are effects, the caller must do them, gather the facts again, and take the next step.
-    /// An effect for the replica ends a step, because it can change the facts.
+    /// If there are effects, the caller must perform them, gather the facts again, and take the next
+    /// step. Each rule gets its turn only when all rules before it have nothing left to do.
     package mutating func step(_ facts: Facts, at now: Instant) -> [Effect] {
-        if let end = holdersReturnBy, end <= now { holdersReturnBy = nil }
-        if let end = formerWorkEndsBy, end <= now || facts.follows { formerWorkEndsBy = nil }
-        let (leads, wantsHandOver) = (facts.lease != nil, facts.handsOver || isStopping)
-        readiness.update(facts, staysLeader: leads && !wantsHandOver, at: now)
-        let handsOver = wantsHandOver && holdersReturnBy == nil
-        let isBlocked = readiness.isBlocked || facts.isOff
-        let mustEnd = handsOver || (isBlocked && holdersReturnBy == nil)
-        let mayReturn = holdersReturnBy != nil || formerWorkEndsBy != nil
+        former.expire(facts.leadership, at: now)
+        readiness.update(facts, staysLeader: facts.lease != nil && !wantsHandover(facts), at: now)
+        return announceHold(facts) ?? writeFiles(facts, at: now) ?? announceReadiness(facts)
+            ?? followHolders(facts, at: now) ?? nameSlowHolders(facts, at: now)
+            ?? announceState(facts, at: now) ?? []
+    }
 
-        // The replica must know about a hold before the program does.
-        if !isHeld, mayReturn || (leads && !mustEnd && claims.contains(where: \.isWaiting)) {
-            return [setHeld(true)]
-        }
-        let due: Block? = isBlocked ? (isHeld ? .stopping : .stopped) : nil
-        var awaited: StopRequest?
-        if leads, facts.hasUnits, mustEnd {
-            if handsOver { awaited = isStopping ? .final : .revocable }
-            if isUnattended, isStopping || isBlocked || !facts.isPaused { awaited = .unattended }
-        }
-        if block != due || handOver != awaited || writeAt <= now {
-            (block, handOver, writeAt) = (due, awaited, .never)
-            return [.write(due, awaited)]
-        }
-        if isReady != readiness.reasons.isEmpty {
-            isReady.toggle()
-            return [.ready(isReady)]
-        }
-        let units = waitForUnits(facts, handsOver: handsOver, at: now)
-        if units == .abort { return [.abort] }
-        if units == .stepDown { return [.stepDown] }
+    /// The replica must know about a hold before the program does, or it could release the voters
+    /// while the program starts its work.
+    private mutating func announceHold(_ facts: Facts) -> [Effect]? {
+        let grantsHold = facts.lease != nil && !mustEnd(facts) && claims.contains { !$0.isLost }
+        return grantsHold || former.mayWork ? update { $0.isHeld = true } : nil
+    }
 
+    private mutating func writeFiles(_ facts: Facts, at now: Instant) -> [Effect]? {
+        let dueBlock: JobBlock? = isBlocked(facts) ? (local.isHeld ? .stopping : .stopped) : nil
+        let dueRequest = dueStopRequest(facts)
+        guard block != dueBlock || stopRequest != dueRequest || writeAt <= now else { return nil }
+        (block, stopRequest, writeAt) = (dueBlock, dueRequest, .never)
+        return [.write(block, stopRequest)]
+    }
+
+    private func dueStopRequest(_ facts: Facts) -> StopRequest? {
+        guard facts.lease != nil, facts.files.units != .none, mustEnd(facts) else { return nil }
+        // In a pause an unattended transfer is aborted, so the guard must leave the units running.
+        let isFinal = isStopping || isBlocked(facts)
+        if isUnattended, isFinal || !facts.election.isPaused { return .unattended }
+        // electd-switch learns of a block from the block's own file.
+        guard handsOver(facts) else { return nil }
+        return isStopping ? .final : .revocable
+    }
+
+    /// An unready leader chooses its successor at once, and needs to know then whether it has the job.
+    private mutating func announceReadiness(_ facts: Facts) -> [Effect]? {
+        let reason = readiness.cause
+        return update { ($0.unreadyReason, $0.hasJob) = (reason, facts.files.hasJob) }
+    }
+
+    private mutating func followHolders(_ facts: Facts, at now: Instant) -> [Effect]? {
+        var units = UnitDrain.Decision.release
+        if let drain = drainUnits(facts, at: now) {
+            units = drain.decision
+            if units == .abort {
+                let why = drain.explainAbort(
+                    on: host,
+                    holdLimit: holdLimit,
+                    report: facts.files.report
+                )
+                (abortedHandover, unitsWait) = (why, nil)
+                return [.warn(why), .ask(.abort(why))]
+            }
+            if units == .stepDown {
+                let why = UnitDrain.explainStepDown(on: host)
+                return [.warn(why), .ask(.stepDown(why))]
+            }
+        } else if facts.files.units != .none {
+            units = facts.lease == nil ? .letLeaseExpire : .wait
+        }
+
+        var effects = followClaims(facts, at: now)
+        let waits = former.mayWork || units == .wait || claims.contains(where: \.delays)
+        if let change = update({ $0.isHeld = waits || units == .letLeaseExpire }) {
+            effects += change
+        } else if shutdown == .draining, !waits {
+            shutdown = .handingOver
+            if local.isHeld, facts.lease != nil {
+                effects.append(
+                    .warn(
+                        "electd-switch has not ended the units: the next leader waits for the lease"
+                    )
+                )
+            }
+            effects.append(.ask(.stop))
+        }
+        return effects.isEmpty ? nil : effects
+    }
+
+    /// Returns nil unless a hand-over waits for units.
+    private mutating func drainUnits(_ facts: Facts, at now: Instant) -> UnitDrain? {
+        let until = unitsWait.take()?.until ?? now + holdLimit
+        guard facts.lease != nil, facts.files.units != .none, handsOver(facts) else { return nil }
+        let lateAt = until + (killsUnits(facts) ? JobTimeout.killedUnits : .zero)
+        unitsWait = (until, now < lateAt ? lateAt : .never)
+        return UnitDrain(
+            units: facts.files.units,
+            isDaemonStopping: isStopping,
+            isUnattended: isUnattended,
+            isPaused: facts.election.isPaused,
+            isLate: lateAt <= now,
+            awaitsPrograms: former.mayWork || claims.contains(where: \.delays)
+        )
+    }
+
+    private mutating func followClaims(_ facts: Facts, at now: Instant) -> [Effect] {
         var effects: [Effect] = []
-        let order = Claim.Terms(
+        let terms = Claim.Terms(
             lease: facts.lease,
-            letGoBy: mustEnd ? now + holdLimit : nil,
+            letGoBy: mustEnd(facts) ? now + holdLimit : nil,
             killsLate: killsUnits(facts)
         )
         for index in claims.indices {
-            if wantsHandOver, claims[index].until ?? .never <= now {
-                effects.append(.overdue(claims[index].connection))
+            if wantsHandover(facts), claims[index].until ?? .never <= now {
+                let late = "\(facts.program(claims[index].connection)) did not let go of leadership"
+                effects.append(.warn("\(late) within \(holdLimit): continuing the hand-over"))
             }
-            claims[index].follow(order, at: now, &effects)
+            claims[index].follow(terms, at: now, &effects)
+            invariant(local.isHeld || !claims[index].delays, "the replica does not know of a hold")
         }
         claims.removeAll(where: \.isOver)
-
-        let waits = mayReturn || units == .hold || claims.contains(where: \.delays)
-        if isHeld != (waits || units == .keepVoters) {
-            effects.append(setHeld(!isHeld))
-        } else if isStopping, !waits, !hasPassedStop {
-            hasPassedStop = true
-            effects.append(.stop)
-        }
         return effects
     }
 
-    private mutating func setHeld(_ isHeld: Bool) -> Effect {
-        self.isHeld = isHeld
-        return .held(isHeld)
+    private mutating func nameSlowHolders(_ facts: Facts, at now: Instant) -> [Effect]? {
+        let slowIfDueBy = now + holdLimit - JobTimeout.slowHolder
+        let slow = claims.filter { $0.until ?? .never <= slowIfDueBy }.map(\.connection)
+            .filter { $0 != facts.companion }
+        let known = slowHolders.connections
+        guard slow != known else { return nil }
+        let more = slow.count > 1 ? " and \(slow.count - 1) more" : ""
+        slowHolders = (slow, slow.first.map { facts.program($0) + more })
+        guard let names = slowHolders.names, slow.first != known.first else { return nil }
+        return [.log("waiting for \(names) to let go of leadership, for up to \(holdLimit)")]
     }
 
-    /// Whether no companion will end the units. systemd starts none while electd stops.
-    package var isUnattended: Bool {
+    /// This comes last, so that the other hosts never see a state from the middle of a turn.
+    private mutating func announceState(_ facts: Facts, at now: Instant) -> [Effect]? {
+        let triesAgain = !readiness.reasons.isEmpty || facts.election.isInTransition
+        if facts.lease == nil || !triesAgain { abortedHandover = nil }
+        var job = JobFacts()
+        if let lease = facts.lease { (job.epoch, job.report) = (lease.epoch, facts.files.report) }
+        (job.hasJob, job.jobExists) = (facts.files.hasJob, facts.election.jobExists)
+        (job.isOff, job.handsOver) = (facts.election.isOff, wantsHandover(facts))
+        (job.slowHolders, job.abortedHandover) = (slowHolders.names, abortedHandover)
+        job.hasHolder = claims.contains { $0.delays && $0.connection != facts.companion }
+        job.awaitsHolders = former.reconnectBy != nil
+        job.silence = readiness.companion.trouble
+        job.block = readiness.isBlocked ? readiness.reasons.first : nil
+        return update { $0.state = JobState(job, at: now) }
+    }
+
+    /// Returns nil if the replica knows the result already.
+    private mutating func update(_ change: (inout LocalJob) -> Void) -> [Effect]? {
+        let old = local
+        change(&local)
+        return local == old ? nil : [.ask(.update(local))]
+    }
+
+    // Questions that several rules ask.
+
+    private func wantsHandover(_ facts: Facts) -> Bool { facts.election.handsOver || isStopping }
+
+    private func handsOver(_ facts: Facts) -> Bool {
+        wantsHandover(facts) && former.reconnectBy == nil
+    }
+
+    private func isBlocked(_ facts: Facts) -> Bool { readiness.isBlocked || facts.election.isOff }
+
+    private func mustEnd(_ facts: Facts) -> Bool {
+        (wantsHandover(facts) || isBlocked(facts)) && former.reconnectBy == nil
+    }
+
+    /// Whether no electd-switch will end the units. One that has died gets the time of a report to
+    /// return, except while the daemon stops, because systemd does not restart it then.
+    private var isUnattended: Bool {
         let companion = readiness.companion
-        // Without a job no reports are due, but a companion that runs keeps its claim.
+        // Without a job no reports are due, but an electd-switch that runs keeps its claim.
         let isAway = companion.isSilent && (isStopping || claims.isEmpty)
-        return companion.isMissing || companion.failure != nil || isAway
-            || (isStopping && companion.hasLeft)
+        return companion.trouble != nil || isAway || (isStopping && companion.hasLeft)
     }
 
     /// Whether to kill units that do not stop in time. Otherwise the hand-over is aborted.
     private func killsUnits(_ facts: Facts) -> Bool {
-        facts.hasUnits && (isStopping || holdLimit == .zero)
-    }
-
-    private enum UnitsVerdict {
-        case none, hold, abort, stepDown
-        /// A stop may continue, but must not release the voters.
-        case keepVoters
-    }
-
-    private mutating func waitForUnits(_ facts: Facts, handsOver: Bool, at now: Instant)
-        -> UnitsVerdict
-    {
-        guard facts.lease != nil, facts.hasUnits, handsOver else {
-            unitsWait = nil
-            return facts.hasUnits ? (facts.lease == nil ? .keepVoters : .hold) : .none
-        }
-        let until = unitsWait?.until ?? now + holdLimit
-        unitsWait = (until, now + Self.unitsLook)
-        let isLate = until + (killsUnits(facts) ? JobTimeout.killedUnits : .zero) <= now
-        if isStopping {
-            // Waiting does not help a failed demotion, and a stop cannot be aborted.
-            if facts.hasFailedDemotion { return isUnattended ? .keepVoters : .none }
-            return facts.hasGuardStopped || isLate ? .keepVoters : .hold
-        }
-        let isFutile = isUnattended && facts.isPaused
-        if isUnattended, !isFutile, facts.hasGuardStopped || (isLate && facts.canGuardKill) {
-            // Other programs keep their time to end.
-            let isAwaited = formerWorkEndsBy != nil || claims.contains(where: \.delays)
-            return isLate || !isAwaited ? .stepDown : .hold
-        }
-        guard isLate || isFutile || facts.hasFailedDemotion else { return .hold }
-        unitsWait = nil
-        return .abort
+        facts.files.units != .none && (isStopping || holdLimit == .zero)
     }
 }

@@ -9,7 +9,7 @@ package import ElectTypes
 /// The wait doubles with each relapse, so a check that flaps cannot make leadership flap.
 ///
 /// A leader's job survives a silence of the network, so it must also survive a stall or a lost
-/// carrier of that length. Both count only after `Facts.silence`; on a follower they count at once.
+/// carrier of that length. Both count only after `Facts.survivableOutage`; on a follower they count at once.
 package struct Readiness {
     private struct Statement {
         let name: String
@@ -111,10 +111,10 @@ package struct Readiness {
     /// - Parameter staysLeader: whether this host leads, and no hand-over has begun. It does not
     ///   wait then, because the wait could only cause a needless hand-over.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) {
-        expire(tolerance: staysLeader ? facts.silence : nil, at: now)
+        expire(tolerance: staysLeader ? facts.survivableOutage : nil, at: now)
         reasons = settings.conditions.compactMap(failure)
         isBlocked = settings.isStrict && !reasons.isEmpty
-        let tolerance = staysLeader ? min(facts.silence, Self.carrierLimit) : .zero
+        let tolerance = staysLeader ? min(facts.survivableOutage, Self.carrierLimit) : .zero
         let spared = toleratesCarrier(for: tolerance, at: now) ? Self.addressName : nil
         reasons += statements.filter { $0.name.hasPrefix(ReadySettings.ownPrefix) }
             .compactMap { $0.name == spared ? nil : $0.failure }.sorted()

@@ -17,7 +17,7 @@ package struct GuardRules {
         /// Asks systemd to stop the units, and calls `noteStop` if it has replied. Only systemd can
         /// run a demotion, close a socket, or cancel a restart that has passed the gate.
         case stop([String])
-        /// Asks systemd to stop the listed units, and writes the `verdict` for electd.
+        /// Asks systemd to stop the listed units, and writes its `progress` for electd.
         /// With `sparesPromotion`, it does nothing while a unit with a marker `isStarting`.
         case stopForCompanion(sparesPromotion: Bool)
         /// Removes the files `ended` and `killable`.
@@ -25,12 +25,12 @@ package struct GuardRules {
     }
 
     /// How far the guard has come with units that no companion ends.
-    package enum Verdict: Equatable {
-        case ended, killable
+    package enum Progress: Equatable {
+        case verdict(GuardVerdict)
         case undemoted([String])
     }
 
-    /// The pause between two looks at the lease, if nothing wakes the guard when it ends early.
+    /// How often the lease is polled if nothing wakes the guard when it ends early.
     private static let interval = Span.milliseconds(20)
     /// The same while no unit may run.
     private static let idleInterval = Span.milliseconds(100)
@@ -88,24 +88,25 @@ package struct GuardRules {
     /// Returns nil while a mount or a promotion without a fence remains: no kill ends those.
     ///
     /// - Parameters:
-    ///   - escapes: whether a unit starts processes outside its control group.
+    ///   - report: nil if there is none. Any unit may then have processes outside its control group.
     ///   - states: of the listed units; nil if systemd has not replied.
-    package static func verdict(
+    package static func progress(
         _ files: SwitchState,
         hasFence: Bool,
-        escapes: Bool = false,
+        report: UnitReport?,
         states: [String: UnitState]?
-    ) -> Verdict? {
+    ) -> Progress? {
         let unfenced = hasFence ? [] : files.promoted
         // The guard's own request may still be queued, also for a unit that has ended.
         guard let states, states.values.allSatisfy({ $0.isDown && ["", "stop"].contains($0.job) })
         else {
+            let escapes = report.map { !$0.all(.escapes).isEmpty } ?? true
             let hasMount = (files.listed ?? []).contains(where: \.isMount)
-            return unfenced.isEmpty && !hasMount && !escapes ? .killable : nil
+            return unfenced.isEmpty && !hasMount && !escapes ? .verdict(.killable) : nil
         }
         // Without a companion, no marker shows whether the promotion had succeeded.
         let failed = unfenced.filter { states[$0]?.active == "failed" }
-        return failed.isEmpty ? .ended : .undemoted(failed)
+        return failed.isEmpty ? .verdict(.ended) : .undemoted(failed)
     }
 
     /// - Parameter files: as read behind the closed gate.

@@ -76,48 +76,6 @@ extension LeaseTimes {
     }
 }
 
-/// An open gate.
-package struct OpenGate: Equatable {
-    package var epoch: UInt64
-    /// Microseconds of `CLOCK_MONOTONIC`.
-    package var since: UInt64
-
-    package init(epoch: UInt64, since: UInt64) { (self.epoch, self.since) = (epoch, since) }
-}
-
-/// The contents of the companion's directory; see `SwitchFile`.
-package struct SwitchState: Equatable {
-    package var gates: [Side: OpenGate] = [:]
-    package var opening: OpenGate?
-    package var notes: [String: UnitNote] = [:]
-    package var environments: [Side: String] = [:]
-    package var listed: [String]?
-    package var markers: [String: Marker] = [:]
-    /// The ID of the present start of each unit that has a marker.
-    package var invocations: [String: String] = [:]
-    package var isFenced = false
-    package var hasObjected = false
-    package var isUpgraded = false
-    package var inherited: [String] = []
-
-    package init() {}
-
-    /// The listed units whose promotion may be in effect.
-    package var promoted: [String] {
-        markers.keys.filter { unit in (listed ?? []).contains { $0 == unit || $0 == unit.template }
-        }
-        .sorted()
-    }
-
-    /// The listed units that are killed at the end of the lease. A demotion may finish, but not a
-    /// promotion that has started again since its marker was written.
-    package var killable: [String] {
-        (listed ?? []).filter { unit in
-            invocations[unit].map { markers[unit] != .finished($0) } ?? true
-        }
-    }
-}
-
 /// Everything that one step of the supervisor depends on.
 package struct Observation {
     package enum HoldState {
@@ -133,10 +91,8 @@ package struct Observation {
     package var hold = HoldState.none
     /// The variables for the side on which this host is. Empty while it is unsure.
     package var environments: [Side: String] = [:]
-    /// Whether the file of a hand-over exists. A hold that begins during one gets no `letGo`.
-    package var handsOver = false
-    /// Whether that hand-over is a stop of electd.
-    package var isFinal = false
+    /// A hold that begins during a hand-over gets no `letGo`, so this counts as well.
+    package var stopRequest: StopRequest?
     /// False stops the units of the leader although this host leads.
     package var isJobAllowed = true
     /// Whether the companion has got SIGTERM.
@@ -154,6 +110,8 @@ package struct Observation {
     package static let shutdown = "shutdown.target"
 
     package subscript(unit: String) -> UnitState { units[unit] ?? UnitState() }
+
+    var handsOver: Bool { stopRequest != nil }
 
     package var isShuttingDown: Bool { self[Self.shutdown].job == "start" }
 

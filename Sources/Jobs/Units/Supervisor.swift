@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import ElectTypes
+import Paxos
 
 // Decides when units start, stop and are killed. It has no clock, no bus and no file: observations
 // and time go in, and actions come out in the order in which they must be done.
 //
-//          list, prepare, open          close                  all have ended: no list
-//      down ───────────────▶ up ─────────────────▶ stopping ───────────────────────────▶ down
-//                             ◀─── aborted ────────┘
-//
-// The phase is not a field. It follows from the files `units` and `permitted`, so a companion can
-// crash after any action, and the next one continues. The fields only space out repetitions.
+// `SwitchState.Phase` has the stages. The fields of the supervisor only space out repetitions.
 //
 // The lease page is enough to stop the units. To start them, electd must also have said that this
 // companion holds the leadership.
@@ -88,26 +84,44 @@ package struct Supervisor {
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
         endingSince = seen.isEnding ? endingSince ?? now : nil
         leadingSince = seen.lease == nil ? nil : leadingSince ?? now
-        // `jobs=on` starts all units, so it ends a repair.
+        // After `jobs=on` all units start, including those that an administrator had stopped.
         if !seen.isJobAllowed { stoppedBefore = nil }
-        if let gate = seen.files.opening {
+        defer { assertSafeOrder(after: seen) }
+        if case .opening(let gate) = seen.files.phase {
             finishOpening(seen, gate, at: now)
             return actions
         }
-        var seen = seen
-        if seen.isCurrent { updateMarkers(&seen) }
-        stepFollower(seen, at: now)
-        if let gate = seen.files.gates[.leader] {
-            stepWhileUp(seen, gate, at: now)
-        } else if seen.files.listed != nil {
-            stepWhileStopping(seen, at: now)
-        } else {
-            stepWhileDown(seen, at: now)
+        var marked = seen
+        if seen.isCurrent { updateMarkers(&marked) }
+        stepFollower(marked, at: now)
+        switch seen.files.phase {
+        case .down: stepWhileDown(marked, at: now)
+        case .opening: broken("an opening gate is handled before anything else")
+        case .up(let gate): stepWhileUp(marked, gate, at: now)
+        case .stopping: stepWhileStopping(marked, at: now)
         }
         for side in Side.allCases where seen.isCurrent {
             knownMembers[side] = seen.set[side].members
         }
         return actions
+    }
+
+    /// The guard and a hand-over know only the listed units. So whichever action is the last before a
+    /// crash, no unit may be able to start without being listed.
+    private func assertSafeOrder(after seen: Observation) {
+        var (isListed, isOpen) = (seen.files.listed != nil, seen.files.gates[.leader] != nil)
+        for action in actions {
+            switch action {
+            case .list(let units):
+                invariant(units != nil || !isOpen, "the list goes before the gate: \(actions)")
+                isListed = units != nil
+            case .close(.leader): isOpen = false
+            case .prepare: invariant(isListed, "the gate opens before the list: \(actions)")
+            case .open(.leader): invariant(seen.lease != nil, "the gate opens without a lease")
+            case .open(.follower): invariant(!isListed, "units of both sides may run: \(actions)")
+            default: break
+            }
+        }
     }
 
     // The units of the leader.
@@ -203,7 +217,7 @@ package struct Supervisor {
         }
         let overdue = endingSince.map { now - $0 - holdLimit } ?? .zero
         // A hold that began during the hand-over gets no `lost`, which electd sends at this time.
-        let isLate = holdLimit == .zero || (seen.isFinal && now - since >= holdLimit)
+        let isLate = holdLimit == .zero || (seen.stopRequest == .final && now - since >= holdLimit)
         // Another host may lead now, or will do so without waiting any longer.
         let isLost = seen.hold == .lost || (seen.handsOver && seen.hold == .none && isLate)
         let isOver = seen.lease == nil || isLost || seen.hasNewEpoch || overdue > .zero

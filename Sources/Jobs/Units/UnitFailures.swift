@@ -35,9 +35,10 @@ package struct UnitFailures {
     /// The lines of the report, while failures are counted.
     package var lines: [UnitReport.Line] {
         guard let (unit, since, _) = series else { return [] }
-        let moves = moveAfter > .zero ? since + moveAfter : .zero
-        let line = UnitReport.Line(.failing, unit, "\(since.nanoseconds) \(moves.nanoseconds)")
-        return isLooping ? [line, UnitReport.Line(.missing, unit, "active crash-loop")] : [line]
+        let movesAt = moveAfter > .zero ? since + moveAfter : nil
+        let line = UnitReport.Line(unit, is: .failing(since: since, movesAt: movesAt))
+        let loop = UnitReport.Line(unit, is: .failed(state: "active", reason: "crash-loop"))
+        return isLooping ? [line, loop] : [line]
     }
 
     /// Returns why this host is not ready; nil if it is.
@@ -55,7 +56,7 @@ package struct UnitFailures {
         for unit in seen.set.leader.expected.sorted() where !seen[unit].isDown {
             // The pause before a restart may be too short to be seen.
             if let before = restarts[unit], seen[unit].restarts > before {
-                failure = failure ?? "\(unit) restarting"
+                failure = failure ?? .init(unit, is: .failed(state: "restarting", reason: ""))
             }
             restarts[unit] = seen[unit].restarts
             if seen[unit].active == "activating" { isStarting = true }
@@ -64,8 +65,8 @@ package struct UnitFailures {
         if let failure {
             let since = series?.since ?? now
             // Each unit is in this state for a moment after the gate has opened.
-            let until = failure.hasSuffix(" not-started") ? series?.until ?? now : now + memory
-            let unit = String(failure.prefix { $0 != " " })
+            let until = failure.isNotStarted ? series?.until ?? now : now + memory
+            let unit = failure.unit
             series = (unit, since, until)
             guard moveAfter > .zero, now - since >= moveAfter else { return }
             let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package import ElectTypes
+import ElectTypes
 
 /// Which units belong to the leader and which to a follower: the members of the target, the units
 /// that stop with a member or are triggered by one, and so on.

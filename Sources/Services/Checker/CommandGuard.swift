@@ -28,7 +28,7 @@ struct CommandGuard {
     var obstacle: String {
         let left = ProcessStatus.all(below: process)
         if let stuck = left.first(where: \.isWaiting) {
-            return "\(stuck.waitingText); \(ProcessStatus.advice)"
+            return "\(stuck.waitingText); \(JobState.stuckAdvice)"
         }
         return left.first.map { "process \($0.process) (\($0.name)) of its last run has not ended" }
             ?? "its last run has not ended"

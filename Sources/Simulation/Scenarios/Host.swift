@@ -43,8 +43,8 @@ final class Host {
     var jobUntil = Instant.zero
     /// Whether it has units for the leader; nil in a story without a job, or for an older release.
     var hasJob: Bool?
-    /// The state of the job that its replica knows.
-    var job: JobState.Kind?
+    /// What its replica knows about the job.
+    var job = LocalJob()
     /// Whether it ignores the tag for future voters, as release 0.1.0 does.
     var isOutdated = false
     /// How much longer its messages take than those of other hosts.

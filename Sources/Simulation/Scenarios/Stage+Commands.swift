@@ -93,22 +93,22 @@ extension Stage {
         case "crash": crash(host)
         case "pause": host.isPaused = true
         case "resume": resume(host)
-        case "stop": step(host, .asked(.stop))
+        case "stop": step(host, .asked(.job(.stop)))
         case "held", "letgo":
             host.isHeld = verb == "held"
             host.jobUntil = .zero
             note("\(host.label)'s programs " + (host.isHeld ? "hold its leadership" : "have ended"))
-            step(host, .asked(.held(host.isHeld)))
+            updateJob(host) { $0.isHeld = verb == "held" }
         case "ready", "unready":
             note("\(host.label) is " + (verb == "ready" ? "ready" : "not ready"))
-            step(host, .asked(.ready(verb == "ready")))
+            updateJob(host) { $0.unreadyReason = verb == "ready" ? nil : "" }
         case "units", "nounits":
             host.hasJob = verb == "units"
             note("\(host.label) has " + (verb == "units" ? "units" : "no units"))
-            step(host, .asked(.units(verb == "units")))
+            updateJob(host) { $0.hasJob = verb == "units" }
         case "calloff":
             note("\(host.label)'s programs do not end in time")
-            step(host, .asked(.abort("job.service did not stop in time")))
+            step(host, .asked(.job(.abort("job.service did not stop in time"))))
         case "outdated": host.isOutdated = true
         case "image": host.image = host.record
         case "rollback": host.record = host.image ?? host.record

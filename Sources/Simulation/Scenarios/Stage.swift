@@ -103,9 +103,9 @@ final class Stage {
             recovered.outlived = host.outlived.survivors
         }
         recovered.hasAskedToLeave = host.leaving == host.member.id
-        host.job = nil
+        host.job = LocalJob()
         step(host, .started(recovered))
-        if let hasJob = host.hasJob { step(host, .asked(.units(hasJob))) }
+        if let hasJob = host.hasJob { updateJob(host) { $0.hasJob = hasJob } }
         greetAll(host)
     }
 
@@ -149,9 +149,12 @@ final class Stage {
         guard let hasJob = host.hasJob, let replica = host.replica else { return }
         let kind: JobState.Kind =
             hasJob || host.isHeld ? .running : replica.jobExists ? .absent : .none
-        guard kind != host.job else { return }
-        host.job = kind
-        step(host, .asked(.job(JobState(kind))))
+        if kind != host.job.state?.kind { updateJob(host) { $0.state = JobState(kind) } }
+    }
+
+    func updateJob(_ host: Host, _ change: (inout LocalJob) -> Void) {
+        change(&host.job)
+        step(host, .asked(.job(.update(host.job))))
     }
 
     private func carryOut(_ host: Host, _ effect: Effect) {

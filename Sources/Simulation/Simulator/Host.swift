@@ -99,9 +99,7 @@ final class Process {
     var isReady = true
     var jobs = JobControl(holdLimit: .zero)
     var isFollowingJobs = false
-    /// Whether this host has the job, as the replica knows it.
-    var hasJob: Bool?
-    var jobState: JobState?
+    var jobFiles = JobFiles()
     /// Whether it exits as soon as the replica allows it, and leaves its page as it is.
     var isRestarting = false
     /// The newest write that the process knows to be on disk.
@@ -145,10 +143,6 @@ final class Process {
     }
 
     var renewedAt: Instant { inspect { $0.renewedAt } }
-
-    var handsOver: Bool { inspect { $0.handsOver } }
-
-    var runsJobs: Bool { inspect { $0.runsJobs } }
 
     var deadline: Instant? { inspect { $0.deadline } }
 

@@ -96,7 +96,7 @@ extension World {
         else { return }
         hosts[host].process?.isStopping = true
         trace.note(now, host, 12, 0, "is asked to stop")
-        guard plan.hasJobs else { return step(host, .asked(.stop)) }
+        guard plan.hasJobs else { return step(host, .asked(.job(.stop))) }
         process.jobs.stop()
         followJobs(host)
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
+import Jobs
 import Paxos
 
 // Readiness changes at random while there are faults, without the delays that the daemon adds.
@@ -20,7 +21,14 @@ extension World {
             process.isStarted, !process.isPaused
         else { return }
         process.isReady.toggle()
-        step(host, .asked(.ready(process.isReady)))
+        pass(process.jobs.local, to: host)
+    }
+
+    /// Passes the job to the replica, with the fault `readiness` applied.
+    mutating func pass(_ local: LocalJob, to host: Int) {
+        var local = local
+        if hosts[host].process?.isReady == false { local.unreadyReason = "" }
+        step(host, .asked(.job(.update(local))))
     }
 
     /// Plans the check, and returns the time until then. After other faults the leader may need as

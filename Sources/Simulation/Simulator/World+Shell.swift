@@ -227,7 +227,7 @@ extension World {
         if hosts[host].countsByDrift {
             recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }
-        beginJobs(host, process)
+        beginJobs(host, process, from: record)
         step(host, .started(recovered))
         if plan.isSealed { return reach(host) }
         for other in hosts.indices where other != host { beginHandshake(host, other) }

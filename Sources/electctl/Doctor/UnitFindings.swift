@@ -4,6 +4,7 @@ import Config
 import Control
 import ElectTypes
 import Glibc
+import Jobs
 import Linux
 
 /// A line of the companion's report, in words.
@@ -96,7 +97,7 @@ struct ReportedUnit: Finding {
         switch kind {
         case .target, .failing, .running, .idle, .starting, .missing, .stopping, .stray:
             "run 'systemctl status \(unit)'"
-        case .stuck: ProcessStatus.advice
+        case .stuck: JobState.stuckAdvice
         case .inherited: "run 'systemctl stop \(unit)', or remove that dependency"
         case .undemoted:
             "demote the service by hand, run 'rm \(SwitchFile.undo.path())/\(unit).*', and set Fence="
@@ -140,7 +141,9 @@ struct ReportedUnit: Finding {
 extension UnitReport {
     /// Empty if no companion runs for the daemon of that directory.
     init(runtime: String) {
-        let companion = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap { pid_t($0) }
+        let companion = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap {
+            CompanionProcess(text: $0).id
+        }
         let isAlive = companion.map { kill($0, 0) == 0 || errno == EPERM } ?? false
         let bytes = try? File.contents(SwitchFile.report.path(runtime: runtime), limit: 1 << 20)
         self.init(text: isAlive ? String(decoding: bytes ?? [], as: UTF8.self) : "")

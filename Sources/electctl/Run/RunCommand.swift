@@ -200,5 +200,5 @@ func block(beside socket: String) -> String? {
 
 private func isBlocked(beside socket: String) -> Bool {
     let directory = socket.lastIndex(of: "/").map { socket[...$0] } ?? ""
-    return unsafe access("\(directory)\(SetReady.blockedFile)", F_OK) == 0
+    return unsafe access("\(directory)\(JobBlock.fileName)", F_OK) == 0
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Jobs
+
 import Glibc
 
 /// The assignments in a unit file and its drop-ins (systemd.syntax(7)). Sections are ignored,

@@ -35,7 +35,7 @@ func overwrite(_ path: String, with text: String) -> Bool {
 }
 
 extension StopRequest {
-    func exists(in runtime: String) -> Bool { unsafe access("\(runtime)/\(rawValue)", F_OK) == 0 }
+    init?(in runtime: String) { self.init { unsafe access("\(runtime)/\($0)", F_OK) == 0 } }
 }
 
 extension DropIn {
@@ -47,6 +47,5 @@ extension DropIn {
 }
 
 extension String {
-    var words: [String] { split(whereSeparator: \.isWhitespace).map(String.init) }
     var fileName: String { split(separator: "/").last.map(String.init) ?? "" }
 }

@@ -224,9 +224,12 @@ private struct HostUnderTest {
         switch value % 5 {
         case 0: step(.unreachable(node))
         case 1: step(.located(node, address: "10.0.0.\(number % 256):7377"))
-        case 2: step(.asked(.held(number & 4 == 0)))
+        case 2:
+            var job = LocalJob()
+            job.isHeld = number & 4 == 0
+            step(.asked(.job(.update(job))))
         case 3: step(.connected(node))
-        default: step(.asked(number & 4 == 0 ? .stop : .restart(grace: .milliseconds(3000))))
+        default: step(.asked(number & 4 == 0 ? .job(.stop) : .restart(grace: .milliseconds(3000))))
         }
     }
 }

@@ -128,7 +128,11 @@ struct HoldTests {
         let server = try SocketUnderTest()
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         server.handsOver = true
-        server.jobs.inherit(leaseEnd: .never, promisedUntil: .zero, at: .now())
+        _ = server.jobs.follow(
+            .leftLease(until: .never, promisedUntil: .zero),
+            longestLease: .zero,
+            at: .now()
+        )
         server.followJobs(at: .now())
         #expect(server.heldWords == [true])
         let holder = try server.connect()
@@ -147,7 +151,11 @@ struct HoldTests {
     func noneReturns() throws {
         let server = try SocketUnderTest()
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
-        server.jobs.inherit(leaseEnd: .never, promisedUntil: .zero, at: .now())
+        _ = server.jobs.follow(
+            .leftLease(until: .never, promisedUntil: .zero),
+            longestLease: .zero,
+            at: .now()
+        )
         server.followJobs(at: .now())
         server.followJobs(at: server.jobs.deadline)
         #expect(server.heldWords == [true, false])
@@ -159,7 +167,11 @@ struct HoldTests {
         server.jobs.holdLimit = .milliseconds(1)
         server.handsOver = true
         let now = Instant.now()
-        server.jobs.inherit(leaseEnd: .never, promisedUntil: .zero, at: now)
+        _ = server.jobs.follow(
+            .leftLease(until: .never, promisedUntil: .zero),
+            longestLease: .zero,
+            at: now
+        )
         server.followJobs(at: now)
         server.followJobs(at: now + .milliseconds(500))
         #expect(server.aborts == 0)
@@ -178,7 +190,7 @@ struct HoldTests {
         change { $0.unitsMayRun = true }
         #expect(server.heldWords == [true, false, true])
         change { $0.handsOver = true }
-        #expect(server.jobs.deadline <= .now() + .milliseconds(5))
+        #expect(server.jobs.deadline <= .now() + server.jobs.holdLimit)
         change { $0.unitsMayRun = false }
         #expect(server.heldWords == [true, false, true, false])
         #expect(server.aborts == 0)
@@ -250,7 +262,7 @@ struct HoldTests {
         try server.settle()
         change { $0.unitsMayRun = true }
         change { $0.jobs.stop() }
-        #expect(server.jobs.handOver == .final && !server.hasStopped)
+        #expect(server.jobs.stopRequest == .final && !server.hasStopped)
         server.followJobs(at: .now() + .seconds(10))
         #expect(server.hasStopped && server.heldWords.last == true)
     }

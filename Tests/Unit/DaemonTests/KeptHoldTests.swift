@@ -78,7 +78,7 @@ struct KeptHoldTests {
     }
 
     @Test("a hand-over waits between two calls, and until the connection is closed")
-    func handOver() throws {
+    func stopRequest() throws {
         renew()
         _ = try call()
         server.handsOver = true

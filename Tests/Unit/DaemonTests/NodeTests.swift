@@ -110,13 +110,14 @@ final class NodeUnderTest {
     /// Runs one turn of the loop. It waits for input or a timer, but not longer than `limit`.
     func turn(limit: Span = .milliseconds(10_000)) throws {
         try #require(Instant.now() < end, "what the test waits for does not happen")
-        let left = min(limit, max(.zero, node.deadline - .now()))
+        let left = min(limit, max(.zero, node.timers.deadline - .now()))
         let ready = try loop.wait(timeout: left)
         node.withdrawIfOver()
         for one in ready {
             switch one.token {
             case Token.worker: node.takeCompletions()
             case Token.resolver: node.takeAddresses()
+            case Token.companionFiles: node.takeFileChanges()
             default: try node.takeDatagrams(from: 0)
             }
         }

@@ -41,20 +41,25 @@ final class SocketUnderTest: ControlHost {
     /// Takes steps of `jobs`, as the daemon does at the end of each turn.
     func followJobs(at now: Instant = .now()) {
         var facts = JobControl.Facts()
-        (facts.handsOver, facts.hasUnits) = (handsOver, unitsMayRun)
-        facts.hasFailedDemotion = hasFailedDemotion
+        facts.election.handsOver = handsOver
+        if unitsMayRun {
+            facts.files.units = .stopping(["a"], undemoted: hasFailedDemotion ? ["a"] : [])
+        }
         if answer.role == .leader {
             let end = Instant(answer.validUntil)
-            facts.lease = .init(epoch: answer.epoch, writtenAt: publishedAt, validUntil: end)
+            facts.leadership = .here(
+                .init(epoch: answer.epoch, writtenAt: publishedAt, validUntil: end)
+            )
         }
         let effects = jobs.step(facts, at: now)
         for effect in effects {
             switch effect {
             case .reply(let news, let token): control?.reply(news, to: token)
-            case .overdue: overdue += 1
-            case .held(let isHeld): heldWords.append(isHeld)
-            case .abort: (aborts, handsOver) = (aborts + 1, false)
-            case .stop: hasStopped = true
+            case .warn(let text) where text.contains("did not let go"): overdue += 1
+            case .ask(.update(let job)) where job.isHeld != heldWords.last ?? false:
+                heldWords.append(job.isHeld)
+            case .ask(.abort): (aborts, handsOver) = (aborts + 1, false)
+            case .ask(.stop): hasStopped = true
             default: break
             }
         }
@@ -63,7 +68,7 @@ final class SocketUnderTest: ControlHost {
 
     /// How many programs did not let go in time.
     private(set) var overdue = 0
-    /// The values of `.held` that the replica would receive.
+    /// The changes of `isHeld` that the replica would receive.
     private(set) var heldWords: [Bool] = []
     private(set) var remarks: [String] = []
 

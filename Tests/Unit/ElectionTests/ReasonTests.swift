@@ -11,8 +11,8 @@ import Testing
     @Test("the decree says whether readiness, a priority or a command has moved the leader")
     func reasons() {
         stage.run("founded n1 n2 n3", "advance 1s")
-        stage.step(stage["n1"], .asked(.unreadyReason("Unit=app: not active")))
-        stage.run("unready n1", "advance 1s")
+        stage.updateJob(stage["n1"]) { $0.unreadyReason = "Unit=app: not active" }
+        stage.run("advance 1s")
         #expect(stage.newest?.reason == "unready: Unit=app: not active")
         stage.run("ask n1 set n3 priority=200", "ask n1 set preempt-after=500ms", "advance 2s")
         #expect(stage.leader == "n3" && stage.newest?.reason == "priority")
@@ -31,7 +31,7 @@ import Testing
             return change.map { "\($0.state.cause)\($0.state.askedBy)" } ?? "no change"
         }
         let abdicated = "transfer(abdicated: electd-switch could not end the units)"
-        #expect(cause { $0.step($0["n1"], .asked(.stepDown("why"))) } == abdicated)
+        #expect(cause { $0.step($0["n1"], .asked(.job(.stepDown("why")))) } == abdicated)
         #expect(cause { $0.run("stop n1") } == "stop")
         #expect(cause { $0.run("disk n1 failing", "ask n1 set max-voters=5") } == "unhealthy")
         #expect(cause { $0.run("crash n1") } == "expired")

@@ -85,7 +85,7 @@ struct OutageTests {
             var host = Leader { $0[job]?.restart = rule }
             host.end()
             #expect(host.starts() == (rule == nil ? [.start(job)] : []))
-            #expect(host.seen.failure == "job.service failed signal")
+            #expect(host.seen.failure == .init(.missing, "job.service", "failed signal"))
         }
     }
 
@@ -132,7 +132,7 @@ struct OutageTests {
         host.seen.units[job]?.sub = "exited"
         host.restartCompanion()
         #expect(host.starts() == [.restart(job)])
-        #expect(host.seen.failure == "job.service active no-process")
+        #expect(host.seen.failure == .init(.missing, "job.service", "active no-process"))
     }
 
     @Test("a stop counts even if the unit fails in it, also for the next companion")

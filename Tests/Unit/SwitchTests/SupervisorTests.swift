@@ -45,7 +45,7 @@ struct SupervisorTests {
     @Test("a companion that starts during a hand-over kills when electd would have told it to")
     func lateCompanionKills() {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.hold, seen.handsOver, seen.files.gates) = (.none, true, [:])
+        (seen.hold, seen.stopRequest, seen.files.gates) = (.none, .revocable, [:])
         func firstKill(limit: Int) -> Int? {
             var supervisor = Supervisor(holdLimit: .seconds(limit))
             return (0..<9).first {
@@ -54,7 +54,7 @@ struct SupervisorTests {
         }
         #expect(firstKill(limit: 0) == 0)
         #expect(firstKill(limit: 3) == nil)
-        seen.isFinal = true
+        seen.stopRequest = .final
         #expect(firstKill(limit: 3) == 3)
     }
 
@@ -71,7 +71,7 @@ struct SupervisorTests {
     @Test("a companion that starts during a hand-over stops the units without being asked")
     func lateCompanion() {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.hold, seen.handsOver) = (.none, true)
+        (seen.hold, seen.stopRequest) = (.none, .revocable)
         #expect(step(seen).prefix(2) == [.close(.leader), .stop(target, alone: false)])
     }
 
@@ -150,7 +150,7 @@ struct SupervisorTests {
         var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts()])
         seen.units["a.service"] = UnitState()
         seen.units["b.mount"]?.active = "failed"
-        #expect(seen.failure == "b.mount failed start-failed")
+        #expect(seen.failure == .init(.missing, "b.mount", "failed start-failed"))
     }
 
     @Test("a unit that was stopped before it joined starts once, but a finished task does not")

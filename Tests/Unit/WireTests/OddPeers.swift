@@ -85,7 +85,7 @@ struct OddPeers {
     /// Plays a number of random events, and then stops the host.
     mutating func play(_ count: Int) {
         for _ in 0..<count { turn() }
-        step(.asked(.stop))
+        step(.asked(.job(.stop)))
         for _ in 0..<20 {
             say(anything(), from: anybody(), bends: 2)
             pass()
@@ -104,7 +104,10 @@ struct OddPeers {
             let (asked, force) = (command(), chance.below(2) == 0)
             step(.asked(.command(Ask(id: request(), command: asked, force: force))))
         case 18: greet(anybody())
-        case 19: step(.asked(.held(chance.below(2) == 0)))
+        case 19:
+            var job = LocalJob()
+            job.isHeld = chance.below(2) == 0
+            step(.asked(.job(.update(job))))
         case 20: step(.asked(.restart(grace: .milliseconds(Int64(chance.below(120_000))))))
         default:
             let text = text()

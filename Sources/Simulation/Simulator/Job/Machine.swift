@@ -99,11 +99,14 @@ final class Machine {
     // The files in /run.
     var writtenAt = Instant.zero
     var renewedAt = Instant.zero
-    var block: JobControl.Block?
-    var handOver: StopRequest?
+    /// Nil until a daemon has created the lease page.
+    var promisedUntil: Instant?
+    var block: JobBlock?
+    var stopRequest: StopRequest?
     var files = SwitchState()
     var unitReport = UnitReport([])
-    var verdicts: [GuardRules.Verdict] = []
+    /// The version of each verdict of the guard. The files stay when the guard dies.
+    var verdicts: [GuardVerdict: Int] = [:]
     var fullUntil: Moment = 0
 
     // The holder's connection to the daemon.

@@ -9,15 +9,22 @@ import Paxos
 extension World {
     static let (holdConnection, reportConnection): (UInt64, UInt64) = (1, 2)
 
-    mutating func beginJobs(_ host: Int, _ process: Process) {
+    mutating func beginJobs(_ host: Int, _ process: Process, from record: Record) {
         let (machine, clock) = (hosts[host].machine, local(host))
         process.jobs = JobControl(holdLimit: setup.holdLimit, block: machine.block)
         process.jobs.configure(setup.ready, leads: process.inherited != nil, at: clock)
-        if let end = process.inherited {
+        if plan.hasJobs, let decided = record.decided, decided.leader == record.node {
             // The worlds of the other profiles may last for less than the real limit.
             let limit = plan.profile == .jobs ? JobTimeout.reconnect : plan.settings.heartbeat
-            process.jobs.inherit(leaseEnd: end, promisedUntil: .zero, returnLimit: limit, at: clock)
+            let effects = process.jobs.follow(
+                FormerRun(leaseEnd: process.inherited, promisedUntil: machine.promisedUntil),
+                longestLease: max(decided.state.settings.lease, record.maxLease),
+                reconnectTimeout: limit,
+                at: clock
+            )
+            for effect in effects { perform(effect, on: host) }
         }
+        machine.promisedUntil = machine.promisedUntil ?? .zero
         wakeParts(of: host)
     }
 
@@ -49,25 +56,12 @@ extension World {
         else { return }
         process.isFollowingJobs = true
         defer { process.isFollowingJobs = false }
-        let machine = hosts[host].machine
         for _ in 0..<50 {
             guard hosts[host].process === process, !process.isPaused else { return }
-            var facts = JobControl.Facts()
-            facts.lease = leads(host) ? leaseOnPage(host) : nil
-            (facts.handsOver, facts.hasUnits) = (process.handsOver, machine.files.listed != nil)
-            facts.hasFailedDemotion = machine.files.hasObjected
-            facts.hasGuardStopped = machine.verdicts.contains(.ended)
-            facts.canGuardKill = machine.verdicts.contains(.killable)
-            facts.hasJob = hasJob(host)
-            facts.isPaused =
-                facts.handsOver && process.replica.view(at: local(host)).pauseLeft != nil
-            facts.isGateOpen = machine.files.gates[.leader] != nil
-            (facts.silence, facts.moveAfter) = (silence(), setup.moveAfter)
-            facts.isOff = !process.runsJobs
-            let effects = process.jobs.step(facts, at: local(host))
-            if effects.isEmpty, passJobState(host, process) { continue }
+            noteEpoch(host, process)
+            let effects = process.jobs.step(jobFacts(host, process), at: local(host))
             if effects.isEmpty {
-                if !process.jobs.isHeld { handOverWaitsForJob(host) }
+                if !process.jobs.local.isHeld { handOverWaitsForJob(host) }
                 return rest(.daemon, on: host, until: process.jobs.deadline)
             }
             for effect in effects where hosts[host].process === process {
@@ -78,38 +72,61 @@ extension World {
         violate("hostsComeToRest", "the job rules of \(hosts[host].node) never rest")
     }
 
+    private func jobFacts(_ host: Int, _ process: Process) -> JobControl.Facts {
+        let (machine, clock) = (hosts[host].machine, local(host))
+        process.jobFiles.noteUnits(
+            listed: machine.files.listed,
+            isGateOpen: machine.files.gates[.leader] != nil,
+            undemoted: machine.files.hasObjected ? [JobSetup.promotion] : nil,
+            version: { machine.verdicts[$0] },
+            at: clock
+        )
+        var facts = JobControl.Facts()
+        if leads(host), let lease = leaseOnPage(host) {
+            facts.leadership = .here(lease)
+        } else if hosts[host].page.standing == .follower, clock < hosts[host].page.validUntil {
+            facts.leadership = .elsewhere
+        }
+        facts.election = process.inspect { $0.electionFacts(at: clock) }
+        facts.files = process.jobFiles
+        (facts.files.hasJob, facts.files.report) = (hasJob(host), machine.unitReport)
+        facts.companion = setup.usesUnits ? Self.holdConnection : nil
+        (facts.survivableOutage, facts.moveAfter) = (silence(), setup.moveAfter)
+        return facts
+    }
+
     private mutating func perform(_ effect: JobControl.Effect, on host: Int) {
         let machine = hosts[host].machine
         trace.note(now, host, 58, 0, "job rules: \(effect)")
         switch effect {
-        case .write(let block, let handOver):
-            if handOver != machine.handOver { jobWatch.announcedAt = now }
+        case .write(let block, let stopRequest):
+            if stopRequest != machine.stopRequest { jobWatch.announcedAt = now }
             // The text of `stopping` needs space.
             machine.block = now < machine.fullUntil ? block.map { _ in .stopped } : block
-            machine.handOver = handOver
+            machine.stopRequest = stopRequest
             schedule(.guardian, on: host)
-        case .promise, .overdue: break
+        case .promise(let end): machine.promisedUntil = max(machine.promisedUntil ?? .zero, end)
+        case .log, .warn: break
         case .reply(let news, _):
             machine.news.append(news)
             schedule(setup.holder, on: host)
-        case .held(let isHeld):
-            if !isHeld { handOverWaitsForJob(host) }
-            step(host, .asked(.held(isHeld)))
-        case .ready(let isReady): step(host, .asked(.ready(isReady)))
-        case .abort:
+        case .ask(.update(let local)):
+            if !local.isHeld { handOverWaitsForJob(host) }
+            pass(local, to: host)
+        case .ask(.abort(let why)):
             handOverReachesUnits(host)
             busyMountIsNamed(host)
             noteAbort()
-            step(host, .asked(.abort("units")))
-        case .stepDown:
+            step(host, .asked(.job(.abort(why))))
+        case .ask(.stepDown(let why)):
             handOverReachesUnits(host)
             killsEndTheJob(host)
             noteStepDown(of: host)
-            step(host, .asked(.stepDown("units")))
-        case .stop:
+            step(host, .asked(.job(.stepDown(why))))
+        case .ask(.stop):
             handOverReachesUnits(host)
-            let isHeld = hosts[host].process?.jobs.isHeld == true
-            step(host, .asked(.stop))
+            let isHeld = hosts[host].process?.jobs.local.isHeld == true
+            step(host, .asked(.job(.stop)))
             if isHeld { stopGivesUpLease(host) }
         }
     }

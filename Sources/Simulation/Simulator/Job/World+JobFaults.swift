@@ -112,7 +112,6 @@ extension World {
             letGo(host)
         case .guardian:
             (machine.guardRules, machine.guardRest) = (GuardRules(), [])
-            machine.verdicts.removeAll { $0 == .killable }
         default: break
         }
     }

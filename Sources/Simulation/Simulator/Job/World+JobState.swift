@@ -50,33 +50,8 @@ extension World {
         return true
     }
 
-    /// The shell of `JobState`. Returns whether the replica has taken a step.
-    mutating func passJobState(_ host: Int, _ process: Process) -> Bool {
-        guard plan.profile == .jobs else { return false }
-        noteEpoch(host, process)
-        var facts = JobFacts()
-        facts.hasJob = hasJob(host)
-        if process.hasJob != facts.hasJob {
-            process.hasJob = facts.hasJob
-            step(host, .asked(.units(facts.hasJob)))
-            return true
-        }
-        facts.epoch = leads(host) ? hosts[host].page.decree?.epoch : nil
-        facts.jobExists = process.inspect { $0.jobExists }
-        facts.report = hosts[host].machine.unitReport
-        facts.hasHolder = !setup.usesUnits && !process.jobs.holders.isEmpty
-        facts.isOff = !process.runsJobs
-        facts.take(process.jobs, handsOver: process.handsOver)
-        let state = JobState(facts, at: local(host))
-        guard state != process.jobState else { return false }
-        process.jobState = state
-        trace.note(now, host, 48, 0, "job: \(state.kind) \(state.unit) \(state.reason)")
-        step(host, .asked(.job(state)))
-        return true
-    }
-
-    private mutating func noteEpoch(_ host: Int, _ process: Process) {
-        guard let state = history.newest?.state else { return }
+    mutating func noteEpoch(_ host: Int, _ process: Process) {
+        guard plan.profile == .jobs, let state = history.newest?.state else { return }
         if state.epoch != installation.epoch.number {
             (installation.epoch, installation.hasRestarted) = ((state.epoch, now), false)
             installation.isNamed =

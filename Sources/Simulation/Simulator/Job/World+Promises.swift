@@ -64,7 +64,8 @@ extension World {
     mutating func handOverReachesUnits(_ host: Int) {
         let machine = hosts[host].machine
         let isStopping = hosts[host].process?.isStopping == true
-        let isAlone = machine.handOver == .unattended || (isStopping && machine[.companion].isDead)
+        let isAlone =
+            machine.stopRequest == .unattended || (isStopping && machine[.companion].isDead)
         let reader: Part = isAlone ? .guardian : .companion
         let since = max(
             jobWatch.announcedAt,

@@ -53,10 +53,10 @@ extension World {
         for news in readHold(host) {
             machine.seen.hold = news.state == .held ? .held : news.state == .lost ? .lost : .letGo
         }
-        (machine.seen.handsOver, machine.seen.isJobAllowed) = (
-            machine.handOver != nil, machine.block == nil
+        (machine.seen.stopRequest, machine.seen.isJobAllowed) = (
+            machine.stopRequest, machine.block == nil
         )
-        (machine.seen.isFinal, machine.seen.lease) = (machine.handOver == .final, leaseTimes(host))
+        machine.seen.lease = leaseTimes(host)
         let page = hosts[host].page
         if let lease = machine.seen.lease {
             machine.seen.environments = [.leader: "\(lease.epoch)"]
@@ -101,10 +101,12 @@ extension World {
             return end(.companion, on: host, for: Self.second / 5)
         }
         unitsKeepTheirOrder(before: action, on: host)
+        // The daemon watches the directory.
+        schedule(.daemon, on: host)
         switch action {
         case .list(let names):
             machine.files.listed = names
-            for part in [Part.daemon, .guardian] { schedule(part, on: host) }
+            schedule(.guardian, on: host)
         case .setEnvironment(let side, let text): machine.files.environments[side] = text
         case .prepare(let epoch): machine.files.opening = OpenGate(epoch: epoch, since: UInt64(now))
         case .open(let side):
@@ -136,7 +138,7 @@ extension World {
         case .clearDemotion:
             if machine.files.isFenced { machine.files.markers = [:] }
             (machine.files.isFenced, machine.files.hasObjected) = (false, false)
-            machine.verdicts = []
+            machine.verdicts = [:]
         case .letGo:
             machine.seen.hold = .none
             letGo(host)
@@ -163,7 +165,7 @@ extension World {
                 hasListedUnits: machine.files.listed != nil,
                 lease: leaseTimes(host),
                 isWoken: true,
-                isUnattended: machine.files.listed != nil && machine.handOver == .unattended,
+                isUnattended: machine.files.listed != nil && machine.stopRequest == .unattended,
                 at: local(host)
             )
             rest(.guardian, on: host, until: machine.guardRules.deadline)
@@ -179,6 +181,7 @@ extension World {
     private mutating func perform(_ action: GuardRules.Action, on host: Int) {
         let machine = hosts[host].machine
         trace.note(now, host, 56, 0, "guard: \(action)")
+        schedule(.daemon, on: host)
         switch action {
         case .close: closeGate(host)
         case .readFiles: machine.guardRest += machine.guardRules.end(readFiles(machine))
@@ -196,7 +199,7 @@ extension World {
                 return
             }
             stopForCompanion(host)
-        case .retract: machine.verdicts = []
+        case .retract: machine.verdicts = [:]
         }
     }
 
@@ -211,11 +214,15 @@ extension World {
             }
         }
         let hasFence = !setup.set.fence.isEmpty
-        switch GuardRules.verdict(machine.files, hasFence: hasFence, states: states) {
+        switch GuardRules.progress(
+            machine.files,
+            hasFence: hasFence,
+            report: machine.unitReport,
+            states: states
+        ) {
         case .undemoted: if machine.fullUntil <= now { machine.files.hasObjected = true }
-        case let verdict? where !machine.verdicts.contains(verdict):
-            machine.verdicts.append(verdict)
-        default: break
+        case .verdict(let verdict): machine.verdicts[verdict] = Int(now)
+        case nil: break
         }
     }
 

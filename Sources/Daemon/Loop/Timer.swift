@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ElectTypes
+
+/// A deadline together with the work that is due then. Each part of the daemon declares its own timer.
+/// The event loop sleeps until the earliest one, and names any that stays overdue.
+struct Timer {
+    /// Continues the sentence "a deadline of …".
+    let owner: String
+    let deadline: () -> Instant?
+    /// Nil if the timer only wakes the loop, because every turn does the owner's work.
+    let fire: ((Instant) -> Void)?
+
+    init(_ owner: String, deadline: @escaping () -> Instant?, fire: ((Instant) -> Void)? = nil) {
+        (self.owner, self.deadline, self.fire) = (owner, deadline, fire)
+    }
+
+    func isDue(at now: Instant) -> Bool { deadline() ?? .never <= now }
+}
+
+extension [Timer] {
+    var deadline: Instant { reduce(.never) { Swift.min($0, $1.deadline() ?? .never) } }
+
+    func fireDue(at now: Instant) {
+        for timer in self where timer.fire != nil && timer.isDue(at: now) { timer.fire?(now) }
+    }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Everything that the election knows about the job on this host. The job's rules compute it, and pass
+/// it to the replica as a whole.
+public struct LocalJob: Hashable, Sendable {
+    /// Whether programs or units may act as the leader. While they may, a planned hand-over waits,
+    /// and the voters are not released. This is the only field on which safety depends.
+    public var isHeld = false
+    /// Why this host cannot do the leader's work; nil if it is ready.
+    public var unreadyReason: String?
+    /// Whether units for the leader are installed. With nil, the replica says nothing about the job,
+    /// like one of release 0.2.0.
+    public var hasJob: Bool?
+    /// The state of the job if this host leads, and otherwise the state with which it would begin.
+    public var state: JobState?
+
+    public init() {}
+}
+
+/// What the job's rules ask of the election.
+public enum JobRequest: Hashable, Sendable {
+    case update(LocalJob)
+    /// The job has not ended, so this host stays the leader. Each command that waits for the hand-over
+    /// is refused with this sentence.
+    case abort(String)
+    /// The same, but the job is sure to end with the lease. So this host stops renewing the lease, and
+    /// the voters elect another leader when it has run out.
+    case stepDown(String)
+    /// The daemon has got SIGTERM, and waits no longer for the job. A leader first hands over.
+    case stop
+}
+
+/// What the job's rules need to know about the election, apart from the lease.
+package struct ElectionFacts: Equatable, Sendable {
+    /// Whether a hand-over needs the job to end.
+    package var handsOver = false
+    /// Whether a chosen decree has not taken effect yet. It cannot be refused, so a hand-over that it
+    /// needs is tried again after each abort, even if this host is ready.
+    package var isInTransition = false
+    /// Whether the cluster has agreed on `jobs=off`.
+    package var isOff = false
+    /// Whether elections are paused.
+    package var isPaused = false
+    /// Whether any member has units for the leader.
+    package var jobExists = false
+
+    package init() {}
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The files of the companion, which only root can write; see FILES in electd-switch(8).
+package enum SwitchFile: String, Sendable {
+    /// The gates: units of the leader, or of a follower, may start while the file exists.
+    case permitted, following
+    /// The next `permitted`, while the companion checks the lease once more.
+    case opening
+    /// The companion's notes on each unit since the gate opened.
+    case notes
+    case leaderEnvironment = "leader.env"
+    case followerEnvironment = "follower.env"
+    /// The units that may still run. A hand-over waits while this file exists.
+    case units
+    /// All units have ended, but the demotion of the units in this file has failed.
+    case undemoted
+    /// The two values of `GuardVerdict`.
+    case ended, killable
+    /// A directory with a marker for each promotion that may be in effect.
+    case undo
+    /// The units of `Fence=`, and whether they were killed after the last promotion.
+    case fence, fenced
+    /// The package writes this file before an upgrade from 0.1.0, with the members of that time.
+    case upgraded
+    /// Units that ran on this follower before the upgrade. They are reported, but not stopped.
+    case inherited
+    /// A `UnitReport`, and its `missing` lines alone.
+    case report, status
+    case pid
+
+    package static let defaultRuntime = "/run/electd"
+
+    /// The generator leaves this empty file in its directory if the leader's target has units.
+    package static let jobMark = "electd-has-job"
+
+    /// - Parameter runtime: the runtime directory of the daemon.
+    package static func directory(runtime: String = defaultRuntime) -> String {
+        "\(runtime)-switch"
+    }
+
+    package func path(runtime: String = defaultRuntime) -> String {
+        "\(Self.directory(runtime: runtime))/\(rawValue)"
+    }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The formats of the files between the daemon, electd-switch and the guard. During an upgrade,
+// processes of two releases share these files while the job runs, so no format may change.
+
+/// A value that is stored in one of those files. Reading never fails, because the existence of a file
+/// must count even if its text is damaged.
+package protocol FileContents {
+    init(text: String)
+    var text: String { get }
+}
+
+/// The variables for units, which only systemd parses.
+extension String: FileContents {
+    package init(text: String) { self = text }
+    package var text: String { self }
+
+    package var words: [String] { split(whereSeparator: \.isWhitespace).map(String.init) }
+}
+
+/// Names of units, one on each line.
+extension [String]: FileContents {
+    package init(text: String) { self = text.words }
+    package var text: String { map { "\($0)\n" }.joined() }
+}
+
+/// The process of electd-switch.
+package struct CompanionProcess: FileContents {
+    package let id: Int32?
+
+    package init(id: Int32) { self.id = id }
+    package init(text: String) { id = text.words.first.flatMap { Int32($0) } }
+    package var text: String { id.map { "\($0)\n" } ?? "" }
+}
+
+extension OpenGate: FileContents {
+    package init(text: String) {
+        let numbers = text.words.compactMap { UInt64($0) }
+        self.init(epoch: numbers.first ?? 0, since: numbers.last ?? 0)
+    }
+
+    package var text: String { "\(epoch) \(since)\n" }
+}
+
+extension Marker: FileContents {
+    /// The first name is written. Release 0.2.0 wrote both, and either may be left.
+    package static func fileNames(of unit: String) -> [String] { ["\(unit).stop", "\(unit).post"] }
+
+    package init(text: String) {
+        let id = text.words.dropFirst().first ?? ""
+        switch text.words.first {
+        case "undone": self = .undone(id)
+        case "finished": self = .finished(id)
+        default: self = .begun
+        }
+    }
+
+    package var text: String {
+        switch self {
+        case .undone(let id): "undone \(id)\n"
+        case .begun: ""
+        case .finished(let id): "finished \(id)\n"
+        }
+    }
+}
+
+extension [String: UnitNote]: FileContents {
+    package init(text: String) {
+        self = [:]
+        for line in text.split(separator: "\n") {
+            let words = String(line).words
+            guard words.count >= 6, let gate = UInt64(words[1]) else { continue }
+            var note = UnitNote(gate: gate)
+            (note.hasRun, note.isDaemon) = (words[2] == "true", words[3] == "true")
+            note.end = UInt64(words[4]).map { .init(start: $0, isStop: words[5] == "true") }
+            note.cause = words.dropFirst(6).first
+            self[words[0]] = note
+        }
+    }
+
+    package var text: String {
+        let lines = map { unit, note in
+            let end = note.end.map { "\($0.start) \($0.isStop)" } ?? "- -"
+            return "\(unit) \(note.gate) \(note.hasRun) \(note.isDaemon) \(end) \(note.cause ?? "")"
+        }
+        return lines.sorted().text
+    }
+}
+
+extension JobBlock: FileContents {
+    package static let fileName = "blocked"
+
+    package init(text: String) { self = text.isEmpty ? .stopped : .stopping }
+    package var text: String { self == .stopping ? "stopping\n" : "" }
+}
+
+/// A request is a set of empty files, so that it can be written on a full file system.
+extension StopRequest {
+    package static let allFileNames = ["handover", "stopping", "unattended"]
+
+    package var fileNames: [String] {
+        switch self {
+        case .revocable: ["handover"]
+        case .final: ["handover", "stopping"]
+        case .unattended: ["handover", "unattended"]
+        }
+    }
+
+    package init?(exists: (_ fileName: String) -> Bool) {
+        guard exists("handover") else { return nil }
+        self = exists("unattended") ? .unattended : exists("stopping") ? .final : .revocable
+    }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+/// What electd-switch knows about the units of this host. The state of the job, `electctl status`,
+/// `electctl doctor` and the metrics all come from this report, so they agree with each other.
+package struct UnitReport: Equatable, Sendable {
+    package struct Line: Equatable, Sendable {
+        package var unit: String
+        package var statement: Statement
+
+        package init(_ unit: String, is statement: Statement) {
+            (self.unit, self.statement) = (unit, statement)
+        }
+    }
+
+    package enum Statement: Equatable, Sendable {
+        /// The unit is the leader's target, and has units on this host.
+        case target(Gate)
+        case running
+        /// An init script has succeeded, and has never left a process.
+        case runningWithoutProcess
+        case starting
+        /// The unit need not run now.
+        case idle
+        case masked
+        /// One of the unit's own conditions has prevented its start.
+        case skipped
+        case stoppedByHand
+        /// The unit should run, but systemd has not tried to start it. `state` is systemd's word.
+        case notStarted(state: String)
+        case failed(state: String, reason: String)
+        /// A hand-over waits for the unit.
+        case stopping(Remnant)
+        /// The unit's failures are being counted for `MoveAfter=`.
+        case failing(since: Instant, movesAt: Instant?)
+        /// Any other finding. Its detail is only shown to people.
+        case finding(Kind, detail: String)
+    }
+
+    package enum Gate: Equatable, Sendable {
+        case closed
+        case open(epoch: UInt64)
+        /// The gate has closed, but units have not ended yet.
+        case ending
+    }
+
+    /// What is left of a unit that should end.
+    package enum Remnant: Equatable, Sendable {
+        /// The unit is in this state of systemd, for example `deactivating`.
+        case state(String)
+        /// Its stop waits for the units that are ordered after it.
+        case awaitsOtherUnit
+        case mount, processes, address, queuedJob
+    }
+
+    /// The first word of a line in the file.
+    package enum Kind: String, Sendable {
+        // `Statement` describes these.
+        case target, running, starting, idle, missing, stopping, failing
+
+        // Further states of a unit.
+        /// It runs and should not. The detail is the chain of units from the target.
+        case stray, inherited
+        case undemoted
+        /// It cannot end. The detail names its process that waits in the kernel.
+        case stuck
+
+        // electd cannot keep the unit to one host.
+        /// The host needs the unit. The detail is the chain of units from the target.
+        case vital
+        /// The same for a tunnel or an early service, which is spared only until it is a member.
+        case link
+        case ungated, escapes
+        case bothTargets = "both-targets"
+        case badFence = "bad-fence"
+        /// `Fence=` names the unit, but the leader has no promotion.
+        case idleFence = "idle-fence"
+
+        // The job can lose data, or fail.
+        /// The services in the detail can start without this mount.
+        case unordered
+        /// This socket or path is active on every host, and starts the unit in the detail.
+        case trigger
+
+        // A limit applies.
+        case outside, repeats, unfenced, mount
+        case alsoEnabled = "also-enabled"
+        case notEnabled = "not-enabled"
+    }
+
+    package var lines: [Line]
+
+    package init(_ lines: [Line]) { self.lines = lines }
+
+    package func all(_ kinds: Kind...) -> [Line] { lines.filter { kinds.contains($0.kind) } }
+
+    /// The leader's target; nil if it has no units on this host.
+    package var target: (unit: String, gate: Gate)? {
+        for line in lines {
+            if case .target(let gate) = line.statement { return (line.unit, gate) }
+        }
+        return nil
+    }
+
+    /// The unit to blame if the job does not run. A unit that was never started comes last, because
+    /// it probably waits for one that has failed.
+    var firstFailure: Line? {
+        lines.first { if case .failed = $0.statement { true } else { false } }
+            ?? lines.first(where: \.isNotStarted)
+    }
+
+    /// The unit that delays a stop. One that is still active only waits for its turn.
+    var awaitedUnit: String? {
+        let queued: [Statement] = [.stopping(.state("active")), .stopping(.awaitsOtherUnit)]
+        let stopping = all(.stopping)
+        return (stopping.first { !queued.contains($0.statement) } ?? stopping.first)?.unit
+    }
+
+    var failureSeries: (since: Instant, movesAt: Instant?)? {
+        for case .failing(let since, let movesAt) in lines.map(\.statement) {
+            return (since, movesAt)
+        }
+        return nil
+    }
+
+    func first(_ statements: Statement...) -> Line? {
+        lines.first { statements.contains($0.statement) }
+    }
+}
+
+extension UnitReport.Line {
+    var isNotStarted: Bool { if case .notStarted = statement { true } else { false } }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+// What goes into a step of `JobControl`, and what comes out.
+
+extension JobControl {
+    package struct Lease: Equatable {
+        package var epoch: UInt64
+        package var writtenAt: Instant
+        package var validUntil: Instant
+
+        package init(epoch: UInt64, writtenAt: Instant, validUntil: Instant) {
+            (self.epoch, self.writtenAt, self.validUntil) = (epoch, writtenAt, validUntil)
+        }
+    }
+
+    package enum Leadership: Equatable {
+        case here(Lease)
+        /// Another host leads, which proves that every lease of this host has ended.
+        case elsewhere
+        case unknown
+    }
+
+    package struct Facts {
+        package var leadership = Leadership.unknown
+        package var election = ElectionFacts()
+        package var files = JobFiles()
+        /// The connection of electd-switch, which holds the leadership even if it has no units.
+        package var companion: UInt64?
+        /// The longest network outage that the job survives.
+        package var survivableOutage = Span.zero
+        package var moveAfter = Span.zero
+        /// Describes the program on a connection, for example as "process 712 (gunicorn)".
+        package var program: (UInt64) -> String = { _ in "a program" }
+
+        package init() {}
+
+        var lease: Lease? { if case .here(let lease) = leadership { lease } else { nil } }
+    }
+
+    package enum Effect: Equatable {
+        /// Writes or removes the files for both. After a failure the caller calls `retryWrite`.
+        case write(JobBlock?, StopRequest?)
+        /// Stores in the lease page, for the next run, until when programs may work at least.
+        case promise(until: Instant)
+        case reply(HoldNews, to: UInt64)
+        case log(String)
+        case warn(String)
+        /// An input for the replica. It is always the last effect, because it changes the facts.
+        case ask(JobRequest)
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Paxos
+
+/// Decides what a hand-over does about units that are still listed. Unlike a program, a unit is never
+/// simply left behind after `HoldLimit=`, because only root can list one.
+///
+///                            transfer, or a better host          the daemon is stopping
+///     still running, late    abort                               killed; then let the lease expire
+///     demotion has failed    abort                               release; if unattended, let it expire
+///     unattended, and …
+///       guard says ended     step down                           let the lease expire
+///       guard says killable  step down when late                 let the lease expire when late
+///       no recent verdict    abort when late                     let the lease expire when late
+///       elections paused     abort                               as without a pause
+struct UnitDrain {
+    enum Decision: Equatable {
+        /// The units are no obstacle, so the voters may be released.
+        case release
+        case wait
+        case abort
+        case stepDown
+        /// The daemon may stop, but without releasing the voters. The guard kills the units before
+        /// the lease ends.
+        case letLeaseExpire
+    }
+
+    let units: JobFiles.Units
+    let isDaemonStopping: Bool
+    /// Whether electd-switch is missing, or cannot reach systemd.
+    let isUnattended: Bool
+    /// Whether elections are paused. No other host could follow a leader that steps down then.
+    let isPaused: Bool
+    /// Whether `HoldLimit=` has passed, and the time for killed units too if they are killed.
+    let isLate: Bool
+    /// Whether other programs still use their time to end.
+    let awaitsPrograms: Bool
+
+    var decision: Decision {
+        let (undemoted, verdict) = (state.undemoted, state.verdict)
+        if isDaemonStopping {
+            // Waiting does not help a failed demotion, and a stop cannot be aborted.
+            if !undemoted.isEmpty { return isUnattended ? .letLeaseExpire : .release }
+            return verdict == .ended || isLate ? .letLeaseExpire : .wait
+        }
+        if isUnattended {
+            if isPaused { return .abort }
+            if verdict != nil, isLate { return .stepDown }
+            if verdict == .ended { return awaitsPrograms ? .wait : .stepDown }
+        }
+        return isLate || !undemoted.isEmpty ? .abort : .wait
+    }
+
+    private var state: (listed: [String], undemoted: [String], verdict: GuardVerdict?) {
+        switch units {
+        case .none: broken("a hand-over waits for units, but none is listed")
+        case .running(let listed): (listed, [], nil)
+        case .stopping(let listed, let undemoted, let verdict): (listed, undemoted, verdict)
+        }
+    }
+
+    /// Why the hand-over is aborted, and what the operator can do.
+    func explainAbort(on host: String, holdLimit: Span, report: UnitReport) -> String {
+        if isUnattended, isPaused {
+            return
+                "electd-switch cannot end the units on \(host), so the next leader must be elected: "
+                + "run 'electctl resume' first"
+        }
+        if let stuck = report.all(.stuck).first {
+            return "\(stuck.unit) cannot end on \(host): \(stuck.detail); \(JobState.stuckAdvice)"
+        }
+        let culprits = state.undemoted.isEmpty ? state.listed : state.undemoted
+        let first = culprits.first ?? Side.leader.target
+        let names = culprits.count > 1 ? "\(first) and \(culprits.count - 1) more" : first
+        return state.undemoted.isEmpty
+            ? "\(names) did not stop on \(host) in \(holdLimit), so \(host) continues to lead: "
+                + "run 'systemctl status \(first)' there, or raise HoldLimit="
+            : "the stop command of \(names) failed on \(host), so \(host) continues to lead: run "
+                + "'journalctl -u \(first)' there, or set Fence="
+    }
+
+    static func explainStepDown(on host: String) -> String {
+        "electd-switch cannot end the units on \(host), so its guard does, and the next "
+            + "leader is elected when the lease has run out; repeat any command then"
+    }
+}

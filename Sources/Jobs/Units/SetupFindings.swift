@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+
+extension UnitSet {
+    /// Every host has these, and the sandbox of a service requires them.
+    private static let systemMounts: Set = [
+        "-", "usr", "var", "tmp", "var-tmp", "var-lib", "var-log", "var-cache", "run", "home",
+    ]
+
+    /// The faults of the set-up, and the limits that apply to it; see LIMITS in electd-switch(8).
+    package func limits(runtime: String = SwitchFile.defaultRuntime) -> [UnitReport.Line] {
+        var lines = fenceFaults
+        if !leader.units.contains(where: { self[$0].isPromotion }) {
+            lines += fence.map { .init(.idleFence, $0) }
+        }
+        for side in Side.allCases {
+            let group = self[side]
+            lines += group.vital.map {
+                .init(isVital($0) ? .vital : .link, $0, group.chain(to: $0))
+            }
+            for unit in group.units where self[unit].hasFile {
+                let facts = self[unit]
+                if unit.isMount, case let early = services(of: group, without: unit), !early.isEmpty
+                {
+                    lines.append(.init(.unordered, unit, early.joined(separator: " ")))
+                }
+                if !facts.conditions.contains(side.gate.path(runtime: runtime)) {
+                    lines.append(.init(.ungated, unit))
+                }
+                // A skipped start ends the run of a timer, but a socket or path tries until it fails.
+                for trigger in facts.triggeredBy
+                where !trigger.hasSuffix(".timer") && group.parents[trigger] == nil
+                    && self[trigger].bootTarget != nil
+                {
+                    lines.append(.init(.trigger, trigger, "\(unit) \(group.target)"))
+                }
+                if group.members.contains(unit) {
+                    // Debian starts no disabled script after an upgrade.
+                    if let other = facts.bootTarget, !facts.isScript {
+                        lines.append(.init(.alsoEnabled, unit, "\(other) \(group.target)"))
+                    }
+                } else if facts.dropIns.contains(DropIn.memberName(side)), unit == unit.template {
+                    // Any instance that systemd has ever loaded has the lines of its template.
+                    lines.append(.init(.notEnabled, unit))
+                }
+            }
+        }
+        return lines + leader.units.flatMap(limits(of:))
+    }
+
+    private func limits(of unit: String) -> [UnitReport.Line] {
+        let facts = self[unit]
+        var lines = facts.needs.sorted().filter(isOutside).map {
+            UnitReport.Line(.outside, $0, unit)
+        }
+        if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
+        if let escape = facts.escape { lines.append(.init(.escapes, unit, escape)) }
+        if let repetition = facts.repetition { lines.append(.init(.repeats, unit, repetition)) }
+        let isUsed = leader.expected.contains(unit) || !facts.triggeredBy.isEmpty
+        if facts.isPromotion, isUsed, fence.isEmpty { lines.append(.init(.unfenced, unit)) }
+        if unit.isMount { lines.append(.init(.mount, unit)) }
+        return lines
+    }
+
+    /// The services that can start before the mount, or after it has failed. electd cannot know
+    /// which of them keep data there, and an order that it guessed could block the mount forever.
+    private func services(of group: Group, without mount: String) -> [String] {
+        let earlier = search(from: [mount]) { self[$0].after }.units
+        let dependent = search(from: [mount]) { unit in
+            group.units.filter { self[$0].after.contains(unit) && self[$0].requires.contains(unit) }
+        }
+        return group.units.filter { unit in
+            unit.isService && unit.floatingAddress == nil && self[unit].hasFile
+                && !self[unit].isPlaceholder && !earlier.contains(unit)
+                && !dependent.units.contains(unit)
+        }
+    }
+
+    /// Whether a unit that the job needs starts on every host, and may not be meant to.
+    private func isOutside(_ unit: String) -> Bool {
+        guard leader.parents[unit] == nil, !unit.hasPrefix("systemd-") else { return false }
+        if unit.isMount { return !Self.systemMounts.contains(unit.stem) }
+        let facts = self[unit]
+        let isDaemon =
+            unit.isService && facts.hasFile && !facts.isOneshot && facts.bootTarget == nil
+        return (isDaemon || unit.hasSuffix(".socket")) && !isVital(unit) && !fence.contains(unit)
+    }
+}
