@@ -33,6 +33,9 @@ struct Liveness: Hashable, Sendable {
         isRecent(repliedAt, window, now)
     }
 
+    /// When `isAnswering` ends unless the peer replies again.
+    func answersUntil(window: Span) -> Instant? { repliedAt.map { $0 + window } }
+
     func isReporting(within window: Span, at now: Instant) -> Bool {
         isRecent(reportedAt, window, now)
     }

@@ -22,6 +22,7 @@ struct Candidate: Hashable, Sendable {
     private(set) var slowestAnswer = Span.zero
     var contactRetry = ContactRetry()
     var contest = Contest()
+    var stepDown: StepDown?
     private var pause = PauseSeen()
 
     mutating func note(_ ballot: Ballot) { highestRound = max(highestRound, ballot.round) }

@@ -59,7 +59,7 @@ extension Replica {
         if let heard = heardLeader, heard.leader == learner.decided?.leader, heard.leader != me {
             due = max(due, heard.until)
         }
-        due = max(due, silentUntil ?? .zero)
+        due = max(due, silentUntil ?? .zero, yieldsUntil ?? .zero)
         let guarded = voter.voterGuard
         if guarded.grantedTo != me { due = max(due, guarded.grantUntil) }
         if voter.promised.owner != me { due = max(due, guarded.holdoffUntil) }
@@ -149,7 +149,7 @@ extension Replica {
         guard let free else { return nil }
         let rank = candidate.rank(of: me, by: decided, canvassing) + placesLost
         let wait = turnStep * rank + waitForReadyHosts(by: decided, step: turnStep)
-        return max(free + wait, candidate.backoffUntil, silentVotersDue)
+        return max(free + wait, candidate.backoffUntil, silentVotersDue, yieldsUntil ?? .zero)
     }
 
     /// Takes a ballot if a majority is free now. Otherwise the voters are asked again: the leader
@@ -312,7 +312,8 @@ extension Replica {
         let asks =
             learner.decided.map { isMember(me) && (!mayStand(by: $0) || silentUntil != nil) }
             ?? !(isFounder && own.member.mayLead)
-        return asks && !isStopping ? due : nil
+        // A leader that has stepped down must find out whether the other candidates still answer.
+        return (asks || yieldsUntil != nil) && !isStopping ? due : nil
     }
 
     mutating func retryContact(at now: Instant) {

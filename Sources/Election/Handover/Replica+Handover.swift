@@ -27,15 +27,6 @@ extension Replica {
         handover.abort()
     }
 
-    /// The voters are still bound to this host, and would elect it again at once. So the other
-    /// candidates go first: each may wait a lease for its turn, and again after a second canvass.
-    mutating func stepDown(_ why: String, at now: Instant) {
-        abortHandover(why, at: now)
-        release(to: nil, at: now)
-        let freeAt = max(now + settings.lease, voter.voterGuard.peaceAt)
-        candidate.resigned(me, until: freeAt + settings.lease * (electorate.count * 2))
-    }
-
     // The old leader releases the voters.
 
     /// Gives up leadership. All ballots are dropped before the voters are told (R18, release).

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+/// A leader steps down if only the end of its lease can end its job. The voters are still bound to it,
+/// and would elect it again at once. So it lets the other candidates go first, as long as one answers.
+///
+///     steps down ── the lease runs out ──┬── no other candidate answers ──▶ may stand at once
+///                                        └── one answers ──▶ waits for a new leader, or `yieldsUntil`
+struct StepDown: Hashable, Sendable {
+    let epoch: UInt64
+    let yieldsUntil: Instant
+}
+
+extension Replica {
+    mutating func stepDown(_ why: String, at now: Instant) {
+        abortHandover(why, at: now)
+        release(to: nil, at: now)
+        let freeAt = max(now + settings.lease, voter.voterGuard.peaceAt)
+        candidate.resigned(me, until: freeAt)
+        // Each candidate may wait a lease for its turn, and again after a second canvass.
+        let turns = settings.lease * (electorate.count * 2)
+        candidate.stepDown = learner.decided.map {
+            StepDown(epoch: $0.epoch, yieldsUntil: freeAt + turns)
+        }
+    }
+
+    /// Until when this host leaves the election to others, unless they answer again; nil if it does not.
+    var yieldsUntil: Instant? {
+        guard let stepDown = candidate.stepDown, let decided = learner.decided,
+            decided.epoch == stepDown.epoch
+        else { return nil }
+        let ends = electorate.filter { decided.mayLead($0) }.compactMap {
+            peer($0)?.liveness.answersUntil(window: settings.contactWindow)
+        }
+        let end = min(ends.max() ?? .zero, stepDown.yieldsUntil)
+        return end > lastStep ? end : nil
+    }
+}
