@@ -25,7 +25,6 @@ package enum Waiver: String, CaseIterable, Sendable {
     case givingWay = "more time: hosts are about to give way to a survivor"
     case abortedHandover = "clock stopped: an unready leader backs off after an aborted hand-over"
     case noReadySuccessor = "clock stopped: an unready leader waits for a ready host"
-    case candidatesYield = "clock stopped: all candidates wait after stepping down"
 }
 
 extension World {

@@ -46,13 +46,11 @@ import Testing
     @Test("a wait that stops the clock of the job's outage is counted")
     func stoppedClock() {
         var world = World(Plan(seed: 1, nodes: 1, profile: .jobs))
-        world.choose(world.decree(slot: 1, epoch: 1, leader: 0))
         world.watchJob()
         let outage = world.jobWatch.progress.outage
         #expect(outage > 0 && world.waivers.isEmpty)
-        world.noteStepDown(of: 0)
-        world.watchJob()
-        #expect(world.waivers == [.candidatesYield])
+        world.countOutage(waivedBy: .abortedHandover)
+        #expect(world.waivers == [.abortedHandover])
         #expect(world.jobWatch.progress.outage == outage)
         #expect(world.jobWatch.progress.waited == outage)
     }

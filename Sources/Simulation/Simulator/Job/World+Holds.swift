@@ -121,7 +121,6 @@ extension World {
         case .ask(.stepDown(let why)):
             handOverReachesUnits(host)
             killsEndTheJob(host)
-            noteStepDown(of: host)
             step(host, .asked(.job(.stepDown(why))))
         case .ask(.stop):
             handOverReachesUnits(host)

@@ -22,8 +22,6 @@ struct JobProgress {
     var isLastFaultDue = false
     /// When random faults last had a hand-over aborted, and the longest pause after that.
     var abort: (at: Moment, backoff: Moment) = (0, 0)
-    /// For each host that has stepped down, until when it lets the other candidates go first.
-    var yieldsUntil: [Int: Moment] = [:]
     /// The defect of this world, and whether a service has stayed down by its own `Restart=no`.
     var defect: Machine.Defect?
     var wasLeftDown = false
@@ -104,22 +102,6 @@ extension World {
         jobWatch.progress.abort = (now, min(backoff, 60 * Self.second))
     }
 
-    mutating func noteStepDown(of host: Int) {
-        let voters = Int64(history.newest?.quorum.voters.count ?? 0)
-        let wait: Moment = plan.lease * 2 * voters
-        jobWatch.progress.yieldsUntil[host] = now + wait * 11 / 10
-    }
-
-    /// Whether each host that may lead still waits after its abdication.
-    private var allCandidatesYield: Bool {
-        guard leader == nil, let decree = history.newest else { return false }
-        let candidates = hosts.filter {
-            !$0.staysDown && decree.state.member($0.node)?.mayLead == true
-        }
-        let ends = candidates.map { jobWatch.progress.yieldsUntil[$0.index] ?? 0 }
-        return now < ends.min() ?? 0
-    }
-
     func isJobUp(_ host: Int) -> Bool {
         let machine = hosts[host].machine
         guard setup.usesUnits else { return machine.isCommandRunning && machine.exitAt == nil }
@@ -139,12 +121,7 @@ extension World {
             return
         }
         if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
-        if let reason = waitOfUnreadyLeader ?? (allCandidatesYield ? .candidatesYield : nil) {
-            waive(reason)
-            jobWatch.progress.waited += Self.pollInterval
-        } else {
-            jobWatch.progress.outage += Self.pollInterval
-        }
+        countOutage(waivedBy: waitOfUnreadyLeader)
         guard jobWatch.progress.outage > jobBound else { return }
         if let excuse = jobWatch.progress.excuse ?? presentExcuse {
             jobWatch.progress.excuse = excuse
@@ -153,6 +130,15 @@ extension World {
         }
         let bound = Span(nanoseconds: jobBound)
         violate("jobRunsAgain", "the job has run nowhere for \(bound); " + activities)
+    }
+
+    mutating func countOutage(waivedBy reason: Waiver?) {
+        if let reason {
+            waive(reason)
+            jobWatch.progress.waited += Self.pollInterval
+        } else {
+            jobWatch.progress.outage += Self.pollInterval
+        }
     }
 
     /// The time that electd(7) states. After the faults, units need less than a second for a step.
