@@ -11,6 +11,9 @@ public enum BootClock {
     /// Nanoseconds since the host booted, suspend included.
     public static func now() -> Int64 { clinux_boot_time() }
 
+    /// Nanoseconds on a clock that NTP does not slew, to measure how much `now` is slewed.
+    package static func unslewed() -> Int64 { clinux_raw_time() }
+
     /// The kernel's random ID of this boot, 16 bytes.
     public static func bootID() throws(SystemError) -> [UInt8] {
         let path = "/proc/sys/kernel/random/boot_id"

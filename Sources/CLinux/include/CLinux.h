@@ -261,6 +261,13 @@ static inline int64_t clinux_boot_time(void) {
     return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
+// CLOCK_MONOTONIC_RAW, which NTP does not slew.
+static inline int64_t clinux_raw_time(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC_RAW, &now);
+    return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
+}
+
 // Atomic access to shared memory, inline: reading the lease page costs only the instruction. The
 // builtins take plain pointers, because Swift cannot import _Atomic types. The caller checks
 // alignment and bounds.

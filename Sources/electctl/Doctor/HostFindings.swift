@@ -122,16 +122,12 @@ enum ClockRate {
     private static func readings() -> (raw: Int64, boot: Int64) {
         var best = (gap: Int64.max, raw: Int64(0), boot: Int64(0))
         for _ in 0..<5 {
-            let (before, boot, after) = (raw(), BootClock.now(), raw())
+            let (before, boot, after) = (
+                BootClock.unslewed(), BootClock.now(), BootClock.unslewed()
+            )
             if after - before < best.gap { best = (after - before, (before + after) / 2, boot) }
         }
         return (best.raw, best.boot)
-    }
-
-    private static func raw() -> Int64 {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_MONOTONIC_RAW, &time)
-        return Int64(time.tv_sec) * 1_000_000_000 + Int64(time.tv_nsec)
     }
 }
 
