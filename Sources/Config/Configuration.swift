@@ -54,7 +54,7 @@ public struct Configuration: Hashable, Sendable {
     /// At most an hour.
     public var holdLimit = defaultHoldLimit
     /// Longer than systemd's default `TimeoutStopSec=` of 90 s after the wait for a promotion, so a
-    /// unit that hangs is killed before the hand-over is called off.
+    /// unit that hangs is killed before the hand-over is aborted.
     public static let defaultHoldLimit = Span.seconds(120)
     public var ready = ReadySettings()
     /// An absolute path.

@@ -122,7 +122,7 @@ public struct Hold: ~Copyable {
                 words.endKeeping()
                 if take(reply) { return notice }
                 if let held { return lose(held) }
-                // The reply was outdated. Without a pause, a wrong page would cause a busy loop.
+                // The reply was outdated. Without a delay, a wrong page would cause a busy loop.
                 letGo()
                 sleep(for: .milliseconds(1))
             case .letGo(let reply):

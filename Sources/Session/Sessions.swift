@@ -210,9 +210,9 @@ public struct Sessions: Sendable {
 
 /// Only tests change them.
 struct SessionLimits: Sendable, Equatable {
-    /// The first pause before message 1 is repeated. It doubles each time…
+    /// The first delay before message 1 is repeated. It doubles each time…
     var retryFirst = Span.milliseconds(10)
-    /// …up to this pause.
+    /// …up to this limit.
     var retryMax = Span.milliseconds(500)
     /// After this time a new message 1 is made, because the responder has forgotten the old one. So
     /// a reply also proves that the peer was alive within this time.

@@ -17,10 +17,10 @@ protocol RecordPlace: AnyObject, Sendable {
     func mirror() throws(SystemError)
 }
 
-/// Writes records on the worker thread, one at a time. The second copy follows after a pause, so
-/// that it does not delay the next record of an election:
+/// Writes records on the worker thread, one at a time. The second copy follows after a delay, so
+/// that it does not hold up the next record of an election:
 ///
-///      loop     write #7 ───────────────── stored #7 ─── 15 ms pause ─── mirror
+///      loop     write #7 ───────────────── stored #7 ─── 15 ms delay ─── mirror
 ///      worker      └── copy A, sync ──────────┘                             └── copy B, sync
 struct RecordWriter: ~Copyable {
     enum Outcome: Equatable {

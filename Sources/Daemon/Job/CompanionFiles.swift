@@ -25,7 +25,7 @@ struct CompanionFiles: ~Copyable {
         changes = DirectoryChanges(directory)
     }
 
-    /// Readable after a change; nil if the kernel has refused a watch.
+    /// Readable after a change; nil if the kernel has refused an inotify instance.
     var descriptor: FileDescriptor? {
         changes.descriptor < 0 ? nil : FileDescriptor(rawValue: changes.descriptor)
     }

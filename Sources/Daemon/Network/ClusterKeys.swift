@@ -233,7 +233,7 @@ extension Node {
         )
     }
 
-    /// Continues the pause after a change in an earlier run, whose end wrote the file of keys.
+    /// Continues `keyChangeInterval` after a change in an earlier run, whose end wrote the file of keys.
     func recallKeyChange() {
         var file = stat()
         let path = "\(state.directory.path)/\(StoredKeys.file)"

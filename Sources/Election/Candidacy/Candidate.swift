@@ -164,7 +164,7 @@ struct Canvassing: Hashable, Sendable {
         let at: Instant
 
         /// When the node will be free, or should be asked again. A free node that still does not
-        /// serve this host lags, or has not been greeted yet. A short pause keeps this host from
+        /// serve this host lags, or has not been greeted yet. A short delay keeps this host from
         /// asking as fast as the node answers.
         func freeAt(askAgain: Span) -> Instant {
             if reply.serves { return at }

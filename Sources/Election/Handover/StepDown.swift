@@ -25,7 +25,7 @@ extension Replica {
         }
     }
 
-    /// Until when this host leaves the election to others, unless they answer again; nil if it does not.
+    /// Until when this host leaves the election to others; nil if it does not. Answers extend it.
     var yieldsUntil: Instant? {
         guard let stepDown = candidate.stepDown, let decided = learner.decided,
             decided.epoch == stepDown.epoch

@@ -103,7 +103,7 @@ struct RepeatedNotice: Hashable, Sendable {
     private(set) var text = ""
     private var reportedAt: Instant?
 
-    /// Returns whether to report the sentence: it is a new one, or the pause has passed.
+    /// Returns whether to report the sentence: it is a new one, or the interval has passed.
     mutating func note(_ sentence: String, at now: Instant) -> Bool {
         if text != sentence { (text, reportedAt) = (sentence, nil) }
         return reportedAt.note(now, after: .reportInterval)

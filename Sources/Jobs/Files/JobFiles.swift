@@ -71,7 +71,7 @@ package struct JobFiles {
 }
 
 /// Bounds the age of a file on the boot clock. The file's own time is of no use for that, because the
-/// wall clock can be set back. However, a file that has changed was written after the reading before.
+/// wall clock can be set back. However, a file that has changed was written after the previous reading.
 private struct FileAge {
     private var last: (version: Int?, readAt: Instant)?
     private var writtenAfter: Instant?

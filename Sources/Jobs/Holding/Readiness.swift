@@ -9,7 +9,8 @@ package import ElectTypes
 /// The wait doubles with each relapse, so a check that flaps cannot make leadership flap.
 ///
 /// A leader's job survives a silence of the network, so it must also survive a stall or a lost
-/// carrier of that length. Both count only after `Facts.survivableOutage`; on a follower they count at once.
+/// carrier of that length. Both count only after `Facts.survivableOutage`; on a follower they
+/// count at once.
 package struct Readiness {
     private struct Statement {
         let name: String

@@ -50,8 +50,8 @@ package struct GuardRules {
     package init() {}
 
     /// - Parameters:
-    ///   - hasListedUnits: whether the file `units` exists. It must be read before the lease, because the
-    ///     companion writes it after a lease has begun.
+    ///   - hasListedUnits: whether the file `units` exists. It must be read before the lease,
+    ///     because the companion writes it after a lease has begun.
     ///   - isWoken: whether a step follows at once when that file appears, or the lease ends early.
     ///   - isUnattended: whether electd waits for the units with `StopRequest.unattended`.
     package mutating func step(

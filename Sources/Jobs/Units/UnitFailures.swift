@@ -54,7 +54,7 @@ package struct UnitFailures {
         var failure = seen.failure
         var isStarting = false
         for unit in seen.set.leader.expected.sorted() where !seen[unit].isDown {
-            // The pause before a restart may be too short to be seen.
+            // The delay before a restart may be too short to be seen.
             if let before = restarts[unit], seen[unit].restarts > before {
                 failure = failure ?? .init(unit, is: .failed(state: "restarting", reason: ""))
             }

@@ -85,7 +85,7 @@ struct AddressHolder: ~Copyable {
                 // If /proc/sys is read-only, another holder adds its address again at once.
                 try? place.promoteSecondaries()
             }
-            // At least half a second longer than until the next look.
+            // At least half a second longer than until the next poll.
             try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
             if !isHeld { log("\(host) is on \(place.interface): this host leads") }
             if !isHeld { (isHeld, announced) = (true, 0) }
@@ -114,7 +114,7 @@ struct AddressHolder: ~Copyable {
         return max(.zero, Instant(fields.validUntil) - now)
     }
 
-    /// Two announcements have a pause between them, even after a change of the interface.
+    /// The interval between two announcements applies even after a change of the interface.
     private var announceAt: Instant {
         announcedAt
             + (announced < Self.burst.count ? Self.burst.interval : Self.announcementInterval)

@@ -279,7 +279,7 @@ struct JobWatch: ~Copyable {
         }
         // This also opens a page that was created again.
         _ = page.leads()
-        // If electd was stopped while it wrote, the previous look stays valid.
+        // If electd was stopped while it wrote, the previous reading stays valid.
         if let fields = page.read() { tenure.see(fields, at: now) }
     }
 

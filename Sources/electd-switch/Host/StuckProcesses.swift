@@ -9,7 +9,7 @@ struct StuckProcesses {
     private var waiting: [ProcessStatus] = []
     private var pollAt = Instant.zero
 
-    /// A thread is stuck if it has not run between two looks.
+    /// A thread is stuck if it has not run between two polls.
     private static let pollInterval = Span.seconds(2)
 
     mutating func update(_ seen: Observation, at now: Instant) {

@@ -92,7 +92,7 @@ extension World {
         }
     }
 
-    /// Called at each look after the faults. A follower believes a silent leader until its lease ends.
+    /// Called at each poll after the faults. A follower believes a silent leader until its lease ends.
     mutating func noHostClaimsDeadJob() {
         guard let leader, hosts[leader].process?.isStarted == true,
             hosts[leader].process?.inspect({ $0.proposers.isEmpty }) == false,

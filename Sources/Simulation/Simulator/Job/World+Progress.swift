@@ -20,7 +20,7 @@ struct JobProgress {
     var waited: Moment = 0
     var lastFaultAt: Moment = 0
     var isLastFaultDue = false
-    /// When random faults last had a hand-over aborted, and the longest pause after that.
+    /// When random faults last caused a hand-over to be aborted, and the longest back-off after that.
     var abort: (at: Moment, backoff: Moment) = (0, 0)
     /// The defect of this world, and whether a service has stayed down by its own `Restart=no`.
     var defect: Machine.Defect?

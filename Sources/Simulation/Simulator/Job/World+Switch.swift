@@ -190,7 +190,7 @@ extension World {
         case .fence: fence(machine)
         case .stop(let units):
             if stop(units, on: host) { return machine.guardRules.noteStop() }
-            // It may have stalled after its look at the gate. It does not also die before it ends.
+            // It may have stalled after it checked the gate. It does not also die before it ends.
             guard machine.files.gates[.leader] != nil, jobDice.one(in: 2) else { return }
             for unit in units { request("stop", of: unit, on: host) }
             while !machine.guardRest.isEmpty { perform(machine.guardRest.removeFirst(), on: host) }
