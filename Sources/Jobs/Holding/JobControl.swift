@@ -79,7 +79,8 @@ package struct JobControl {
         switch run {
         case .leftLease(let end, let promised):
             former.reconnectBy = now + reconnectTimeout
-            former.workEndsBy = min(promised, end, holdEnd)
+            // The promise may be that of an earlier page, with a longer lease than this one.
+            former.workEndsBy = min(promised, max(end, leaseEnd), holdEnd)
         case .leftPage(let promised):
             former.workEndsBy = min(promised, leaseEnd, holdEnd)
         case .leftNothing:

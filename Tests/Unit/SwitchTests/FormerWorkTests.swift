@@ -24,7 +24,9 @@ import Testing
 
     @Test(
         "the wait lasts as long as programs may work, by what the last run has left",
-        arguments: [(9, 0, 1), (9, 2, 2), (5, 7, 5), (nil, 2, 2), (nil, 7, 3), (nil, nil, 3)]
+        arguments: [
+            (9, 0, 1), (9, 2, 2), (5, 7, 5), (2, 7, 3), (nil, 2, 2), (nil, 7, 3), (nil, nil, 3),
+        ]
             as [(Int?, Int?, Int)]
     )
     func length(lease: Int?, promised: Int?, wait: Int) {
