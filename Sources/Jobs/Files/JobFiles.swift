@@ -50,7 +50,9 @@ package struct JobFiles {
         let isKillable = ages.killable.isRecent(version: version(.killable), at: now)
         guard !isGateOpen() else { return units = .running(listed) }
         let verdict: GuardVerdict? = hasEnded ? .ended : isKillable ? .killable : nil
-        units = .stopping(listed, undemoted: undemoted() ?? [], verdict: verdict)
+        // The file counts even if its names cannot be read.
+        let failed = undemoted().map { $0.isEmpty ? [Side.leader.target] : $0 }
+        units = .stopping(listed, undemoted: failed ?? [], verdict: verdict)
     }
 
     /// Decides whether the job is installed. A connected electd-switch knows best; one of release 0.2.0

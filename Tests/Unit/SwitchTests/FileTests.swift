@@ -107,6 +107,14 @@ import Testing
         #expect(units(["a"], isOpen: true) == .running(["a"]))
         #expect(units([], isOpen: false) == .stopping([], undemoted: ["b"]))
         #expect(units(nil, isOpen: false) == .none)
+        files.noteUnits(
+            listed: [],
+            isGateOpen: false,
+            undemoted: [],
+            version: { _ in nil },
+            at: .zero
+        )
+        #expect(files.units == .stopping([], undemoted: [Side.leader.target]))
     }
 
     @Test("the generator says whether the job is installed only while the report may be old")
