@@ -113,11 +113,11 @@ public struct LeasePageReader: ~Copyable {
 
     /// Reads under the sequence lock: a result counts if the sequence was even before, and
     /// unchanged after.
-    private func steady<Seen>(_ look: (borrowing SharedMapping) -> Seen) -> Seen? {
+    private func steady<Seen>(_ read: (borrowing SharedMapping) -> Seen) -> Seen? {
         var giveUpAt: Instant?
         while true {
             let before = page.load32(at: LeasePageLayout.sequenceOffset, .acquire)
-            let seen = look(page)
+            let seen = read(page)
             SharedMapping.fence(.acquire)
             let after = page.load32(at: LeasePageLayout.sequenceOffset, .relaxed)
             if before == after, before & 1 == 0 { return seen }

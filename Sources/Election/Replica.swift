@@ -102,10 +102,9 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             announce(at: now)
             deadline = soonest
         } while hasHeard || (deadline ?? .never) <= now
-        invariant(
-            handover.waiters.isEmpty || phase == .holdingBallot,
-            "a host drains for \(handover.waiters) while it is \(phase)"
-        )
+        if case .endingJob(let waiters) = handover {
+            invariant(!waiters.isEmpty && phase == .holdingBallot, "\(handover) while \(phase)")
+        }
         let record = beginWrite(at: now)
         if record != nil { deadline = soonest }
         outgoing.finish(withdraw: publishing.publish(), write: record)

@@ -180,8 +180,8 @@ package struct RoundTrip: Hashable, Sendable {
     ///   host, must not use up the time for retries.
     func heartbeatTimeout(isLate: Bool) -> Span {
         guard let smoothed else { return Self.beforeAnySample }
-        let patient = max(worst, smoothed + Self.shortest)
-        return isLate ? min(patient, fastest * 2 + Self.shortest) : patient
+        let usual = max(worst, smoothed + Self.shortest)
+        return isLate ? min(usual, fastest * 2 + Self.shortest) : usual
     }
 
     mutating func doubled() { backoff = min(backoff + 1, 10) }

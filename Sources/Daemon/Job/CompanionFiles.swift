@@ -44,10 +44,10 @@ struct CompanionFiles: ~Copyable {
 
     /// - Parameters:
     ///   - connections: those of all programs that hold the leadership, or wait for it.
-    ///   - isDraining: whether a hand-over waits for the job.
+    ///   - isEndingJob: whether a hand-over waits for the job.
     mutating func refresh(
         connections: [UInt64],
-        isDraining: Bool,
+        isEndingJob: Bool,
         process: (UInt64) -> Int32?,
         at now: Instant
     ) {
@@ -61,7 +61,7 @@ struct CompanionFiles: ~Copyable {
             connection = connections.first { companion != nil && process($0) == companion }
         }
         // Safety must not depend on a watch: electd-switch may list units and die in the next moment.
-        if readsAll || hasNewConnections || isDraining || !isWatched { readUnits(at: now) }
+        if readsAll || hasNewConnections || isEndingJob || !isWatched { readUnits(at: now) }
         if readsAll { readReport(evenIfUnchanged: isPollDue) }
         if isPollDue { readAt = now }
     }

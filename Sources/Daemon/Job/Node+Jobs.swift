@@ -55,7 +55,7 @@ extension Node {
         facts.election = replica.electionFacts(at: now)
         companion.refresh(
             connections: jobs.connections,
-            isDraining: facts.election.handsOver || jobs.isStopping,
+            isEndingJob: facts.election.handsOver || jobs.isStopping,
             process: { control?.process(of: $0) },
             at: now
         )

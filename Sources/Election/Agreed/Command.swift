@@ -134,8 +134,8 @@ extension Request: CustomStringConvertible {
             (job.isHeld ? "held" : "not held") + (job.unreadyReason == nil ? "" : ", not ready")
                 + (job.state.map { ", job \($0.kind.rawValue)" } ?? "")
         case .job(.stop): "stop"
-        case .job(.abort(let why)): "hand-over called off: \(why)"
-        case .job(.stepDown(let why)): "abdicate: \(why)"
+        case .job(.abort(let why)): "hand-over aborted: \(why)"
+        case .job(.stepDown(let why)): "step down: \(why)"
         case .restart(let grace): "restart, with \(grace)"
         }
     }

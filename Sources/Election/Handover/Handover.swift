@@ -4,13 +4,13 @@
 ///
 ///                ┌───────── no program holds the leadership ─────────┐
 ///                │                                                   ▼
-///     ┌──────▶ idle ── wanted ──▶ draining ── programs ended ──▶ proposing ── chosen ──▶ releasing
+///     ┌──────▶ idle ── wanted ──▶ endingJob ─ programs ended ──▶ proposing ── chosen ──▶ releasing
 ///     │          │  ◀── aborted ──┘                                                       ▲   │
 ///     │          └───── SIGTERM, and programs ended ──▶ stopping ── chosen, or given up ──┘   │
 ///     └────────────────────── the next leader is heard, or a lease has passed ────────────────┘
 ///
 /// The state is not stored: after a crash the next run is idle, and a command must be repeated.
-/// A leader that loses its ballot while it drains or proposes is idle again too. If it gives up while
+/// A leader that loses its ballot in `endingJob` or `proposing` is idle again too. If it gives up while
 /// programs still hold its leadership, it skips `releasing`, and the voters wait for the lease.
 enum Handover: Hashable, Sendable {
     /// Who waits for the programs of this host to end.
@@ -26,7 +26,7 @@ enum Handover: Hashable, Sendable {
     case idle
     /// The lease is still renewed while the job ends. The list is never empty. No successor is fixed
     /// yet, because the best one may fail in the meantime.
-    case draining(for: [Waiter])
+    case endingJob(for: [Waiter])
     /// The voters are asked to accept a decree that names the successor.
     case proposing
     /// The daemon is stopping, and tries until the deadline to name a successor. Unlike the other
@@ -38,7 +38,7 @@ enum Handover: Hashable, Sendable {
     /// Whether programs must let go of the leadership, and no new ones may take it.
     var endsJob: Bool {
         switch self {
-        case .draining, .proposing, .stopping: true
+        case .endingJob, .proposing, .stopping: true
         case .idle, .releasing: false
         }
     }
@@ -46,22 +46,22 @@ enum Handover: Hashable, Sendable {
     var deadline: Instant? {
         switch self {
         case .stopping(let deadline), .releasing(let deadline): deadline
-        case .idle, .draining, .proposing: nil
+        case .idle, .endingJob, .proposing: nil
         }
     }
 
-    var waiters: [Waiter] { if case .draining(let waiters) = self { waiters } else { [] } }
+    var waiters: [Waiter] { if case .endingJob(let waiters) = self { waiters } else { [] } }
 
-    mutating func drain(for waiter: Waiter) {
+    mutating func endJob(for waiter: Waiter) {
         if case .stopping = self { return }
-        if !waiters.contains(waiter) { self = .draining(for: waiters + [waiter]) }
+        if !waiters.contains(waiter) { self = .endingJob(for: waiters + [waiter]) }
     }
 
     /// This waiter no longer wants a hand-over. The job may start again unless another one does.
     mutating func withdraw(_ waiter: Waiter) {
         guard waiters.contains(waiter) else { return }
         let others = waiters.filter { $0 != waiter }
-        self = others.isEmpty ? .idle : .draining(for: others)
+        self = others.isEmpty ? .idle : .endingJob(for: others)
     }
 
     mutating func propose() {
@@ -72,7 +72,7 @@ enum Handover: Hashable, Sendable {
     /// Lets the job continue on this host, unless the hand-over has come too far for that.
     mutating func abort() {
         switch self {
-        case .draining, .proposing: self = .idle
+        case .endingJob, .proposing: self = .idle
         case .idle, .stopping, .releasing: break
         }
     }

@@ -119,7 +119,7 @@ extension Replica {
         handover.withdraw(.leader)
         guard let (successor, reason) = betterLeader(by: decided, at: now) else { return false }
         guard !leader.isHeld else {
-            handover.drain(for: .leader)
+            handover.endJob(for: .leader)
             return false
         }
         withPeer(successor) { $0.nominated() }

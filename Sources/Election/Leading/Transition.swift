@@ -72,7 +72,7 @@ extension Replica {
         guard let decree = leader.transition?.decree else { return }
         // A host that stops does not need its lease once its programs have ended.
         guard leader.advanceTransition(of: me, at: now) || (isStopping && !leader.isHeld) else {
-            if leader.transition?.interrupts == true { handover.drain(for: .chosenDecree) }
+            if leader.transition?.interrupts == true { handover.endJob(for: .chosenDecree) }
             return
         }
         // These requests are for the slot that is decided now.

@@ -103,7 +103,7 @@ extension Replica {
                 if state.leader != me, leader.isHeld {
                     // The command's timeout begins only when the programs have ended.
                     queue.putBack(order, until: now + settings.commandTimeout)
-                    handover.drain(for: .command(order.id))
+                    handover.endJob(for: .command(order.id))
                     return nil
                 }
                 state.cause = order.isStop ? .stop : state.cause

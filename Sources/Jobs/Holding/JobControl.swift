@@ -6,7 +6,7 @@
 //      transfer ──▶ let_go ──▶ they stop, and close ──▶ withdrawn ──▶ released ──▶ next host leads
 //
 // Three things can hold the leadership: a connected program (`Claim`), the units that electd-switch
-// has listed (`UnitDrain`), and the programs of the daemon's last run (`FormerRun`). A hand-over
+// has listed (`UnitWait`), and the programs of the daemon's last run (`FormerRun`). A hand-over
 // waits for a program for HoldLimit= at most, because anyone who can open the socket may call Hold.
 
 package import ElectTypes
@@ -17,7 +17,7 @@ import Paxos
 package struct JobControl {
     private enum Shutdown {
         /// The daemon has got SIGTERM, and waits for the job to end.
-        case draining
+        case endingJob
         /// The replica was told to stop.
         case handingOver
     }
@@ -37,7 +37,7 @@ package struct JobControl {
     private var claims: [Claim] = []
     private var former = FormerPrograms()
     /// While a hand-over waits for units: when `HoldLimit=` ends, and when to decide again.
-    private var unitsWait: (until: Instant, deadline: Instant)?
+    private var unitTimer: (until: Instant, deadline: Instant)?
     /// The programs that are slow to let go. Their names are looked up only when the list changes.
     private var slowHolders: (connections: [UInt64], names: String?) = ([], nil)
     /// Why the last hand-over was aborted, as long as this host will try another one.
@@ -50,7 +50,7 @@ package struct JobControl {
 
     /// The latest time for the next step. A change of the facts needs a step at once.
     package var deadline: Instant {
-        let next = min(readiness.deadline, writeAt, former.deadline, unitsWait?.deadline ?? .never)
+        let next = min(readiness.deadline, writeAt, former.deadline, unitTimer?.deadline ?? .never)
         return claims.reduce(next) { min($0, $1.until ?? .never) }
     }
 
@@ -119,7 +119,7 @@ package struct JobControl {
     package mutating func retryWrite(at now: Instant) { writeAt = now + JobTimeout.writeRetry }
 
     /// SIGTERM.
-    package mutating func stop() { shutdown = shutdown ?? .draining }
+    package mutating func stop() { shutdown = shutdown ?? .endingJob }
 
     // Steps.
 
@@ -165,20 +165,20 @@ package struct JobControl {
     }
 
     private mutating func followHolders(_ facts: Facts, at now: Instant) -> [Effect]? {
-        var units = UnitDrain.Decision.release
-        if let drain = drainUnits(facts, at: now) {
-            units = drain.decision
+        var units = UnitWait.Decision.release
+        if let unitWait = waitForUnits(facts, at: now) {
+            units = unitWait.decision
             if units == .abort {
-                let why = drain.explainAbort(
+                let why = unitWait.explainAbort(
                     on: host,
                     holdLimit: holdLimit,
                     report: facts.files.report
                 )
-                (abortedHandover, unitsWait) = (why, nil)
+                (abortedHandover, unitTimer) = (why, nil)
                 return [.warn(why), .ask(.abort(why))]
             }
             if units == .stepDown {
-                let why = UnitDrain.explainStepDown(on: host)
+                let why = UnitWait.explainStepDown(on: host)
                 return [.warn(why), .ask(.stepDown(why))]
             }
         } else if facts.files.units != .none {
@@ -189,7 +189,7 @@ package struct JobControl {
         let waits = former.mayWork || units == .wait || claims.contains(where: \.delays)
         if let change = update({ $0.isHeld = waits || units == .letLeaseExpire }) {
             effects += change
-        } else if shutdown == .draining, !waits {
+        } else if shutdown == .endingJob, !waits {
             shutdown = .handingOver
             if local.isHeld, facts.lease != nil {
                 effects.append(
@@ -204,12 +204,12 @@ package struct JobControl {
     }
 
     /// Returns nil unless a hand-over waits for units.
-    private mutating func drainUnits(_ facts: Facts, at now: Instant) -> UnitDrain? {
-        let until = unitsWait.take()?.until ?? now + holdLimit
+    private mutating func waitForUnits(_ facts: Facts, at now: Instant) -> UnitWait? {
+        let until = unitTimer.take()?.until ?? now + holdLimit
         guard facts.lease != nil, facts.files.units != .none, handsOver(facts) else { return nil }
         let lateAt = until + (killsUnits(facts) ? JobTimeout.killedUnits : .zero)
-        unitsWait = (until, now < lateAt ? lateAt : .never)
-        return UnitDrain(
+        unitTimer = (until, now < lateAt ? lateAt : .never)
+        return UnitWait(
             units: facts.files.units,
             isDaemonStopping: isStopping,
             isUnattended: isUnattended,

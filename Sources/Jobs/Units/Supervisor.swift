@@ -177,8 +177,8 @@ package struct Supervisor {
     private mutating func stepWhileUp(_ seen: Observation, _ gate: OpenGate, at now: Instant) {
         if let reason = seen.reasonToStop(gate, at: now) {
             ranBefore = seen.set.leader.units.filter { !seen[$0].isDown }
-            let isHandOver = seen.isJobAllowed && (seen.hold == .letGo || seen.handsOver)
-            stoppedBefore = isHandOver ? (gate.epoch, seen.stoppedByHand) : nil
+            let isHandover = seen.isJobAllowed && (seen.hold == .letGo || seen.handsOver)
+            stoppedBefore = isHandover ? (gate.epoch, seen.stoppedByHand) : nil
             actions.append(.close(.leader))
             var closed = seen
             closed.isCurrent = false

@@ -33,7 +33,7 @@ struct AddressHolder: ~Copyable {
     /// leader that was paused may still answer an old request of a client.
     private static let burst = (count: 5, interval: Span.milliseconds(100))
     private static let announcementInterval = Span.seconds(5)
-    private static let pauseWithoutLease = Span.milliseconds(100)
+    private static let idlePollInterval = Span.milliseconds(100)
 
     init(_ place: InterfaceAddress, socket: String, log: @escaping (String) -> Void)
         throws(SystemError)
@@ -96,7 +96,7 @@ struct AddressHolder: ~Copyable {
             log("\(host) is removed from \(place.interface): this host no longer leads")
             isHeld = false
         }
-        return now + Self.pauseWithoutLease
+        return now + Self.idlePollInterval
     }
 
     /// The time to remove the address unless the lease is renewed; nil if this host does not lead.

@@ -194,7 +194,7 @@ extension Diagnosis {
         }
         examinations.append(KeyFigures(lookingAt: KeyFile(nil, configuration)).examined())
         var state = StateFigures(path: configuration.stateDirectory, daemon: reason)
-        let sync = state.look()
+        let sync = state.measure()
         // Without Name=, electd keeps the name of its record.
         if let name = state.name, name != configuration.nodeName,
             configuration.places[.nodeName] != nil

@@ -126,7 +126,7 @@ func examine(filesOf setup: Setup) -> Examination {
 
 extension StateFigures {
     /// Returns how long syncs in the state directory took.
-    mutating func look() -> Measured? {
+    mutating func measure() -> Measured? {
         let directory: Directory
         do throws(SystemError) {
             directory = try Directory.open(path)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Jobs
 import ArgumentParser
 import Config
 import Control
 import ElectClient
 import ElectTypes
+import Jobs
 import Linux
 
 struct StatusCommand: ParsableCommand {

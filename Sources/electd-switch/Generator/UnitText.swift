@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Jobs
-
 import Glibc
+import Jobs
 
 /// The assignments in a unit file and its drop-ins (systemd.syntax(7)). Sections are ignored,
 /// because the keys that electd reads are unique.

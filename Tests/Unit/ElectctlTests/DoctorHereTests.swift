@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Jobs
 import Control
 import ElectClient
 import ElectTypes
 import FakeElectd
 import Glibc
+import Jobs
 import SystemPackage
 import Testing
 
@@ -278,7 +278,7 @@ struct DoctorHereTests {
         _ = try directory.replace("identity", with: [1])
         _ = try directory.replace("tombstone", with: Array("db4 was removed\n".utf8))
         var figures = StateFigures(path: directory.path, daemon: .silent(socket: "s"))
-        _ = figures.look()
+        _ = figures.measure()
         let found = figures.examined()
         #expect(words(found) == ["removed"])
         #expect(found.saw == "stopped, and removed from its cluster")
@@ -291,13 +291,13 @@ struct DoctorHereTests {
         let directory = try TemporaryDirectory()
         unsafe chmod(directory.path, 0o700)
         var figures = StateFigures(path: directory.path, daemon: .silent(socket: "s"))
-        let looked = figures.look()
+        let looked = figures.measure()
         let sync = try #require(looked)
         #expect(sync.count == 16)
         #expect(words(figures.examined()) == ["daemon-unreachable"])
         #expect(figures.examined().saw == "no state in \(directory.path)")
         #expect(unsafe rmdir(directory.path) == 0, "something is left in it")
-        let again = figures.look()
+        let again = figures.measure()
         #expect(again == nil)
     }
 

@@ -119,11 +119,11 @@ import Testing
     }
 
     @Test("what a hand-over does about listed units")
-    func drain() {
-        func drain(_ words: String) -> UnitDrain {
+    func unitWait() {
+        func unitWait(_ words: String) -> UnitWait {
             func has(_ word: String) -> Bool { words.words.contains(word) }
             let verdict: GuardVerdict? = has("ended") ? .ended : has("killable") ? .killable : nil
-            return UnitDrain(
+            return UnitWait(
                 units: .stopping(
                     ["a", "b"],
                     undemoted: has("undemoted") ? ["a"] : [],
@@ -136,7 +136,7 @@ import Testing
                 awaitsPrograms: has("programs")
             )
         }
-        let table: [(String, transfer: UnitDrain.Decision, stop: UnitDrain.Decision)] = [
+        let table: [(String, transfer: UnitWait.Decision, stop: UnitWait.Decision)] = [
             ("", .wait, .wait),
             ("paused", .wait, .wait),
             ("late", .abort, .letLeaseExpire),
@@ -153,12 +153,16 @@ import Testing
         ]
         for (words, transfer, stop) in table {
             #expect(
-                [drain(words).decision, drain(words + " stop").decision] == [transfer, stop],
+                [unitWait(words).decision, unitWait(words + " stop").decision] == [transfer, stop],
                 "\(words)"
             )
         }
         func why(_ words: String, _ report: String = "") -> String {
-            drain(words).explainAbort(on: "h", holdLimit: .zero, report: UnitReport(text: report))
+            unitWait(words).explainAbort(
+                on: "h",
+                holdLimit: .zero,
+                report: UnitReport(text: report)
+            )
         }
         #expect(why("late").hasPrefix("a and 1 more did not stop on h"))
         #expect(why("late", "stuck b waits").hasPrefix("b cannot end on h: waits; "))

@@ -92,7 +92,11 @@ extension World {
 
     /// Called when a leader steps down. Nothing may be left that outlasts a kill.
     mutating func killsEndTheJob(_ host: Int) {
-        require(hosts[host].machine[JobSetup.mount].isDown, host, "a leader abdicates with a mount")
+        require(
+            hosts[host].machine[JobSetup.mount].isDown,
+            host,
+            "a leader steps down with a mount"
+        )
     }
 
     mutating func unitsKeepTheirOrder(before action: Supervisor.Action, on host: Int) {

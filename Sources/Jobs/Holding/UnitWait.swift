@@ -14,7 +14,7 @@ import Paxos
 ///       guard says killable  step down when late                 let the lease expire when late
 ///       no recent verdict    abort when late                     let the lease expire when late
 ///       elections paused     abort                               as without a pause
-struct UnitDrain {
+struct UnitWait {
     enum Decision: Equatable {
         /// The units are no obstacle, so the voters may be released.
         case release
