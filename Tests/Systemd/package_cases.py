@@ -155,9 +155,15 @@ def upgraded_from_the_second_release():
 
 
 @pytest.mark.case
+def upgraded_from_the_third_release():
+    """the job keeps running during an upgrade from the third release, and follows the leader after that"""
+    upgraded_from("176cabd3")
+
+
+@pytest.mark.case
 def upgraded_from_the_last_release():
     """the job keeps running during an upgrade from the last release, and follows the leader after that"""
-    upgraded_from("176cabd3")
+    upgraded_from("d61960b2")
 
 
 def upgraded_from(commit):
