@@ -95,6 +95,7 @@ import Testing
         #expect(host.jobs.stopRequest == .unattended && !host.requests.contains("step down"))
         host.change { $0.facts.files.units = .stopping(["a.service"], verdict: .ended) }
         #expect(host.requests.contains("step down") && host.jobs.local.isHeld)
+        #expect(host.effects.first == .warn(UnitWait.explainStepDown(on: "this host")))
     }
 
     @Test("in a pause, a transfer without a companion is aborted before the guard acts")

@@ -49,6 +49,17 @@ struct GuardRulesTests {
         #expect(actions(at: ms(800)) == [])
     }
 
+    @Test("the guard kills, removes addresses and fences before it asks systemd for anything")
+    func order() {
+        var rules = GuardRules()
+        let actions = rules.end(SwitchState(listed: ["a"], markers: ["a": .begun]))
+        #expect(
+            actions == [
+                .kill(["a"], due: nil), .removeAddresses(of: ["a"]), .fence, .stop(["a"]), .close,
+            ]
+        )
+    }
+
     @Test("the guard repeats its request to stop until systemd has replied")
     func repeatsStop() {
         var rules = GuardRules()

@@ -50,6 +50,23 @@ import Testing
         )
         #expect(host.jobs.local.state == JobState(.stopping, reason: "hand-over; \(waiting)"))
         #expect(host.change { $0.jobs.close(9) } == [.ask(.update(host.jobs.local))])
+        #expect(host.change { $0.facts.program = { _ in "looked up again" } } == [])
+    }
+
+    @Test(
+        "the time that KeepHold allows is stored before the reply, and a later Hold replaces the claim"
+    )
+    func kept() {
+        let lease = JobControl.Lease(
+            epoch: 1,
+            writtenAt: host.now,
+            validUntil: host.now + .seconds(4)
+        )
+        host.facts.leadership = .here(lease)
+        let effects = host.change { $0.jobs.keepHold(7, at: $0.now) }
+        #expect(effects.dropFirst().first == .promise(until: host.now + .milliseconds(3750)))
+        host.change { $0.jobs.hold(7) }
+        #expect(host.jobs.connections == [7])
     }
 
     @Test("the replica learns why this host is unready and that it has the job in one update")
