@@ -23,8 +23,8 @@ public enum JobRequest: Hashable, Sendable {
     /// The job has not ended, so this host stays the leader. Each command that waits for the hand-over
     /// is refused with this sentence.
     case abort(String)
-    /// The same, but the job is sure to end with the lease. So this host stops renewing the lease, and
-    /// the voters elect another leader when it has run out.
+    /// The job has not ended, but the guard will end it with the lease. So the commands are refused as
+    /// well, this host stops renewing its lease, and the voters hold an election when it has run out.
     case stepDown(String)
     /// The daemon has got SIGTERM, and waits no longer for the job. A leader first hands over.
     case stop

@@ -9,7 +9,8 @@
 ///     │          └───── SIGTERM, and programs ended ──▶ stopping ── chosen, or given up ──┘   │
 ///     └────────────────────── the next leader is heard, or a lease has passed ────────────────┘
 ///
-/// The state is not stored: after a crash the next run is idle, and a command must be repeated.
+/// The state is not stored: after a crash the next run is idle, so the job starts again on this host,
+/// and a command must be repeated.
 /// A leader that loses its ballot in `endingJob` or `proposing` is idle again too. If it gives up while
 /// programs still hold its leadership, it skips `releasing`, and the voters wait for the lease.
 enum Handover: Hashable, Sendable {

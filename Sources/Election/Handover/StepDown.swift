@@ -2,8 +2,9 @@
 
 import Paxos
 
-/// A leader steps down if only the end of its lease can end its job. The voters are still bound to it,
-/// and would elect it again at once. So it lets the other candidates go first, as long as one answers.
+/// A leader steps down when its job cannot be stopped in the usual way, and must be killed at the end
+/// of the lease. It releases no voter, so the voters would elect it again at once. Therefore it lets the
+/// other candidates go first, as long as one of them answers.
 ///
 ///     steps down ── the lease runs out ──┬── no other candidate answers ──▶ may stand at once
 ///                                        └── one answers ──▶ waits for a new leader, or `yieldsUntil`
@@ -25,7 +26,8 @@ extension Replica {
         }
     }
 
-    /// Until when this host leaves the election to others; nil if it does not. Answers extend it.
+    /// Until when this host leaves the election to others; nil if it does not. Each reply of another
+    /// candidate extends that time.
     var yieldsUntil: Instant? {
         guard let stepDown = candidate.stepDown, let decided = learner.decided,
             decided.epoch == stepDown.epoch

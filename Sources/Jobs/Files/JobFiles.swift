@@ -20,8 +20,8 @@ package struct JobFiles {
         case none
         /// These units are listed, and their gate is open.
         case running([String])
-        /// The gate is closed, and these units may still run. `undemoted` names those whose stop
-        /// command has failed to undo a promotion. A verdict that is too old is left out.
+        /// The gate is closed or not open yet, and these units may run. When all have ended, `undemoted`
+        /// names those whose stop command has failed to undo a promotion. A verdict that is too old is left out.
         case stopping([String], undemoted: [String] = [], verdict: GuardVerdict? = nil)
 
         var isGateOpen: Bool { if case .running = self { true } else { false } }

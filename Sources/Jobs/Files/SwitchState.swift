@@ -21,7 +21,7 @@ package struct SwitchState: Equatable {
         /// No unit is listed, so none runs, and a hand-over need not wait.
         case down
         /// The units are listed, and the gate is prepared. Another check of the lease opens it, or
-        /// leads to `stopping`.
+        /// leads to `stopping`. If no electd-switch returns to make that check, the host becomes unready.
         case opening(OpenGate)
         /// systemd may start the units, and keeps them running even if electd-switch dies.
         case up(OpenGate)
@@ -50,16 +50,17 @@ package struct SwitchState: Equatable {
         return listed == nil ? .down : .stopping
     }
 
-    /// The listed units whose promotion may be in effect.
+    /// The listed units whose promotion may be in effect. A promotion is a oneshot unit that changes
+    /// something outside itself, such as a database's role; its stop command is the demotion.
     package var promoted: [String] {
         markers.keys.filter { unit in (listed ?? []).contains { $0 == unit || $0 == unit.template }
         }
         .sorted()
     }
 
-    /// The listed units that are killed at the end of the lease. A demotion may finish, but not a
-    /// promotion that has started again since its marker was written.
-    package var killable: [String] {
+    /// The listed units that are killed at the end of the lease. A unit that runs its demotion is
+    /// spared. If it has started again since its marker was written, its process is a promotion instead.
+    package var unitsToKill: [String] {
         (listed ?? []).filter { unit in
             invocations[unit].map { markers[unit] != .finished($0) } ?? true
         }

@@ -14,9 +14,12 @@ import Paxos
 ///       guard says killable  step down when late                 let the lease expire when late
 ///       no recent verdict    abort when late                     let the lease expire when late
 ///       elections paused     abort                               as without a pause
+///
+/// Pause and verdict take precedence over a failed demotion in the left column. After an abort, only
+/// electd-switch can start the units again, so without it the job stays down until it or the guard returns.
 struct UnitWait {
     enum Decision: Equatable {
-        /// The units are no obstacle, so the voters may be released.
+        /// No unit runs any longer, so the voters may be released.
         case release
         case wait
         case abort
@@ -28,11 +31,11 @@ struct UnitWait {
 
     let units: JobFiles.Units
     let isDaemonStopping: Bool
-    /// Whether electd-switch is missing, or cannot reach systemd.
+    /// Whether electd-switch has not reported for `JobTimeout.companionReport`, or cannot reach systemd.
     let isUnattended: Bool
     /// Whether elections are paused. No other host could follow a leader that steps down then.
     let isPaused: Bool
-    /// Whether `HoldLimit=` has passed, and the time for killed units too if they are killed.
+    /// Whether `HoldLimit=` has passed. If the units are killed then, `JobTimeout.killedUnits` is added.
     let isLate: Bool
     /// Whether other programs still use their time to end.
     let awaitsPrograms: Bool

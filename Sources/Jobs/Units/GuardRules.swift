@@ -113,7 +113,7 @@ package struct GuardRules {
     package mutating func end(_ files: SwitchState) -> [Action] {
         let units = files.listed ?? []
         var actions = [
-            Action.kill(files.killable, due: killAt.take()), .removeAddresses(of: units),
+            Action.kill(files.unitsToKill, due: killAt.take()), .removeAddresses(of: units),
         ]
         if !files.promoted.isEmpty { actions.append(.fence) }
         if !hasStopped { actions.append(.stop(units)) }

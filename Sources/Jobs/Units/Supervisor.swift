@@ -230,7 +230,7 @@ package struct Supervisor {
             }
         }
         if isOver {
-            if isDue(.kill(.leader), at: now) { actions.append(.kill(seen.files.killable)) }
+            if isDue(.kill(.leader), at: now) { actions.append(.kill(seen.files.unitsToKill)) }
         } else if let lease = seen.lease, now < lease.stopAt, now < since + JobTimeout.promotion,
             seen.mayBePromoting
         {

@@ -68,7 +68,7 @@ struct MarkerTests {
         var files = SwitchState(listed: [Self.unit], markers: [Self.unit: .finished("1")])
         for (invocation, killable) in [("1", []), ("2", [Self.unit]), (nil, [Self.unit])] {
             files.invocations[Self.unit] = invocation
-            #expect(files.killable == killable)
+            #expect(files.unitsToKill == killable)
         }
     }
 }
