@@ -107,6 +107,28 @@ import Testing
         #expect(stage.leader == "n1")
     }
 
+    @Test("a leader takes no command that was sent to one of its earlier runs")
+    func earlierRun() throws {
+        stage.run("founded n1 n2 n3")
+        var asker = try #require(stage["n2"].replica)
+        let ask = Ask(id: RequestID(7), command: .transfer(to: "n3"))
+        let copy = try #require(
+            asker.step(.asked(.command(ask)), at: asker.lastStep).messages.first
+        )
+        func isTaken() throws -> Bool {
+            var leader = try #require(stage["n1"].replica)
+            try #require(leader.carriesOut(at: leader.lastStep))
+            _ = leader.step(
+                .received(copy.message, from: asker.me, session: .zero),
+                at: leader.lastStep
+            )
+            return leader.hasOpenCommands
+        }
+        #expect(try isTaken())
+        stage.run("leave n1 1s", "advance 20ms", "start n1", "advance 100ms")
+        #expect(try !isTaken())
+    }
+
     @Test("a command that an earlier run may have proposed is refused only after another decree")
     func pendingProposal() {
         stage.run("founded n1 n2 n3 n4 n5", "disk n1 slow")
