@@ -15,6 +15,7 @@ import time
 
 from fleet import fleet, status
 from hosts import eventually
+from lab import Machine
 from network_watch import Answers
 from ready_cases import everywhere
 from setup_cases import follow_readme, fresh_hosts, serves
@@ -52,6 +53,15 @@ def usage(machine):
     return found
 
 
+def wake_ups(machine: Machine) -> dict[str, int]:
+    """How often the threads of each resident service have slept, and so have been woken."""
+    counts = {}
+    for unit in ("electd", "electd-switch", "electd-guard"):
+        text = machine.run("sh", "-c", f"cat /proc/$(systemctl show -P MainPID {unit})/task/*/status").stdout
+        counts[unit] = sum(map(int, re.findall(r"^voluntary_ctxt_switches:\s+(\d+)", text, re.MULTILINE)))
+    return counts
+
+
 def sent():
     """The bytes and the frames that all machines have sent."""
     tables = [pathlib.Path(f"/proc/{machine.pid()}/net/dev").read_text() for machine in fleet.machines]
@@ -74,7 +84,10 @@ def idle(span):
     hosts = {"leader": leader, "follower": fleet.others(leader)[0]}
     time.sleep(10)
     before, traffic = {role: usage(machine) for role, machine in hosts.items()}, sent()
+    woken = wake_ups(leader)
     time.sleep(span)
+    for unit, count in wake_ups(leader).items():
+        print(f"  leader   {unit} wakes up {(count - woken[unit]) / span:.1f} times a second")
     size, frames = ((new - old) / span for old, new in zip(traffic, sent(), strict=True))
     for role, machine in hosts.items():
         now = sorted(usage(machine).items())
