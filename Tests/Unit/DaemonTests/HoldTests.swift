@@ -13,10 +13,12 @@ import Testing
 struct HoldTests {
     private let server: SocketUnderTest
     private let holder: Caller
+    private let now = Instant.now()
 
     /// Starts with a host that leads, and a program that holds the leadership.
     init() throws {
         server = try SocketUnderTest()
+        server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         holder = try server.connect()
         try holder.send(Call(.hold, more: true))
@@ -51,6 +53,7 @@ struct HoldTests {
     @Test("on another host a program holds the leadership when that host becomes leader")
     func later() throws {
         let server = try SocketUnderTest()
+        server.jobClock = now
         let holder = try server.connect()
         try holder.send(Call(.hold, more: true))
         #expect(try holder.replies().isEmpty)
@@ -71,9 +74,7 @@ struct HoldTests {
         #expect(replies.count == 1)
         let reply = try Reply<HoldReply>(Array(replies[0].utf8)).content
         #expect(reply.state == .letGo)
-        let limit = try #require(reply.letGoBy)
-        let now = UInt64(clamping: Instant.now().nanoseconds)
-        #expect(limit > now && limit <= now + 5_000_000_000)
+        #expect(reply.letGoBy == UInt64(now + .seconds(5)))
         #expect(server.heldWords == [true])
         holder.close()
         try server.settle()
@@ -126,14 +127,15 @@ struct HoldTests {
     @Test("after a restart, a hand-over waits until programs had the time to connect again")
     func returning() throws {
         let server = try SocketUnderTest()
+        server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         server.handsOver = true
         _ = server.jobs.follow(
             .leftLease(until: .never, promisedUntil: .zero),
             longestLease: .zero,
-            at: .now()
+            at: now
         )
-        server.followJobs(at: .now())
+        server.followJobs(at: now)
         #expect(server.heldWords == [true])
         let holder = try server.connect()
         try holder.send(Call(.hold, more: true))
@@ -150,13 +152,14 @@ struct HoldTests {
     @Test("after a restart without such programs, a hand-over waits only for that time")
     func noneReturns() throws {
         let server = try SocketUnderTest()
+        server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         _ = server.jobs.follow(
             .leftLease(until: .never, promisedUntil: .zero),
             longestLease: .zero,
-            at: .now()
+            at: now
         )
-        server.followJobs(at: .now())
+        server.followJobs(at: now)
         server.followJobs(at: server.jobs.deadline)
         #expect(server.heldWords == [true, false])
     }
@@ -166,7 +169,6 @@ struct HoldTests {
         server.unitsMayRun = true
         server.jobs.holdLimit = .milliseconds(1)
         server.handsOver = true
-        let now = Instant.now()
         _ = server.jobs.follow(
             .leftLease(until: .never, promisedUntil: .zero),
             longestLease: .zero,
@@ -190,7 +192,7 @@ struct HoldTests {
         change { $0.unitsMayRun = true }
         #expect(server.heldWords == [true, false, true])
         change { $0.handsOver = true }
-        #expect(server.jobs.deadline <= .now() + server.jobs.holdLimit)
+        #expect(server.jobs.deadline == now + server.jobs.holdLimit)
         change { $0.unitsMayRun = false }
         #expect(server.heldWords == [true, false, true, false])
         #expect(server.aborts == 0)
@@ -229,9 +231,7 @@ struct HoldTests {
             $0.handsOver = true
         }
         #expect(try words() == ["held…", "let_go…"])
-        let end = Instant.now() + .milliseconds(1)
-        while .now() <= end {}
-        change { _ in }
+        change { $0.jobClock = now + .milliseconds(1) }
         #expect(server.aborts == 1)
         #expect(try words().last == "held…")
         #expect(server.heldWords == [true])
@@ -246,9 +246,7 @@ struct HoldTests {
             $0.handsOver = true
         }
         #expect(try words() == ["held…", "let_go…"])
-        let end = Instant.now() + .milliseconds(1)
-        while .now() <= end {}
-        change { _ in }
+        change { $0.jobClock = now + .milliseconds(1) }
         #expect(try words() == ["lost"])
         #expect(server.heldWords == [true])
         change { $0.unitsMayRun = false }
@@ -263,7 +261,7 @@ struct HoldTests {
         change { $0.unitsMayRun = true }
         change { $0.jobs.stop() }
         #expect(server.jobs.stopRequest == .final && !server.hasStopped)
-        server.followJobs(at: .now() + .seconds(10))
+        server.followJobs(at: now + .seconds(10))
         #expect(server.hasStopped && server.heldWords.last == true)
     }
 

@@ -33,13 +33,16 @@ final class SocketUnderTest: ControlHost {
     var handsOver = false
     var jobs = JobControl(holdLimit: .seconds(5))
     var publishedAt = Instant.now()
+    /// The time that `jobs` sees, so that no limit passes on a slow machine; nil for the real clock.
+    var jobClock: Instant?
     var unitsMayRun = false
     var hasFailedDemotion = false
     private(set) var aborts = 0
     private(set) var hasStopped = false
 
     /// Takes steps of `jobs`, as the daemon does at the end of each turn.
-    func followJobs(at now: Instant = .now()) {
+    func followJobs(at time: Instant? = nil) {
+        let now = time ?? jobClock ?? .now()
         var facts = JobControl.Facts()
         facts.election.handsOver = handsOver
         if unitsMayRun {
