@@ -134,10 +134,12 @@ package struct JobControl {
     }
 
     /// The replica must know about a hold before the program does, or it could release the voters
-    /// while the program starts its work.
+    /// while the program starts its work. Likewise it must know about listed units before it learns
+    /// of a reason to hand over. During a stop, `UnitWait` alone decides whether they hold.
     private mutating func announceHold(_ facts: Facts) -> [Effect]? {
         let grantsHold = facts.lease != nil && !mustEnd(facts) && claims.contains { !$0.isLost }
-        return grantsHold || former.mayWork ? update { $0.isHeld = true } : nil
+        let unitsHold = facts.files.units != .none && !isStopping
+        return grantsHold || unitsHold || former.mayWork ? update { $0.isHeld = true } : nil
     }
 
     private mutating func writeFiles(_ facts: Facts, at now: Instant) -> [Effect]? {

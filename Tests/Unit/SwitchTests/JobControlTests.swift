@@ -29,6 +29,13 @@ import Testing
         #expect(beginsWithHold(host.change { $0.facts.election.handsOver = false }))
     }
 
+    @Test("a restarted daemon announces listed units before anything else")
+    func unitsComeFirst() {
+        var job = LocalJob()
+        job.isHeld = true
+        #expect(JobHost(leads: true, runsUnits: true).effects.first == .ask(.update(job)))
+    }
+
     @Test("a withdrawal ends a hold even if this host leads again at the next step")
     func withdrawal() {
         _ = holdByProgram()
