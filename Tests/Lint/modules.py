@@ -12,7 +12,7 @@ import re
 import sys
 
 TABLES = pathlib.Path("Sources/README.md")
-ROW = re.compile(r"(?m)^(\| (`.*?) \| .* \|)(.*)\|$")
+ROW = re.compile(r"(?m)^(\| (`[^|\n]*) \| [^|\n]* \|)([^|\n]*)\|$")
 FUNCTIONS = re.compile(r"(?m)^\| [\w ]*\| (`[^|]+\.swift`) \| (.*?) \|")
 TARGET = r'(?:\.t|T)arget\(\s*name: "([^"]+)"(?:,\s*dependencies: \[([^\]]*)\])?'
 IMPORT = r"(?m)^(?:@\w+ )?(?:\w+ )?import (?:struct |enum |func )?(\w+)"
