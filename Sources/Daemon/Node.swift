@@ -268,6 +268,7 @@ final class Node {
             decree: replica.answer(at: now).decree,
             isLed: isLed,
             isDisplaced: network.isDisplaced,
+            needsAll: network.sessions.clusterKeys.count > 1,
             origin: state.record.origin,
             join: settings.join,
             me: me

@@ -170,25 +170,20 @@ extension Replica {
         }
     }
 
-    /// The first message of a session, with the highest write numbers that this host knows.
+    /// The first message of a session, with the highest write number that this host knows of the
+    /// receiver.
     ///
-    /// The receiver's own number shows it that its greeting has arrived. So this number is left out
-    /// before that, even if other hosts have reported it.
+    /// That number shows the receiver that its greeting has arrived. So it is left out before that,
+    /// even if other hosts have reported it.
     func hello(to node: NodeID) -> Hello {
         var heard: [HeardNumber] = []
-        for at in peers.indices where peers[at].copies.writeNumber > 0 {
-            let number = HeardNumber(node: peers[at].id, number: peers[at].copies.writeNumber)
-            if number.node != node {
-                heard.append(number)
-            } else if peers[at].copies.run != nil {
-                // The receiver's own number comes first, because the list has a limit.
-                heard.insert(number, at: 0)
-            }
+        if let copies = peer(node)?.copies, copies.writeNumber > 0, copies.run != nil {
+            heard = [HeardNumber(node: node, number: copies.writeNumber)]
         }
         var hello = Hello(
             run: own.run,
             writeNumber: recordState.written,
-            heard: Array(heard.prefix(ClusterState.memberLimit)),
+            heard: heard,
             versions: own.versions,
             writeRun: peer(node)?.copies.writeRun
         )

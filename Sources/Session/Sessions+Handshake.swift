@@ -47,6 +47,20 @@ extension Sessions {
         )
     }
 
+    /// Starts a handshake with a member for which the owner has a message but no session. Unlike
+    /// `begin`, it gives up after a few seconds.
+    public mutating func demand(
+        _ peer: PublicKey,
+        at now: Instant,
+        using random: inout some RandomNumberGenerator
+    ) -> SessionEffects {
+        guard let known = position(of: peer), peers[known].isMember, peers[known].sessions.isEmpty
+        else { return SessionEffects() }
+        return SessionEffects(
+            outgoing: beginOnSuspicion(known, isOnce: true, at: now, &random) ?? []
+        )
+    }
+
     /// Stops the handshakes with unknown peers at these endpoints, and forgets which peers were
     /// found there.
     public mutating func abandon(_ endpoints: [SocketAddress]) {
@@ -70,6 +84,7 @@ extension Sessions {
     /// Returns nil if a handshake is running already, or if the last one was started too recently.
     mutating func beginOnSuspicion(
         _ known: Int,
+        isOnce: Bool = false,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing]? {
@@ -82,7 +97,7 @@ extension Sessions {
         return open(
             peer.knownAddresses,
             expecting: peer.key,
-            isOnce: !peer.isMember,
+            isOnce: isOnce || !peer.isMember,
             at: now,
             &random
         )

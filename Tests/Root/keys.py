@@ -7,9 +7,10 @@ import shutil
 import signal
 
 import pytest
-from commands import result, started
-from hosts import Cluster, Failed, eventually
+from commands import does, result, started
+from hosts import Cluster, Failed, eventually, free_ports
 from lease_page import boottime
+from writes import call
 
 PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 
@@ -260,5 +261,41 @@ def cluster_key_rotated_everywhere_at_once():
             raise Failed(f"the commands say {results}")
         for host in cluster.hosts[1:]:
             keys.copy(cluster.hosts[0], host)
+            keys.rotate(host)
+        keys.finished(*cluster.hosts)
+
+
+@pytest.mark.case
+def observers_connect_on_demand():
+    """two observers have no session until a measurement or a change of the key needs one"""
+    endpoints = [f"127.0.0.1:{port}" for port in free_ports(3)]
+    with Cluster(PROGRAMS, endpoints, election="Lease=2s\nRestartGrace=20s") as cluster:
+        keys = Keys(cluster)
+        first, second = observers = cluster.others(keys.leader)
+        for host in observers:
+            does(host, "set", host.name, "role=observer", "--force", "--yes")
+
+        def seen():
+            return next(member for member in first.status()["members"] if member["name"] == second.name)
+
+        def restart_observers():
+            eventually("both are observers", lambda: seen()["role"] == "observer")
+            for host in observers:
+                host.kill()
+            for host in observers:
+                host.start()
+            stays(cluster, keys.leader, keys.epoch)
+            eventually("the leader hears both", lambda: seen()["reachable"])
+            if seen()["last_heard_boottime_ns"]:
+                raise Failed("the observers have connected without a reason")
+
+        restart_observers()
+        measured = call(keys.leader, "Measure")["parameters"]["hosts"]
+        if [len(host["ways"]) for host in measured] != [2, 2, 2]:
+            raise Failed(f"not all paths were measured: {measured}")
+        restart_observers()
+        keys.rotate(first)
+        for host in (keys.leader, second):
+            keys.copy(first, host)
             keys.rotate(host)
         keys.finished(*cluster.hosts)

@@ -122,13 +122,15 @@ struct KeyChange {
         let isUp: Bool
         /// The keys that its handshakes have shown; nil before the first one.
         let keys: KeyStanding?
+        /// Whether it answers the leader, and this host has had no reason to connect to it.
+        var isVouchedFor = false
 
         var name: String { id.name }
     }
 
     let name: String
     let keys: StoredKeys
-    let others: [Other]
+    var others: [Other]
     let force: Bool
     /// Whether all members got the newest key a moment ago. Running the command once too often must
     /// not start another change.
@@ -192,6 +194,7 @@ struct KeyChange {
         guard isNew, ahead == nil else { return nil }
         for other in others where other.keys != nil || !force {
             guard let keys = other.keys else {
+                if other.isVouchedFor { continue }
                 return
                     "\(other.name) does not answer: start it, or add --force and copy the new key there "
                     + "before it comes back"
@@ -251,7 +254,11 @@ extension Node {
 
     func rotateKey(_ asked: RotateKey) throws(ControlError) -> RotateKeyReply {
         guard let key = ClusterKey(bytes: asked.key) else { throw .invalidParameter("key") }
-        let change = keyChange(of: membersNow, force: asked.force)
+        var change = keyChange(of: membersNow, force: asked.force)
+        let reachable = replica.view(at: .now()).members.filter(\.isReachable).map(\.id)
+        for (at, other) in change.others.enumerated() where reachable.contains(other.id) {
+            change.others[at].isVouchedFor = network.connectsOnDemand(to: other.id)
+        }
         if let objection = change.objection(to: key) { throw .refused(objection) }
         let isChange = clusterKeys.ring.keys != [key]
         use(key, without: change.leftOut)
@@ -292,6 +299,7 @@ extension Node {
     private func replaceKeys(_ keys: StoredKeys) {
         (replacedKeys, leftOut) = (keys.replaced, keys.leftOut)
         network.replaceRing(keys.ring, at: .now())
+        connect(at: .now())
         // The disk may be slow, so the worker writes.
         let path = state.directory.path
         writer.doAside { () throws(SystemError) in try keys.write(in: Directory.open(path)) }

@@ -152,6 +152,7 @@ struct Network: ~Copyable {
         if envelope.doubtsSession {
             carryOut(sessions.suspect(key, at: now, using: &random), at: now)
         }
+        carryOut(sessions.demand(key, at: now, using: &random), at: now)
     }
 
     /// Sends a probe, under a number that no message of the replica has.
@@ -165,6 +166,11 @@ struct Network: ~Copyable {
         let number = firstNumber &- otherNumber
         let sealed = sessions.seal(bytes, number: number, to: node.key, only: address, at: now)
         send(sealed.outgoing, at: now)
+        carryOut(sessions.demand(node.key, at: now, using: &random), at: now)
+    }
+
+    func connectsOnDemand(to node: NodeID) -> Bool {
+        contacts.contains { $0.isOnDemand && $0.node == node }
     }
 
     /// Returns a message for each invalid address.
@@ -188,7 +194,7 @@ struct Network: ~Copyable {
         let endpoints = endpoints(of: contact)
         if let key = contact.node?.key {
             sessions.setEndpoints(endpoints, of: key)
-            guard sessions.session(with: key) == nil else { return }
+            guard !contact.isOnDemand, sessions.session(with: key) == nil else { return }
             carryOut(sessions.begin(at: [], expecting: key, at: now, using: &random), at: now)
         } else if !endpoints.isEmpty {
             let effects = sessions.begin(at: endpoints, expecting: nil, at: now, using: &random)

@@ -321,7 +321,11 @@ extension Replica {
         for node in askedAround where node != me && !isAsking(node, .canvass) {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
-        // All voters may have moved or be gone. Another member may be a voter by now, or know one.
+        canvassNextObserver()
+    }
+
+    /// All voters may have moved or be gone. Another member may be a voter by now, or know one.
+    mutating func canvassNextObserver() {
         let others = learner.decided?.state.members.filter { !$0.role.votes && $0.id != me } ?? []
         guard phase != .departing, !others.isEmpty else { return }
         let other = candidate.contactRetry.next(of: others)

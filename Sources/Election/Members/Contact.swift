@@ -10,12 +10,17 @@ package import Paxos
 ///      a decree, but no leader, or    also the addresses in Join=: hosts that all got new addresses
 ///      this host is not in it         at once find each other there
 ///      the same, and displaced        also its own addresses: two hosts may have swapped theirs
+///
+/// Two hosts without a vote normally have nothing to tell each other, and sessions between all of
+/// them would grow with the square of their number. So they connect only on demand.
 package struct Contact: Hashable, Sendable {
     /// The node to connect to; nil while its key is unknown.
     package let node: NodeID?
     package let addresses: [String]
     /// The address among them that other members have observed. The member has not announced it.
     package let learned: String?
+    /// Whether the handshake waits until there is something to send.
+    package var isOnDemand = false
 
     package init(node: NodeID?, addresses: [String], learned: String? = nil) {
         (self.node, self.addresses, self.learned) = (node, addresses, learned)
@@ -24,21 +29,33 @@ package struct Contact: Hashable, Sendable {
     /// - Parameters:
     ///   - isLed: whether this host knows a leader or leads.
     ///   - isDisplaced: whether this host has reached itself at the address of a contact.
+    ///   - needsAll: whether this host needs a handshake with every member, as it does to find out
+    ///     which of them have a new cluster key.
     package static func all(
         decree: Decree?,
         isLed: Bool,
         isDisplaced: Bool = false,
+        needsAll: Bool = false,
         origin: Origin,
         join: [String],
         me: NodeID
     ) -> [Contact] {
         if let decree {
             let others = decree.state.members.filter { $0.id != me }
-            let known = others.map {
-                Contact(node: $0.id, addresses: $0.allAddresses, learned: $0.learnedAddress)
-            }
             let own = decree.state.member(me)
-            if isLed, own != nil { return known }
+            let isSettled = isLed && own != nil
+            let connectsToAll = needsAll || decree.quorum.contains(me)
+            let known = others.map { member in
+                var contact = Contact(
+                    node: member.id,
+                    addresses: member.allAddresses,
+                    learned: member.learnedAddress
+                )
+                let isSought = !isSettled && contact.addresses.contains(where: join.contains)
+                contact.isOnDemand = !connectsToAll && !member.role.votes && !isSought
+                return contact
+            }
+            if isSettled { return known }
             // The decree may be old. Skip addresses of Join= that it already has.
             let places = decree.state.members.flatMap(\.allAddresses)
             var elsewhere = join.filter { !places.contains($0) }

@@ -132,6 +132,9 @@ extension Replica {
             join.waited = min(now - since, Join.longestWait)
         }
         ask(asked, .join, .join(join), at: now)
+        if !electorate.contains(where: { isHeard($0, within: settings.contactWindow, at: now) }) {
+            canvassNextObserver()
+        }
     }
 
     mutating func handleJoinAnswer(_ answer: JoinAnswer, from node: NodeID, at now: Instant) {

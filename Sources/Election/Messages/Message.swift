@@ -71,7 +71,8 @@ public struct Hello: Hashable, Sendable {
     /// A random number that each run of the process draws.
     public var run: UInt64
     public var writeNumber: UInt64
-    /// The highest write numbers that the sender knows of other nodes.
+    /// The highest write number that the sender knows of the receiver. Release 0.3.0 and older also
+    /// list all other nodes, which no receiver reads.
     public var heard: [HeardNumber]
     public var versions: ClosedRange<UInt8>
     /// The run of the receiver that reported its number in `heard`; nil if the sender does not know

@@ -65,6 +65,8 @@ extension World {
             let effects = process.sessionLayer?.sessions.suspect(key, at: at, using: &keyDice)
             if let effects { attend(host, effects, nil) }
         }
+        let demanded = process.sessionLayer?.sessions.demand(key, at: at, using: &keyDice)
+        if let demanded { attend(host, demanded, nil) }
         setSessionTimer(host)
     }
 
@@ -253,7 +255,8 @@ extension World {
         let key = contact.node?.key
         if let key {
             process.sessionLayer?.sessions.setEndpoints(endpoints, of: key)
-            guard process.sessionLayer?.sessions.session(with: key) == nil else { return }
+            guard !contact.isOnDemand, process.sessionLayer?.sessions.session(with: key) == nil
+            else { return }
             endpoints = []
         }
         let effects = process.sessionLayer?.sessions.begin(
