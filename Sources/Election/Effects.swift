@@ -42,7 +42,8 @@ public struct Recovered: Sendable {
     /// `Replica.hasAskedToLeave` of the last run.
     public var hasAskedToLeave = false
     public var versions = ProtocolVersion.supported
-    /// A simulator changes this to run older releases.
+    /// A simulator changes these two to run older releases.
+    package var abilities = Abilities.all
     package var clocks = ClockBound.slewed
     package var limits = Limits()
 

@@ -45,6 +45,8 @@ struct Peer: Hashable, Sendable {
     private var contradictedAt: Instant?
 
     private(set) var versions: ClosedRange<UInt8>?
+    /// Those of its last message that this host has too.
+    var abilities: Abilities = []
 
     init(_ id: NodeID) { self.id = id }
 
@@ -157,6 +159,7 @@ struct Peer: Hashable, Sendable {
         (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)
         (alsoHears, joinRefusal, contradictedAt) = ([], RepeatedNotice(), nil)
         (missedSlot, missedAt, seenInClusterAt) = (nil, .zero, nil)
+        abilities = []
         liveness.forgetIncidentals()
     }
 }

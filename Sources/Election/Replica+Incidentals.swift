@@ -21,6 +21,7 @@ extension Replica {
         queue.forgetIncidentals()
         recovery.forgetIncidentals()
         currentList = CurrentList()
+        (sentTable, heardTable) = (SentTable(), HeardTable())
         heardLeader = heardLeader(at: now)
         if case .canvassing(var canvassing) = phase {
             canvassing.forgetIncidentals()

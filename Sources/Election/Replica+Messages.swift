@@ -24,7 +24,9 @@ extension Replica {
         let (newest, quiet) = (learner.slot, settings.copyQuarantine)
         let hasMissedDecree =
             message.slot < newest && message.body.isAnswer && hasMissedHeartbeats(node, at: now)
+        let abilities = message.abilities.intersection(own.abilities)
         withPeer(node) { peer in
+            peer.abilities = abilities
             peer.copies.heard(over: session, quiet: quiet, at: now)
             peer.heard(showing: message.slot, newest: newest, at: now)
         }
@@ -135,7 +137,8 @@ extension Replica {
         _ body: Message.Body,
         isInDoubt: Bool = false
     ) -> Envelope {
-        let message = Message(cluster: learner.decided?.cluster, slot: learner.slot, body: body)
+        var message = Message(cluster: learner.decided?.cluster, slot: learner.slot, body: body)
+        message.abilities = own.abilities
         var envelope = outgoing.envelope(to: node, message)
         envelope.isInDoubt = isInDoubt
         return envelope
@@ -271,6 +274,10 @@ extension Replica {
 
     func spoken(by node: NodeID) -> ClosedRange<UInt8>? {
         node == me ? own.versions : peer(node)?.versions
+    }
+
+    func abilities(of node: NodeID) -> Abilities {
+        place(of: node).map { peers[$0].abilities } ?? []
     }
 
     func isHeard(_ node: NodeID, within span: Span? = nil, at now: Instant) -> Bool {

@@ -23,6 +23,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var founding = Founding()
     var peers: [Peer] = []
     var heardLeader: HeardLeader?
+    var sentTable = SentTable()
+    var heardTable = HeardTable()
     var publishing = Publishing()
     var currentList = CurrentList()
     var maintenance = Maintenance()
@@ -343,6 +345,7 @@ struct OwnHost: Hashable, Sendable {
     private(set) var settings = Settings()
     private(set) var run: UInt64 = 0
     private(set) var versions = ProtocolVersion.supported
+    private(set) var abilities = Abilities.all
     private(set) var clocks = ClockBound.slewed
     private(set) var limits = Limits()
     private(set) var wantedCluster: ClusterID?
@@ -361,7 +364,7 @@ struct OwnHost: Hashable, Sendable {
         (clusterName, settings) = (recovered.clusterName, recovered.settings)
         (run, versions, clocks) = (recovered.run, recovered.versions, recovered.clocks)
         (limits, firstWrite) = (recovered.limits, recovered.record.id.number)
-        wantedCluster = recovered.wantedCluster
+        (wantedCluster, abilities) = (recovered.wantedCluster, recovered.abilities)
         // The cluster has not agreed on a version yet.
         settings.protocolVersion = ProtocolVersion.spoken(
             agreed: settings.protocolVersion,

@@ -141,6 +141,9 @@ extension Heartbeat {
         if !unready.isEmpty { row.put(Tag.unready, unready) }
         row.put(units: table.map(\.hasJob))
         if let job { row.put(Tag.job, job.encode) }
+        guard let tableVersion else { return }
+        row.put(Tag.tableVersion, number: tableVersion)
+        changes?.encode(into: &row, version: tableVersion)
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -168,6 +171,8 @@ extension Heartbeat {
             table[place].hasJob = hasJob
         }
         if let field = try row.field(ifAny: Tag.job) { job = try JobState(field) }
+        tableVersion = try row.number(ifAny: Tag.tableVersion)
+        if let tableVersion { changes = try TableChanges(from: &row, version: tableVersion) }
     }
 }
 
@@ -216,6 +221,7 @@ extension Ack {
         if let leaderAddress { row.put(Tag.leaderAddress, leaderAddress) }
         if !isReady { row.put(Tag.ready, false) }
         row.put(units: [hasJob])
+        if let tableVersion { row.put(Tag.tableVersion, number: tableVersion) }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -233,6 +239,7 @@ extension Ack {
             isReady: try row.readiness(),
             hasJob: try row.units(of: 1).first ?? nil
         )
+        tableVersion = try row.number(ifAny: Tag.tableVersion)
     }
 }
 

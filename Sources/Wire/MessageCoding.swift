@@ -5,7 +5,7 @@ import Paxos
 
 // The encoding of a message:
 //
-//   version │ kind │ length │ cluster? │ slot │ versions │ fields of the kind …
+//   version │ kind │ length │ cluster? │ slot │ versions │ abilities? │ fields of the kind …
 //      1        1       2
 //
 // After the version there is one field whose tag is the kind. It contains the length, so a
@@ -33,6 +33,7 @@ extension Message {
             if let cluster { row.put(Tag.cluster, cluster) }
             row.put(Tag.slot, number: slot)
             row.put(Tag.versions, versions: body.versions)
+            if !abilities.isEmpty { row.put(Tag.abilities, abilities.rawValue) }
             body.encode(into: &row)
         }
         invariant(writer.bytes.count <= Self.lengthLimit, "too long a message: \(self)")
@@ -68,9 +69,14 @@ extension Message {
         let cluster = try row.digest(ifAny: Tag.cluster)
         let slot = try row.number(Tag.slot)
         let versions = try row.versions(Tag.versions)
+        let abilities = try row.field(ifAny: Tag.abilities)?.reading { field throws(FieldError) in
+            Abilities(rawValue: try field.number())
+        }
         let body = try Body(kind, from: &row, versions: versions, digest: digest)
         try row.finish()
-        return .message(Message(cluster: cluster, slot: slot, body: body))
+        var message = Message(cluster: cluster, slot: slot, body: body)
+        message.abilities = abilities ?? []
+        return .message(message)
     }
 }
 
@@ -189,7 +195,7 @@ extension Message.Body {
 /// The tags of all fields. A tag has one meaning in all kinds and is never reused. Tags below 16
 /// belong to the header.
 enum Tag {
-    static let cluster: UInt8 = 1, slot: UInt8 = 2, versions: UInt8 = 3
+    static let cluster: UInt8 = 1, slot: UInt8 = 2, versions: UInt8 = 3, abilities: UInt8 = 4
 
     static let ballot: UInt8 = 16, openSlot: UInt8 = 17, decree: UInt8 = 18
     static let decreeID: UInt8 = 19, acceptedBallot: UInt8 = 20, sentAt: UInt8 = 21
@@ -210,6 +216,7 @@ enum Tag {
     static let units: UInt8 = 64, outlived: UInt8 = 65, job: UInt8 = 66, resignation: UInt8 = 67
     static let ticketBallot: UInt8 = 80, ticketTime: UInt8 = 81, since: UInt8 = 82
     static let mayBeProposed: UInt8 = 83, endedPause: UInt8 = 84
+    static let tableVersion: UInt8 = 85, changedSince: UInt8 = 86, tableEntry: UInt8 = 87
 }
 
 /// The versions of the protocol that this host understands.

@@ -84,6 +84,10 @@ extension FieldCursor {
         try field(tag).reading { field throws(FieldError) in try field.boundedNumber() }
     }
 
+    mutating func number(ifAny tag: UInt8) throws(WireError) -> UInt64? {
+        try field(ifAny: tag)?.reading { field throws(FieldError) in try field.boundedNumber() }
+    }
+
     mutating func instant(_ tag: UInt8) throws(WireError) -> Instant {
         Instant(nanoseconds: Int64(try number(tag)))
     }

@@ -181,13 +181,15 @@ extension Replica {
         }
         if leader.noteAsked() { giveTime(at: now) }
         var heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
+        sentTable.update(to: heartbeat, of: decided.state.members)
         for (member, entry) in zip(decided.state.members, heartbeat.table) where !entry.isHeard {
             withPeer(member.id) { $0.liveness.missedHeartbeats(at: now) }
         }
         let future = futureVoters
         for member in decided.state.members where !future.contains(member.id) {
             heartbeat.decree = member.role.votes ? decree(missedBy: member.id) : nil
-            send(to: member.id, .heartbeat(heartbeat), isInDoubt: isSilent(member.id, at: now))
+            let body = shortened(heartbeat, for: member.id)
+            send(to: member.id, body, isInDoubt: isSilent(member.id, at: now))
         }
         heartbeat.decree = nil
         for joiner in maintenance.joiners where joiner.place != nil {
@@ -206,7 +208,13 @@ extension Replica {
         var heartbeat = heartbeat(under: newest.ballot, by: decided, at: now)
         heartbeat.isForFutureVoter = futureVoters.contains(node)
         heartbeat.decree = decree(missedBy: node)
-        send(to: node, .heartbeat(heartbeat), isRetry: isRetry)
+        sentTable.update(to: heartbeat, of: decided.state.members)
+        send(to: node, shortened(heartbeat, for: node), isRetry: isRetry)
+    }
+
+    private func shortened(_ heartbeat: Heartbeat, for node: NodeID) -> Message.Body {
+        guard abilities(of: node).contains(.tableChanges) else { return .heartbeat(heartbeat) }
+        return .heartbeat(sentTable.shorten(heartbeat, for: node))
     }
 
     /// The name of the newest decree, if the node has not shown its slot. A voter grants nothing before
@@ -248,6 +256,7 @@ extension Replica {
             withPeer(node) { $0.acknowledged(ack, in: epoch, at: now) }
             if now < job.formerHostsUntil { withPeer(node) { $0.passedOverIn = epoch } }
             noteWrite(ack.writeNumber, of: node, at: now)
+            sentTable.acknowledged(ack, by: node)
             noteAnswer(ack, of: node, at: now)
         }
         guard isElector(node) else { return }

@@ -21,6 +21,7 @@ extension Replica {
         }
         let quiet = settings.copyQuarantine
         let older = peer(node)?.copies.olderImage(shownBy: hello, of: node, session: session)
+        if peer(node)?.copies.run != hello.run { sentTable.startOver(for: node) }
         let isCopy = withPeer(node) { $0.greeted(hello, session: session, quiet: quiet, at: now) }
         if isCopy {
             tell(.copied(node))

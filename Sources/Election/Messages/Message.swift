@@ -22,6 +22,7 @@ public struct Message: Hashable, Sendable {
     public var cluster: ClusterID?
     /// 0 if the sender has no decree.
     public var slot: Slot
+    public var abilities: Abilities = []
     public var body: Body
 
     public init(cluster: ClusterID?, slot: Slot, body: Body) {
@@ -262,8 +263,11 @@ public struct Heartbeat: Hashable, Sendable {
     public var lease: Span
     /// The rest of the sender's lease; zero if it does not lead.
     public var leaseLeft: Span
-    /// In the order of the members in the decree of `slot`.
+    /// In the order of the members in the decree of `slot`. It is empty if there are `changes`.
     public var table: [TableEntry]
+    /// Nil unless both hosts have `Abilities.tableChanges`.
+    public var tableVersion: UInt64?
+    public var changes: TableChanges?
     /// Hosts that wait until an operator admits them, for `electctl status`.
     public var applicants: [String]
     public var isForFutureVoter: Bool
@@ -332,6 +336,8 @@ public struct Ack: Hashable, Sendable {
     public var isReady: Bool
     /// Whether the sender has units for the leader; nil from an older release.
     public var hasJob: Bool?
+    /// The version of the leader's table that the sender has; nil if it needs the whole table.
+    public var tableVersion: UInt64?
 
     public init(
         ballot: Ballot,

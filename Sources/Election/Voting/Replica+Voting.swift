@@ -117,7 +117,7 @@ extension Replica {
             after = voter.grant(heartbeat, &recordState, at: now)
             if node != me { yieldBallots(for: heartbeat.ballot, at: now) }
         }
-        let ack = Ack(
+        var ack = Ack(
             ballot: heartbeat.ballot,
             slot: heartbeat.slot,
             sentAt: heartbeat.sentAt,
@@ -129,6 +129,7 @@ extension Replica {
             isReady: isReady,
             hasJob: job.hasJob
         )
+        ack.tableVersion = heardTable.version(under: heartbeat.ballot)
         send(to: node, .ack(ack), after: after)
     }
 
@@ -160,9 +161,15 @@ extension Replica {
             withPeer(node) { $0.leads(at: now) }
         }
         let members = decided.state.members
-        guard heartbeat.table.count == members.count else { return }
+        guard let table = heardTable.take(heartbeat, of: members) else {
+            let place = decided.state.place(of: me)
+            if let own = heartbeat.changes?.entries.first(where: { $0.place == place }) {
+                checkImage(told: own.entry.writeNumber, by: node)
+            }
+            return
+        }
         let heardSince = now - settings.livenessWindow
-        for (member, entry) in zip(members, heartbeat.table) {
+        for (member, entry) in zip(members, table) {
             if member.id == me {
                 checkImage(told: entry.writeNumber, by: node)
             } else {

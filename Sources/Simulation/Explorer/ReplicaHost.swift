@@ -306,9 +306,10 @@ enum ReplicaNodes {
 
 extension Message {
     /// The message without the fields that only detect copied disks (R23, copies and old images),
-    /// so that fewer messages differ.
+    /// so that fewer messages differ. Without abilities, tables and decrees are sent whole.
     var plain: Message {
         var plain = self
+        plain.abilities = []
         switch body {
         case .promise(var reply):
             reply.writeNumber = 0

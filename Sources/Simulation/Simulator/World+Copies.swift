@@ -22,6 +22,12 @@ extension World {
     /// Gives a message to the replica. The checker follows R23 with code of its own, to compare the
     /// replica with it.
     mutating func hear(_ host: Int, _ message: Message, from node: NodeID, _ session: Instant) {
+        var message = message
+        if case .heartbeat(var heartbeat) = message.body, abilities(of: host).isEmpty {
+            // An older release skips these fields.
+            (heartbeat.tableVersion, heartbeat.changes) = (nil, nil)
+            message.body = .heartbeat(heartbeat)
+        }
         mustRefuse = isForeign(message, to: host) ? node : nil
         if let process = hosts[host].process, node != hosts[host].node {
             regard(host, process, message, from: node, session)

@@ -224,6 +224,7 @@ extension World {
             recovered.outlived = hosts[host].outlived.survivors
         }
         recovered.hasAskedToLeave = hosts[host].leaving == record.node
+        recovered.abilities = abilities(of: host)
         if hosts[host].countsByDrift {
             recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))
         }
@@ -231,6 +232,13 @@ extension World {
         step(host, .started(recovered))
         if plan.isSealed { return reach(host) }
         for other in hosts.indices where other != host { beginHandshake(host, other) }
+    }
+
+    /// In a world with upgrades, every third process is of a release without abilities, so restarts
+    /// both upgrade and downgrade hosts.
+    func abilities(of host: Int) -> Abilities {
+        let isOlder = plan.has(.upgrade) && hosts[host].process?.run.isMultiple(of: 3) == true
+        return isOlder || hosts[host].countsByDrift ? [] : .all
     }
 
     /// The kernel keeps unsynced writes unless the power fails.

@@ -75,7 +75,7 @@ extension Layout {
     /// The fields of all messages, as in the table of electd-protocol(7).
     private static let fields = Layout([
         1: Line("cluster", .opaque), 2: Line("sender's slot", .number),
-        3: Line("versions", .opaque),
+        3: Line("versions", .opaque), 4: Line("abilities", .number),
         16: Line("ballot", .numbered), 17: Line("slot", .number),
         18: Line("decree", .row(decree)), 19: Line("decree id", .opaque),
         20: Line("accepted under ballot", .numbered), 21: Line("sent at, ns", .number),
@@ -100,7 +100,8 @@ extension Layout {
         64: Line("units", .opaque), 66: Line("job", .row(job)), 67: Line("resignation", .number),
         80: Line("ticket ballot", .numbered), 81: Line("ticket time, ns", .number),
         82: Line("since", .number), 83: Line("may be proposed", .number),
-        84: Line("ended pause", .number),
+        84: Line("ended pause", .number), 85: Line("table version", .number),
+        86: Line("changed since", .number), 87: Line("table entry", .opaque),
     ])
 
     private static let job = Layout([

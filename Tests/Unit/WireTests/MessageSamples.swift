@@ -10,7 +10,7 @@ import Testing
 struct MessageSample: CustomTestStringConvertible {
     let name: String
     let story: String
-    let message: Message
+    var message: Message
 
     var testDescription: String { name }
 
@@ -30,7 +30,46 @@ struct MessageSample: CustomTestStringConvertible {
         message = Message(cluster: cluster, slot: slot, body: body)
     }
 
-    static let all: [MessageSample] = beforeStanding + phases + leases + asking + changing + joining
+    static let all: [MessageSample] =
+        beforeStanding + phases + leases + asking + changing + joining + tables
+
+    private static var tables: [MessageSample] {
+        var heartbeat = Heartbeat(
+            ballot: ballot,
+            slot: 1,
+            sentAt: sentAt,
+            lease: lease,
+            leaseLeft: lease
+        )
+        heartbeat.tableVersion = 8
+        heartbeat.changes = TableChanges(
+            since: 7,
+            entries: [
+                .init(place: 0, entry: .init(writeNumber: 17, isHeard: true, hasJob: true)),
+                .init(place: 1, entry: .init(writeNumber: 12, isHeard: true, isReady: false)),
+                .init(place: 2, entry: .init(writeNumber: 3, isHeard: false, hasJob: false)),
+            ]
+        )
+        var ack = Ack(
+            ballot: ballot,
+            slot: 1,
+            sentAt: sentAt,
+            lease: lease,
+            durableSlot: 1,
+            writeNumber: 12
+        )
+        ack.tableVersion = 8
+        var samples = [
+            MessageSample(
+                "heartbeat-changes",
+                "Three entries are newer than version 7.",
+                .heartbeat(heartbeat)
+            ),
+            MessageSample("ack-table-version", "db2 has version 8 of the table.", .ack(ack)),
+        ]
+        for at in samples.indices { samples[at].message.abilities = .tableChanges }
+        return samples
+    }
 
     private static let beforeStanding = [
         MessageSample(

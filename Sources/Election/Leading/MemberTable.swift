@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+// The leader tells all members what it knows about each of them. This table rarely changes, so it
+// has a version, and a heartbeat carries only what is newer than the receiver's last ack:
+//
+//     leader ── version 7, the whole table ───────────▶ member
+//     leader ◀───────────────────────────── has 7 ───── member
+//     leader ── version 7, the member's own entry ────▶ member      while nothing happens
+//     leader ── version 8, since 7: n5 is not ready ──▶ member      until it has 8
+//
+// Versions count within one ballot.
+
+/// The entries of a heartbeat's table that are newer than a version, and the receiver's own.
+public struct TableChanges: Hashable, Sendable {
+    public var since: UInt64
+    public var entries: [Change]
+
+    public struct Change: Hashable, Sendable {
+        /// Among the members of the heartbeat's decree.
+        public var place: Int
+        public var entry: Heartbeat.TableEntry
+
+        public init(place: Int, entry: Heartbeat.TableEntry) {
+            (self.place, self.entry) = (place, entry)
+        }
+    }
+
+    public init(since: UInt64, entries: [Change]) { (self.since, self.entries) = (since, entries) }
+}
+
+/// The leader's table, and how much of it each member has.
+struct SentTable: Hashable, Sendable {
+    private struct Row: Hashable, Sendable {
+        let node: NodeID
+        let votes: Bool
+        var entry: Heartbeat.TableEntry
+        /// The last version in which the entry changed.
+        var changedIn: UInt64
+        /// The same without the write numbers of observers. All of those grow with each decree, and
+        /// only voters need them (R23).
+        var changedForAllIn: UInt64
+        var acknowledged: UInt64?
+    }
+
+    private var ballot = Ballot.zero
+    private var slot: Slot = 0
+    private var version: UInt64 = 0
+    private var rows: [Row] = []
+
+    /// Takes the whole table of a heartbeat that is about to be sent.
+    mutating func update(to heartbeat: Heartbeat, of members: [Member]) {
+        if ballot != heartbeat.ballot { self = SentTable() }
+        let next = version + 1
+        if slot != heartbeat.slot {
+            // A member that gets a vote starts over, because it lacks the observers' write numbers.
+            rows = zip(members, heartbeat.table).map { member, entry in
+                rows.first { $0.node == member.id && $0.votes == member.role.votes }
+                    ?? Row(
+                        node: member.id,
+                        votes: member.role.votes,
+                        entry: entry,
+                        changedIn: next,
+                        changedForAllIn: next
+                    )
+            }
+            (ballot, slot, version) = (heartbeat.ballot, heartbeat.slot, next)
+        }
+        for (at, entry) in heartbeat.table.enumerated() where entry != rows[at].entry {
+            rows[at].entry.writeNumber = entry.writeNumber
+            if rows[at].votes || rows[at].entry != entry { rows[at].changedForAllIn = next }
+            (rows[at].entry, rows[at].changedIn, version) = (entry, next, next)
+        }
+    }
+
+    mutating func acknowledged(_ ack: Ack, by node: NodeID) {
+        guard ack.ballot == ballot, ack.slot == slot, ack.tableVersion ?? 0 <= version,
+            let at = place(of: node)
+        else { return }
+        rows[at].acknowledged = ack.tableVersion
+    }
+
+    /// The node may have restarted, so its next heartbeat has the whole table.
+    mutating func startOver(for node: NodeID) {
+        if let at = place(of: node) { rows[at].acknowledged = nil }
+    }
+
+    /// Returns the heartbeat of the last `update` without the entries that the node has.
+    func shorten(_ whole: Heartbeat, for node: NodeID) -> Heartbeat {
+        var heartbeat = whole
+        heartbeat.tableVersion = version
+        guard let own = place(of: node), let since = rows[own].acknowledged else {
+            return heartbeat
+        }
+        let votes = rows[own].votes
+        let places = rows.indices.filter {
+            $0 == own || (votes ? rows[$0].changedIn : rows[$0].changedForAllIn) > since
+        }
+        // A change takes almost twice as many bytes as an entry of the whole table.
+        guard places.count <= rows.count / 2 else { return heartbeat }
+        heartbeat.table = []
+        heartbeat.changes = TableChanges(
+            since: since,
+            entries: places.map { TableChanges.Change(place: $0, entry: rows[$0].entry) }
+        )
+        return heartbeat
+    }
+
+    private func place(of node: NodeID) -> Int? { rows.indices.first { rows[$0].node == node } }
+}
+
+/// A follower's copy of the leader's table.
+struct HeardTable: Hashable, Sendable {
+    private var ballot = Ballot.zero
+    private var slot: Slot = 0
+    private var version: UInt64?
+    private var nodes: [NodeID] = []
+    private var entries: [Heartbeat.TableEntry] = []
+
+    func version(under ballot: Ballot) -> UInt64? { ballot == self.ballot ? version : nil }
+
+    /// Returns an entry for each member; nil if this host has missed a change. Its ack then has no
+    /// version, which asks for the whole table.
+    mutating func take(_ heartbeat: Heartbeat, of members: [Member]) -> [Heartbeat.TableEntry]? {
+        if let own = version(under: heartbeat.ballot), let sent = heartbeat.tableVersion,
+            sent < own, heartbeat.slot == slot
+        {
+            // A newer heartbeat has overtaken this one.
+            return entries
+        }
+        let table = wholeTable(of: heartbeat, members)
+        guard table.count == members.count else {
+            self = HeardTable()
+            return nil
+        }
+        if slot != heartbeat.slot { nodes = members.map(\.id) }
+        (ballot, slot) = (heartbeat.ballot, heartbeat.slot)
+        (version, entries) = (heartbeat.tableVersion, table)
+        return table
+    }
+
+    /// Leaves out the entries that are not known.
+    private func wholeTable(of heartbeat: Heartbeat, _ members: [Member]) -> [Heartbeat.TableEntry]
+    {
+        guard let changes = heartbeat.changes else { return heartbeat.table }
+        guard let own = version(under: heartbeat.ballot), changes.since <= own else { return [] }
+        var table: [Heartbeat.TableEntry?] = entries
+        if slot != heartbeat.slot {
+            table = members.map { member in nodes.firstIndex(of: member.id).map { entries[$0] } }
+        }
+        for change in changes.entries {
+            guard table.indices.contains(change.place) else { return [] }
+            table[change.place] = change.entry
+        }
+        return table.compactMap { $0 }
+    }
+}

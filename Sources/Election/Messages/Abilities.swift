@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The cheaper forms of messages that a host can read. Release 0.3.0 and older have none.
+///
+/// Every message announces them, so that a lost Hello cannot hide an upgrade or a downgrade.
+public struct Abilities: OptionSet, Hashable, Sendable {
+    public let rawValue: UInt8
+
+    public init(rawValue: UInt8) { self.rawValue = rawValue }
+
+    /// Heartbeats with `TableChanges` instead of the whole table.
+    public static let tableChanges = Abilities(rawValue: 1)
+
+    public static let all: Abilities = [.tableChanges]
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+
+// A changed entry of the leader's table:
+//
+//   place │ flags │ write number │ bytes of a later release, which are ignored
+//     1       1          8
+
+private enum EntryFlag {
+    static let heard: UInt8 = 1, ready: UInt8 = 2, hasUnits: UInt8 = 4, hasNoUnits: UInt8 = 8
+}
+
+extension TableChanges {
+    func encode(into row: inout FieldWriter, version: UInt64) {
+        if since != version { row.put(Tag.changedSince, number: since) }
+        for change in entries { row.put(Tag.tableEntry, change.encoded) }
+    }
+
+    /// Nil if the heartbeat has no changed entry, not even that of its receiver.
+    init?(from row: inout FieldCursor, version: UInt64) throws(WireError) {
+        let since = try row.number(ifAny: Tag.changedSince) ?? version
+        let entries = try row.list(Tag.tableEntry, atMost: ClusterState.memberLimit) {
+            field throws(FieldError) in try Change(field)
+        }
+        if entries.isEmpty { return nil }
+        self.init(since: since, entries: entries)
+    }
+}
+
+extension TableChanges.Change {
+    fileprivate var encoded: [UInt8] {
+        var flags: UInt8 = 0
+        if entry.isHeard { flags |= EntryFlag.heard }
+        if entry.isReady { flags |= EntryFlag.ready }
+        if let hasJob = entry.hasJob { flags |= hasJob ? EntryFlag.hasUnits : EntryFlag.hasNoUnits }
+        var bytes = [UInt8(place), flags]
+        for shift in stride(from: 56, through: 0, by: -8) {
+            bytes.append(UInt8(truncatingIfNeeded: entry.writeNumber >> UInt64(shift)))
+        }
+        return bytes
+    }
+
+    fileprivate init(_ field: Field) throws(FieldError) {
+        let (head, rest) = try field.split(at: 2)
+        let both: UInt16 = try head.number()
+        func has(_ flag: UInt8) -> Bool { both & UInt16(flag) != 0 }
+        let entry = Heartbeat.TableEntry(
+            writeNumber: try rest.split(at: 8).head.boundedNumber(),
+            isHeard: has(EntryFlag.heard),
+            isReady: has(EntryFlag.ready),
+            hasJob: has(EntryFlag.hasUnits | EntryFlag.hasNoUnits) ? has(EntryFlag.hasUnits) : nil
+        )
+        self.init(place: Int(both >> 8), entry: entry)
+    }
+}
