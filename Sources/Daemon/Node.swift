@@ -112,7 +112,7 @@ final class Node {
             and: spoken ?? settings.versions
         )
         if spoken != nil { reporter.counters.noteSent(envelope) }
-        network.send(envelope, envelope.message.encoded(in: version), at: .now())
+        network.send(envelope, envelope.encoded(in: version), at: .now())
     }
 
     // MARK: Input
@@ -229,6 +229,7 @@ final class Node {
             switch try Message.decode(
                 bytes,
                 spoken: settings.versions,
+                bases: replica.patchBases,
                 digest: SHA256Digest.self
             ) {
             case .message(let message):
@@ -237,6 +238,7 @@ final class Node {
                 if case .heartbeat = message.body {
                     missedHeartbeats.heard(node, interval: clusterSettings.heartbeat, at: now)
                 }
+            case .unusablePatch(let patch): step(.unusablePatch(patch, from: node), at: now)
             case .probe(let probe): answer(probe, of: node, at: now)
             case .probeReply(let reply): heard(reply, of: node, at: now)
             case .unknownKind: reporter.counters.malformed += 1
@@ -406,6 +408,7 @@ struct CachedReplica: ~Copyable {
 
     var deadline: Instant? { replica.deadline }
     var renewedAt: Instant { replica.renewedAt }
+    var patchBases: [PatchBase] { replica.patchBases }
     var heartbeats: Bool { replica.heartbeats }
     var runsJobs: Bool { replica.runsJobs }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }

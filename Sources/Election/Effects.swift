@@ -10,6 +10,7 @@ public enum Input: Sendable {
     /// The session has authenticated the node (R2, identity). `session` is the time when
     /// its handshake began.
     case received(Message, from: NodeID, session: Instant)
+    case unusablePatch(UnusablePatch, from: NodeID)
     case stored(RecordID)
     /// A write or a sync has failed. It is never repeated: this run ends (R4).
     case storageFailed
@@ -141,6 +142,8 @@ public struct Envelope: Hashable, Sendable {
     /// Whether this copy must not be held back, although the receiver is silent or has had others.
     public var isUrgent = false
     public var message: Message
+    /// If set, it may be sent instead of the message's decree.
+    public var patch: DecreePatch?
 
     public init(to: NodeID, number: UInt64, attempt: Int = 0, message: Message) {
         self.to = to

@@ -47,6 +47,7 @@ struct Peer: Hashable, Sendable {
     private(set) var versions: ClosedRange<UInt8>?
     /// Those of its last message that this host has too.
     var abilities: Abilities = []
+    var base = PeerBase.presumed
 
     init(_ id: NodeID) { self.id = id }
 
@@ -159,7 +160,7 @@ struct Peer: Hashable, Sendable {
         (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)
         (alsoHears, joinRefusal, contradictedAt) = ([], RepeatedNotice(), nil)
         (missedSlot, missedAt, seenInClusterAt) = (nil, .zero, nil)
-        abilities = []
+        (abilities, base) = ([], .presumed)
         liveness.forgetIncidentals()
     }
 }

@@ -22,6 +22,7 @@ extension Replica {
         recovery.forgetIncidentals()
         currentList = CurrentList()
         (sentTable, heardTable) = (SentTable(), HeardTable())
+        recentDecrees = RecentDecrees()
         heardLeader = heardLeader(at: now)
         if case .canvassing(var canvassing) = phase {
             canvassing.forgetIncidentals()

@@ -27,6 +27,7 @@ extension Replica {
         let abilities = message.abilities.intersection(own.abilities)
         withPeer(node) { peer in
             peer.abilities = abilities
+            peer.base.heard(message)
             peer.copies.heard(over: session, quiet: quiet, at: now)
             peer.heard(showing: message.slot, newest: newest, at: now)
         }
@@ -41,6 +42,7 @@ extension Replica {
         if message.body.isAnswer { withPeer(node) { $0.liveness.replied(at: now) } }
         // This comes after the message, because a Decided may just have closed the gap.
         if message.slot < learner.slot { serve(node, isBack: hasMissedDecree, at: now) }
+        revisePatches(for: node, at: now)
         if message.slot > learner.slot { pull(from: node, at: now) }
     }
 
@@ -141,6 +143,7 @@ extension Replica {
         message.abilities = own.abilities
         var envelope = outgoing.envelope(to: node, message)
         envelope.isInDoubt = isInDoubt
+        envelope.patch = patch(of: body, for: node)
         return envelope
     }
 

@@ -14,6 +14,7 @@ package import Paxos
 public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     var own = OwnHost()
     var learner = Learner<Decree>()
+    var recentDecrees = RecentDecrees()
     var voter = Voter()
     var recordState = RecordState()
     var phase = Phase.resting
@@ -79,6 +80,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         case .connected(let node): greet(node, at: now)
         case .received(let message, let node, let session):
             receive(message, from: node, session: session, at: now)
+        case .unusablePatch(let patch, let node): receive(patch, from: node)
         case .stored(let id): stored(id, at: now)
         case .storageFailed: storageFailed(at: now)
         case .deadline: break
@@ -222,7 +224,10 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         let record = recovered.record
         own = OwnHost(recovered)
         learner = Learner(decided: record.decided)
-        if let decided = record.decided { commandLog.note(decided, after: nil) }
+        if let decided = record.decided {
+            commandLog.note(decided, after: nil)
+            recentDecrees.note(decided)
+        }
         commands.mayHaveLeft = recovered.hasAskedToLeave
         founding = Founding(record, Hash.self)
         recovery = RecoveryWatch(outlived: recovered.outlived)

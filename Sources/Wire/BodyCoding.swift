@@ -41,11 +41,11 @@ extension PrepareRequest {
 }
 
 extension PromiseReply {
-    func encode(into row: inout FieldWriter) {
+    func encode(into row: inout FieldWriter, patch: [UInt8]?) {
         row.put(Tag.ballot, promise.ballot)
         row.put(Tag.openSlot, number: promise.slot)
         if let accepted = promise.accepted {
-            row.put(Tag.decree, accepted.value.bytes)
+            row.put(Tag.decree, patch ?? accepted.value.bytes)
             row.put(Tag.acceptedBallot, accepted.ballot)
         }
         row.put(Tag.writeNumber, number: writeNumber)
@@ -73,11 +73,11 @@ extension PromiseReply {
 }
 
 extension AcceptRequest {
-    func encode(into row: inout FieldWriter) {
+    func encode(into row: inout FieldWriter, patch: [UInt8]?) {
         let decree = accept.value
         invariant(accept.slot == decree.slot, "slot \(accept.slot), decree \(decree.slot)")
         row.put(Tag.ballot, accept.ballot)
-        row.put(Tag.decree, decree.bytes)
+        row.put(Tag.decree, patch ?? decree.bytes)
         row.put(Tag.sentAt, sentAt)
         row.put(Tag.lease, lease)
     }

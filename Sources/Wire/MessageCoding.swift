@@ -13,11 +13,22 @@ import Paxos
 
 public enum Arrival: Hashable, Sendable {
     case message(Message)
+    case unusablePatch(UnusablePatch)
     /// A measurement, which the replica does not see.
     case probe(Probe)
     case probeReply(ProbeReply)
     /// A kind of a newer version, which is counted and ignored.
     case unknownKind(UInt8)
+}
+
+extension Envelope {
+    /// Returns the message with its patch, unless the whole decree is shorter.
+    public func encoded(in version: UInt8 = WireVersion.supported.upperBound) -> [UInt8] {
+        guard let patch = patch?.encoded, patch.count < message.body.decree?.bytes.count ?? 0,
+            let kind = PatchedKind.allCases.first(where: { $0.plain == message.body.kind })
+        else { return message.encoded(in: version) }
+        return message.encoded(in: version, kind: kind.rawValue, patch: patch)
+    }
 }
 
 extension Message {
@@ -28,13 +39,17 @@ extension Message {
 
     /// Returns the message in a version that the peer understands.
     public func encoded(in version: UInt8) -> [UInt8] {
+        encoded(in: version, kind: body.kind.rawValue, patch: nil)
+    }
+
+    fileprivate func encoded(in version: UInt8, kind: UInt8, patch: [UInt8]?) -> [UInt8] {
         var writer = FieldWriter(after: [version], capacity: 256)
-        writer.put(body.kind.rawValue) { row in
+        writer.put(kind) { row in
             if let cluster { row.put(Tag.cluster, cluster) }
             row.put(Tag.slot, number: slot)
             row.put(Tag.versions, versions: body.versions)
             if !abilities.isEmpty { row.put(Tag.abilities, abilities.rawValue) }
-            body.encode(into: &row)
+            body.encode(into: &row, patch: patch)
         }
         invariant(writer.bytes.count <= Self.lengthLimit, "too long a message: \(self)")
         return writer.bytes
@@ -42,10 +57,12 @@ extension Message {
 
     /// - Parameters:
     ///   - spoken: the versions that this host understands.
+    ///   - bases: the decrees to which a patch can be applied.
     ///   - digest: the function that names decrees.
     public static func decode<Hash: DigestFunction>(
         _ bytes: [UInt8],
         spoken: ClosedRange<UInt8> = WireVersion.supported,
+        bases: [PatchBase] = [],
         digest: Hash.Type
     ) throws(WireError) -> Arrival {
         guard bytes.count <= lengthLimit else { throw .tooLong(bytes.count) }
@@ -60,7 +77,8 @@ extension Message {
             throw .fields(error)
         }
         guard whole.count == bytes.count - 4 else { throw .trailing }
-        guard let kind = MessageKind(rawValue: whole.tag) else {
+        let patched = PatchedKind(rawValue: whole.tag)
+        guard let kind = patched?.plain ?? MessageKind(rawValue: whole.tag) else {
             guard let kind = ProbeKind(rawValue: whole.tag) else { return .unknownKind(whole.tag) }
             return try Arrival(kind, whole.fields)
         }
@@ -71,6 +89,16 @@ extension Message {
         let versions = try row.versions(Tag.versions)
         let abilities = try row.field(ifAny: Tag.abilities)?.reading { field throws(FieldError) in
             Abilities(rawValue: try field.number())
+        }
+        if patched != nil {
+            var ahead = row
+            let patch = try ahead.field(Tag.decree).reading { field throws(FieldError) in
+                try DecreePatch(field)
+            }
+            guard let base = bases.first(where: { $0.slot == patch.base }),
+                let decree = patch.apply(to: base.bytes, digest: digest)
+            else { return .unusablePatch(UnusablePatch(cluster: cluster, base: patch.base)) }
+            row.patchedDecree = decree
         }
         let body = try Body(kind, from: &row, versions: versions, digest: digest)
         try row.finish()
@@ -101,19 +129,19 @@ extension Message.Body {
         }
     }
 
-    fileprivate func encode(into row: inout FieldWriter) {
+    fileprivate func encode(into row: inout FieldWriter, patch: [UInt8]?) {
         switch self {
         case .hello(let body): body.encode(into: &row)
         case .canvass(let body): body.encode(into: &row)
         case .canvassReply(let body): body.encode(into: &row)
         case .prepare(let body): body.encode(into: &row)
-        case .promise(let body): body.encode(into: &row)
-        case .accept(let body): body.encode(into: &row)
+        case .promise(let body): body.encode(into: &row, patch: patch)
+        case .accept(let body): body.encode(into: &row, patch: patch)
         case .accepted(let body): body.encode(into: &row)
         case .heartbeat(let body): body.encode(into: &row)
         case .ack(let body): body.encode(into: &row)
         case .release(let body): body.encode(into: &row)
-        case .decided(let decree): row.put(Tag.decree, decree.bytes)
+        case .decided(let decree): row.put(Tag.decree, patch ?? decree.bytes)
         case .refuse(let body): body.encode(into: &row)
         case .ask(let body): body.encode(into: &row)
         case .answer(let body): body.encode(into: &row)

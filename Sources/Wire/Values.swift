@@ -176,7 +176,9 @@ extension FieldCursor {
         digest: Hash.Type
     ) throws(WireError) -> Decree? {
         guard let field = try field(ifAny: tag) else { return nil }
-        let bytes = try field.reading { field throws(FieldError) in try field.bytes() }
+        let bytes = try field.reading { [patchedDecree] field throws(FieldError) in
+            if let patchedDecree { patchedDecree } else { try field.bytes() }
+        }
         do { return try Decree(decoding: bytes, digest: digest) } catch { throw .decree(error) }
     }
 }
@@ -186,6 +188,8 @@ extension FieldCursor {
 struct FieldCursor {
     private var reader: FieldReader
     private var ahead: Field?
+    /// The result of the patch that this message has in the place of its decree.
+    var patchedDecree: [UInt8]?
 
     init(_ reader: FieldReader) throws(WireError) {
         self.reader = reader

@@ -413,6 +413,7 @@ protocol() { # NAME
 cases Sources/Session DatagramKind >"$work/code" && protocol DatagramKind
 cases Sources/Wire MessageKind >"$work/code" && protocol MessageKind
 cases Sources/Wire ProbeKind >"$work/code" && protocol ProbeKind
+cases Sources/Wire PatchedKind >"$work/code" && protocol PatchedKind
 constants Sources/Wire Tag >"$work/code" && protocol Tag
 cases Sources/Election Reason >"$work/code" && protocol Reason
 cases Sources/Election Cause >"$work/code" && protocol Cause

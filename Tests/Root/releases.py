@@ -224,6 +224,49 @@ def every_command_among_old_hosts():
         expect(not any("cannot read a message" in host.journal for host in cluster.hosts), members[0].journal)
 
 
+@pytest.mark.case
+def long_decrees_among_old_hosts():
+    """under a leader of this release or of 0.3.0, hosts change their release and catch up with decrees of 12 kB"""
+    endpoints = [f"127.0.0.1:{port}" for port in free_ports(5)]
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
+        old, new = pathlib.Path(name), pathlib.Path(PROGRAMS)
+        unpack("d61960b2", old)
+        with Cluster(new, endpoints, election="Lease=2s\nHeartbeat=100ms") as cluster:
+            hosts = cluster.hosts
+            hosts[0].programs = hosts[2].programs = old
+            cluster.start()
+            for host in hosts[1:4]:
+                does(host, "set", host.name, *(f"label=k{key}={'v' * 240}" for key in range(16)))
+            for leader in hosts[:2]:
+                eventually("the transfer", lambda: leader.electctl("transfer", "--to", leader.name)[0] == 0)
+                epoch = cluster.agreed().page().epoch
+                # After ten decrees, no other host has the base for a patch.
+                for programs, missed in ((old, 1), (new, 1), (new, 10)):
+                    miss_decrees(cluster, leader, programs, missed)
+                expect(cluster.agreed() is leader and leader.page().epoch == epoch, leader.journal)
+            expect(not any("cannot read a message" in host.journal for host in hosts), hosts[0].journal)
+
+
+def miss_decrees(cluster, leader, programs, count):
+    """The last host misses decrees, and returns with these programs. All hosts must see both events."""
+    *others, absent = cluster.hosts
+
+    def seen_by(hosts):
+        members = [status(host)["members"][-1] for host in hosts]
+        return {(member["reachable"], member["labels"].get("at")) for member in members}
+
+    absent.send(signal.SIGTERM)
+    absent.ended()
+    for _ in range(count):
+        value = str(boottime())
+        does(leader, "set", absent.name, f"label=at={value}")
+    eventually("all miss the host", lambda: seen_by(others) == {(False, value)})
+    absent.programs = programs
+    absent.start()
+    cluster.agreed()
+    eventually("all hear the host, and have the label", lambda: seen_by(cluster.hosts) == {(True, value)})
+
+
 def change_settings(asker, leader, name):
     """Gives each command on `asker`, and looks for its effect on the leader."""
 

@@ -123,7 +123,7 @@ extension Member {
 }
 
 extension ClusterState {
-    private enum Tag {
+    enum Tag {
         static let cluster: UInt8 = 1, slot: UInt8 = 2, previous: UInt8 = 3, epoch: UInt8 = 4
         static let leader: UInt8 = 5, name: UInt8 = 6, settings: UInt8 = 7, member: UInt8 = 8
         static let cause: UInt8 = 9, askedBy: UInt8 = 10, lastRequest: UInt8 = 11

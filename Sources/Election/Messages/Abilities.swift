@@ -10,6 +10,8 @@ public struct Abilities: OptionSet, Hashable, Sendable {
 
     /// Heartbeats with `TableChanges` instead of the whole table.
     public static let tableChanges = Abilities(rawValue: 1)
+    /// A `DecreePatch` instead of a decree.
+    public static let patches = Abilities(rawValue: 2)
 
-    public static let all: Abilities = [.tableChanges]
+    public static let all: Abilities = [.tableChanges, .patches]
 }

@@ -72,6 +72,7 @@ extension Refusal {
         case .list: "\(what)another list"
         case .copied: "\(what)copied"
         case .stranger: "\(what)no member"
+        case .patch: "\(what)the patch does not fit"
         }
     }
 }

@@ -53,6 +53,16 @@ public struct Message: Hashable, Sendable {
 }
 
 extension Message.Body {
+    /// The decree that the message carries.
+    public var decree: Decree? {
+        switch self {
+        case .promise(let reply): reply.promise.accepted?.value
+        case .accept(let request): request.accept.value
+        case .decided(let decree): decree
+        default: nil
+        }
+    }
+
     /// Leaves what release 0.1.0 reads, for simulations of mixed clusters.
     package mutating func dropFutureVoterTag() {
         switch self {
@@ -402,6 +412,8 @@ public struct Refusal: Hashable, Sendable {
         /// Two copies of the receiver are running (R23b).
         case copied = 6
         case stranger = 7
+        /// A patch does not fit the sender's newest decree, although it was made for that slot.
+        case patch = 8
     }
 
     public init(ballot: Ballot, promised: Ballot, freeIn: Span, reason: Reason) {

@@ -89,6 +89,7 @@ extension Replica {
         let newest = learner.decided
         guard learner.learn(decree) else { return }
         commandLog.note(decree, after: newest)
+        recentDecrees.note(decree)
         if isForgotten { joining = Joining() }
         noteLease(decree.state.settings, after: before?.settings)
         if let before { leader.joins.note(decree.state, after: before, at: now) }
@@ -109,6 +110,7 @@ extension Replica {
         for at in peers.indices {
             // The members will report again whether this host has moved.
             peers[at].address.hearsThisHost(from: nil)
+            peers[at].base = .presumed
             if peers[at].shownSlot >= decree.slot { peers[at].requests.stopResending(.decided) }
         }
         outgoing.decided(decree)

@@ -37,7 +37,7 @@ struct Packet {
         case .second: return "\(road) handshake answered"
         case .letter(let letter, _):
             let again = letter.attempt > 0 ? " (again, \(letter.attempt))" : ""
-            guard let message = World.decode(letter.bytes) else {
+            guard let message = letter.patchText ?? World.decode(letter.bytes)?.description else {
                 return "\(road) \(letter.bytes.count) bytes"
             }
             return "\(road) \(message)\(again)"
@@ -47,8 +47,20 @@ struct Packet {
     }
 }
 
+extension Arrival {
+    var text: String {
+        switch self {
+        case .message(let message): "\(message)"
+        case .unusablePatch(let patch): "an unusable patch against slot \(patch.base)"
+        case .probe, .probeReply, .unknownKind: "no message"
+        }
+    }
+}
+
 struct SketchedMessage {
     var bytes: [UInt8]
+    /// For the trace, which cannot decode a patch.
+    var patchText: String?
     /// The number of the message and how often it was sent before, for the trace.
     let number: UInt64
     let attempt: Int
@@ -123,13 +135,13 @@ extension World {
     }
 
     /// A damaged message must not trap, even if a real session would drop it.
-    mutating func open(_ packet: Packet, _ bytes: [UInt8]) -> Message? {
+    mutating func open(_ packet: Packet, _ bytes: [UInt8]) -> Arrival? {
         if case .none = packet.damage {
-            if let message = Self.decode(bytes) { return message }
+            if let arrival = decode(bytes, on: packet.to) { return arrival }
             violate("whatIsSentIsRead", "n\(packet.to + 1) cannot read \(bytes)")
             return nil
         }
-        if Self.decode(bytes) != nil, packet.damage == .cut {
+        if decode(bytes, on: packet.to) != nil, packet.damage == .cut {
             violate("whatIsCutShortIsRefused", "n\(packet.to + 1) reads \(bytes)")
         }
         trace.note(now, packet.to, 27, UInt64(bytes.count), "drops what was damaged")
@@ -137,13 +149,27 @@ extension World {
     }
 
     static func decode(_ bytes: [UInt8]) -> Message? {
-        do throws(WireError) {
-            switch try Message.decode(bytes, digest: MixDigest.self) {
-            case .message(let message): return message
-            case .probe, .probeReply, .unknownKind: return nil
-            }
-        } catch {
-            return nil
+        let arrival = try? Message.decode(bytes, digest: MixDigest.self)
+        return if case .message(let message)? = arrival { message } else { nil }
+    }
+
+    /// Returns a message or an unusable patch; nil for anything else.
+    func decode(_ bytes: [UInt8], on host: Int) -> Arrival? {
+        let bases =
+            abilities(of: host).isEmpty ? nil : hosts[host].process?.inspect { $0.patchBases }
+        let arrival = try? Message.decode(bytes, bases: bases ?? [], digest: MixDigest.self)
+        switch arrival {
+        case .message, .unusablePatch: return arrival
+        default: return nil
+        }
+    }
+
+    /// An older release drops a patch without a reply.
+    mutating func take(_ arrival: Arrival, on host: Int, from node: NodeID, _ session: Instant) {
+        if case .message(let message) = arrival {
+            hear(host, message, from: node, session)
+        } else if case .unusablePatch(let patch) = arrival, !abilities(of: host).isEmpty {
+            step(host, .unusablePatch(patch, from: node))
         }
     }
 

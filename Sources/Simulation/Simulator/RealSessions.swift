@@ -152,11 +152,11 @@ extension World {
     }
 
     mutating func read(_ host: Int, _ bytes: [UInt8], from node: NodeID, _ begun: Instant) {
-        guard let message = Self.decode(bytes) else {
+        guard let arrival = decode(bytes, on: host) else {
             return violate("whatIsSentIsRead", "n\(host + 1) cannot read \(bytes)")
         }
-        trace.note(now, host, 11, UInt64(bytes.count), "hears \(node): \(message)")
-        hear(host, message, from: node, begun)
+        trace.note(now, host, 11, UInt64(bytes.count), "hears \(node): \(arrival.text)")
+        take(arrival, on: host, from: node, begun)
     }
 
     mutating func setSessionTimer(_ host: Int) {

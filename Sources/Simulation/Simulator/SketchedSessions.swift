@@ -74,7 +74,7 @@ extension World {
             let isInitiator = sessions[at].initiator == host
             let own = isInitiator ? sessions[at].initiatorRun : sessions[at].responderRun
             guard own == run else { return suspect(host, other) }
-            guard let message = open(packet, letter.bytes) else { return }
+            guard let arrival = open(packet, letter.bytes) else { return }
             noteSource(of: packet)
             if isInitiator {
                 sessions[at].isHeard = true
@@ -96,7 +96,7 @@ extension World {
             guard let process = hosts[host].process, process.run == run, !process.isPaused else {
                 return
             }
-            hear(host, message, from: node, begun)
+            take(arrival, on: host, from: node, begun)
         }
     }
 
@@ -111,7 +111,7 @@ extension World {
 
     mutating func send(_ host: Int, _ envelope: Envelope) {
         checkSent(host, envelope)
-        let bytes = envelope.message.encoded
+        let bytes = envelope.encoded()
         if isIdle { count(host, bytes.count, to: envelope.to) }
         if plan.isSealed { return seal(host, envelope, bytes) }
         guard let other = hosts.firstIndex(where: { $0.node.name == envelope.to.name }),
@@ -126,6 +126,7 @@ extension World {
         guard sender(of: at, to: host) == envelope.to else { return }
         let letter = SketchedMessage(
             bytes: bytes,
+            patchText: envelope.patch == nil ? nil : envelope.message.description,
             number: envelope.number,
             attempt: envelope.attempt,
             withThird: sessions[at].initiator == host && !sessions[at].isHeard

@@ -14,7 +14,8 @@ struct FuzzTarget: Sendable {
     let read: @Sendable ([UInt8]) -> Void
 
     static let all = [
-        datagram, handshake, message, fragments, decree, record, request, configuration, argument,
+        datagram, handshake, message, fragments, decree, patch, record, request, configuration,
+        argument,
         leasePage, replica,
     ]
 

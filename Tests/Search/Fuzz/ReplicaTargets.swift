@@ -254,10 +254,39 @@ extension FuzzTarget {
                     (try? Message.decode(reply.encoded, digest: ToyDigest.self)) == arrival,
                     "\(reply)"
                 )
-            case .unknownKind: break
+            case .unusablePatch, .unknownKind: break
             }
         }
     )
+
+    /// The input is read as a patch, and also as a decree for which a patch is made.
+    static let patch = FuzzTarget(
+        name: "patch",
+        examples: {
+            Rehearsal.played.decrees.flatMap {
+                [DecreePatch(from: patchBase, to: $0).encoded, $0.bytes]
+            }
+        },
+        read: { input in
+            if let decree = try? Decree(decoding: input, digest: ToyDigest.self) {
+                let made = DecreePatch(from: patchBase, to: decree)
+                demand(made.apply(to: patchBase.bytes, digest: ToyDigest.self) == input, "\(made)")
+            }
+            guard input.count <= FieldWriter.lengthLimit else { return }
+            var writer = FieldWriter()
+            writer.put(1, input)
+            var reader = FieldReader(writer.bytes)
+            guard let field = try? reader.next(), let read = try? DecreePatch(field) else { return }
+            demand(read.encoded == input, "\(read) has another encoding")
+            guard let bytes = read.apply(to: patchBase.bytes, digest: ToyDigest.self) else {
+                return
+            }
+            demand(bytes.count <= Decree.lengthLimit, "a result of \(bytes.count) bytes")
+            demand(ToyDigest.digest(bytes) == read.result, "a result with another digest")
+        }
+    )
+
+    private static let patchBase = PatchBase(Rehearsal.played.decrees[1])
 
     static let decree = FuzzTarget(
         name: "decree",

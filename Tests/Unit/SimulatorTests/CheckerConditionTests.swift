@@ -317,7 +317,7 @@ import Wire
     func unreadable() {
         var world = World(Plan(seed: 1, nodes: 3, profile: .calm))
         let bytes = Self.hello(3).encoded
-        #expect(world.open(packet(.none), bytes) == Self.hello(3))
+        #expect(world.open(packet(.none), bytes) == .message(Self.hello(3)))
         #expect(world.violation == nil)
         #expect(world.open(packet(.none), Array(bytes.dropLast())) == nil)
         #expect(world.violation?.property == "whatIsSentIsRead")

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Paxos
+
+// Chooses the base against which a decree is sent. A wrong choice costs one round trip:
+//
+//     sender ── decree 9, against 8 ──▶ member      it has only decree 6
+//     sender ◀──── refuse: behind ───── member      like every message, this shows its slot
+//     sender ── decree 9, against 6 ──▶ member      or whole, if the sender no longer has 6
+
+/// The last decrees that this run has learned.
+struct RecentDecrees: Hashable, Sendable {
+    /// The oldest first.
+    private(set) var bases: [PatchBase] = []
+    /// Most members get the same patch, so it is computed once.
+    private var lastPatch: DecreePatch?
+
+    /// Enough for a member that restarts while a few others do.
+    static let limit = 8
+
+    mutating func note(_ decree: Decree) {
+        bases.append(PatchBase(decree))
+        if bases.count > Self.limit { bases.removeFirst() }
+    }
+
+    mutating func patch(from slot: Slot, to decree: Decree) -> DecreePatch? {
+        if let lastPatch, lastPatch.base == slot, lastPatch.result == decree.id { return lastPatch }
+        guard let base = bases.first(where: { $0.slot == slot }) else { return nil }
+        lastPatch = DecreePatch(from: base, to: decree)
+        return lastPatch
+    }
+}
+
+/// What a peer's messages say about the decree that it has.
+enum PeerBase: Hashable, Sendable {
+    /// It has said nothing since this host learned its newest decree, and probably has the one before.
+    case presumed
+    case shown(Slot)
+    /// Its decree of this slot differs from ours, as after a disk was copied (R23).
+    case different(Slot)
+
+    mutating func heard(_ message: Message) {
+        if case .refuse(let refusal) = message.body, refusal.reason == .patch {
+            self = .different(message.slot)
+        } else if self != .different(message.slot) {
+            self = .shown(message.slot)
+        }
+    }
+}
+
+/// A message whose decree could not be rebuilt from its patch.
+public struct UnusablePatch: Hashable, Sendable {
+    public let cluster: ClusterID?
+    public let base: Slot
+
+    public init(cluster: ClusterID?, base: Slot) { (self.cluster, self.base) = (cluster, base) }
+}
+
+extension Replica {
+    /// The decrees to which received patches are applied.
+    public var patchBases: [PatchBase] { recentDecrees.bases }
+
+    /// Returns nil if the message has no decree, or if the node needs the whole decree.
+    mutating func patch(of body: Message.Body, for node: NodeID) -> DecreePatch? {
+        guard let decree = body.decree, let at = place(of: node),
+            peers[at].abilities.contains(.patches)
+        else { return nil }
+        switch (peers[at].base, body) {
+        case (.different, _): return nil
+        case (.shown(let slot), .decided): return recentDecrees.patch(from: slot, to: decree)
+        // A proposal is of use only to a host that has the decree before it (R11).
+        default: return recentDecrees.patch(from: decree.slot - 1, to: decree)
+        }
+    }
+
+    /// Sends the open requests again whose patch no longer suits the node, according to its last message.
+    mutating func revisePatches(for node: NodeID, at now: Instant) {
+        guard let at = place(of: node) else { return }
+        for wanted in peers[at].requests.wanted where wanted.after == nil {
+            let body = wanted.envelope.message.body
+            guard patch(of: body, for: node)?.base != wanted.envelope.patch?.base else { continue }
+            if wanted.kind == .decided, let newest = learner.decided {
+                ask(node, .decided, .decided(newest), at: now)
+            } else {
+                ask(node, wanted.kind, body, at: now)
+            }
+        }
+    }
+
+    mutating func receive(_ patch: UnusablePatch, from node: NodeID) {
+        let ours = learner.decided?.cluster ?? own.wantedCluster
+        guard node != me, !isHalted, ours == nil || ours == patch.cluster else { return }
+        refuse(node, .zero, patch.base == learner.slot ? .patch : .behind)
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import GoldenFile
+import Paxos
+import Testing
+
+@testable import Election
+
+/// The host has learned decrees 5 to 7, and n3 lags.
+@Suite struct PatchChoiceTests {
+    private var host = ThreeVoters.candidate { _, _ in nil }
+
+    init() {
+        var decree = ThreeVoters.decree()
+        for slot in Slot(6)...7 {
+            decree = ThreeVoters.decree(slot, after: decree)
+            host.hear(.decided(decree), slot: slot, from: ThreeVoters.n1)
+        }
+    }
+
+    /// Returns the base of each decree that n3 gets in reply; nil for a whole decree.
+    private mutating func bases(
+        at slot: Slot,
+        _ reason: Refusal.Reason = .behind,
+        _ abilities: Abilities = .all
+    ) -> [Slot?] {
+        let refusal = Refusal(ballot: .zero, promised: .zero, freeIn: .zero, reason: reason)
+        var message = Message(cluster: host.cluster, slot: slot, body: .refuse(refusal))
+        message.abilities = abilities
+        let effects = host.step(.received(message, from: ThreeVoters.n3, session: .zero))
+        return effects.messages.filter { $0.message.body.decree != nil }.map { $0.patch?.base }
+    }
+
+    @Test("the base is the decree that the receiver shows, if this host still has it")
+    mutating func shown() {
+        let replies = [bases(at: 4), bases(at: 5), bases(at: 5), bases(at: 6)]
+        #expect(replies == [[nil], [5], [], [6]])
+    }
+
+    @Test("a host that was downgraded gets the whole decree at once")
+    mutating func downgrade() {
+        let replies = [bases(at: 6), bases(at: 6, .behind, [])]
+        #expect(replies == [[6], [nil]])
+    }
+
+    @Test("a host with another decree in that slot gets the whole decree, and no further patch")
+    mutating func different() {
+        let replies = [bases(at: 6), bases(at: 6, .patch), bases(at: 6)]
+        #expect(replies == [[6], [nil], []])
+    }
+
+    @Test("an unusable patch is refused, unless it is of another cluster")
+    mutating func unusable() {
+        let patches = [
+            UnusablePatch(cluster: host.cluster, base: 8),
+            UnusablePatch(cluster: host.cluster, base: 7),
+            UnusablePatch(cluster: ToyDigest.digest([2]), base: 7),
+        ]
+        let reasons = patches.map {
+            refusal(
+                host.step(.unusablePatch($0, from: ThreeVoters.n1)).messages.map(\.message.body)
+            )
+        }
+        #expect(reasons == [.behind, .patch, nil])
+    }
+}
