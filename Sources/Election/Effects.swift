@@ -144,6 +144,8 @@ public struct Envelope: Hashable, Sendable {
     public var message: Message
     /// If set, it may be sent instead of the message's decree.
     public var patch: DecreePatch?
+    /// Set if the message has a decree, and the receiver acknowledges fragments.
+    public var transfer: TransferPriority?
 
     public init(to: NodeID, number: UInt64, attempt: Int = 0, message: Message) {
         self.to = to

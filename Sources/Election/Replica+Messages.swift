@@ -144,7 +144,15 @@ extension Replica {
         var envelope = outgoing.envelope(to: node, message)
         envelope.isInDoubt = isInDoubt
         envelope.patch = patch(of: body, for: node)
+        envelope.transfer = transfer(of: body, to: node)
         return envelope
+    }
+
+    /// Before the first decree there are no heartbeats to protect, and a ballot has little time.
+    func transfer(of body: Message.Body, to node: NodeID) -> TransferPriority? {
+        guard body.decree != nil, learner.decided != nil, abilities(of: node).contains(.receipts)
+        else { return nil }
+        return isElector(node) ? .voter : .other
     }
 
     /// Sends a request, and repeats it until it is answered or no longer needed (RFC 6298).

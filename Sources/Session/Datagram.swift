@@ -8,6 +8,8 @@
 ///   message 3   version kind  receiver(4)            Noise: s, intro      proof(16)  152 bytes
 ///   whole       version kind  receiver(4) counter(8) ciphertext, tag(16)
 ///   fragment    the same; inside: number(8) length(4) place(2) chunk
+///   tracked     a fragment that asks for a receipt
+///   receipt     as whole; inside: number(8) places(16)
 /// ```
 ///
 /// Every datagram has 152 bytes free for a message 3 in front of it. Message 1 is as long as
@@ -18,6 +20,12 @@ enum DatagramKind: UInt8, Sendable {
     case message3 = 3
     case whole = 4
     case fragment = 5
+    case trackedFragment = 6
+    case receipt = 7
+}
+
+extension DatagramKind {
+    var isHandshake: Bool { self == .message1 || self == .message2 || self == .message3 }
 }
 
 enum DatagramSize {

@@ -118,6 +118,17 @@ struct Reassembly: Sendable, Equatable {
         return .waiting
     }
 
+    /// The receipt for a fragment that has just been added. A message that is no longer here is complete.
+    func receipt(for fragment: Fragment) -> Receipt {
+        var places = UInt128.max
+        if let partial = partials.last, partial.number == fragment.number {
+            for place in partial.missing.indices where partial.missing[place] {
+                places ^= 1 << place
+            }
+        }
+        return Receipt(number: fragment.number, places: places)
+    }
+
     private mutating func removeFirst(while isOld: (Partial) -> Bool) -> UInt64 {
         let old = partials.prefix(while: isOld).count
         partials.removeFirst(old)

@@ -3,6 +3,9 @@
 import ElectTypes
 import Paxos
 
+// Long messages without receipts: those to release 0.3.0 and older, and the proposal of the first
+// decree. All other decrees use `Transfer`.
+//
 // The first copy of a long message leaves at once. If the owner sends the same bytes again, a link may
 // be too narrow for that: its queue would drop the same fragments each time, and heartbeats with them.
 // The receiver does not report which fragments it has. So each repetition is half as fast as the one

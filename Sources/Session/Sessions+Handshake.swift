@@ -417,7 +417,7 @@ extension Sessions {
         _ effects: inout SessionEffects
     ) -> DropCause? {
         guard datagram.count >= DatagramSize.transportMin, datagram[0] == datagramVersion,
-            let kind = DatagramKind(rawValue: datagram[1]), kind == .whole || kind == .fragment
+            let kind = DatagramKind(rawValue: datagram[1]), !kind.isHandshake
         else { return .malformed }
         return receiveTransport(datagram, from: source, at: now, &effects)
     }

@@ -26,7 +26,7 @@ extension Sessions {
         }
         let refused: DropCause?
         switch DatagramKind(rawValue: datagram[1]) {
-        case .whole, .fragment:
+        case .whole, .fragment, .trackedFragment, .receipt:
             refused = receiveTransport(datagram, from: source, at: now, &effects)
         case .message1:
             refused = receiveMessage1(datagram, from: source, at: now, &effects, &random)
@@ -51,7 +51,7 @@ extension Sessions {
         _ effects: inout SessionEffects
     ) -> DropCause? {
         guard datagram.count >= DatagramSize.transportMin else { return .malformed }
-        let isWhole = datagram[1] == DatagramKind.whole.rawValue
+        let kind = DatagramKind(rawValue: datagram[1])
         let index = datagram.littleEndian(at: DatagramSize.prefix, as: UInt32.self)
         guard let place = place(ofSession: index) else { return .noSession }
         let session = peers[place.peer].sessions[place.session].description
@@ -71,14 +71,29 @@ extension Sessions {
                 peers[place.peer].paths.answered(at: source)
             }
         }
-        guard !isWhole else {
+        if kind == .whole {
             effects.events.append(.message(plaintext, over: session, from: source))
+            return nil
+        }
+        if kind == .receipt {
+            guard let receipt = Receipt(plaintext: plaintext) else { return .badFragment }
+            take(receipt, from: session.peer.key, at: now)
+            effects.outgoing += continueTransfers(at: now)
             return nil
         }
         guard let fragment = Fragment(plaintext: plaintext) else { return .badFragment }
         var dropped: UInt64 = 0
         let outcome = peers[place.peer].reassembly.add(fragment, at: now, dropped: &dropped)
         drops[.incomplete] += dropped
+        if kind == .trackedFragment, outcome != .contradiction {
+            let receipt = peers[place.peer].reassembly.receipt(for: fragment)
+            effects.outgoing += seal(
+                [receipt.plaintext],
+                as: .receipt,
+                to: session.peer.key,
+                at: now
+            )
+        }
         switch outcome {
         case .waiting: return nil
         case .contradiction: return .badFragment
@@ -135,6 +150,7 @@ extension Sessions {
             earliest = min(earliest, peer.keyTrial)
         }
         for at in longMessages.indices { earliest = min(earliest, longMessages[at].deadline) }
+        for at in transfers.indices { earliest = min(earliest, transfers[at].deadline) }
         return earliest == .never ? nil : earliest
     }
 
@@ -153,6 +169,7 @@ extension Sessions {
         }
         retryOpenings(at: now, &effects, &random)
         effects.outgoing += continueRepetitions(at: now)
+        effects.outgoing += continueTransfers(at: now)
         return effects
     }
 

@@ -35,6 +35,7 @@ public struct Sessions: Sendable {
     /// The proofs of messages 1 whose handshakes were not finished in time.
     var unfinished: [[UInt8]] = []
     var longMessages: [LongMessage] = []
+    var transfers: [Transfer] = []
     var generation: UInt64 = 0
     private var nextNumber: UInt64
 
@@ -126,12 +127,14 @@ public struct Sessions: Sendable {
     ///   - endpoint: the only address for the first copy, even if it is silent.
     ///   - isUrgent: whether silent addresses get it too. A long message that was sent before
     ///     leaves at once, the first time that it is urgent again.
+    ///   - transfer: set if the peer sends receipts. A long message then leaves as they arrive.
     public mutating func seal(
         _ message: [UInt8],
         number: UInt64? = nil,
         to peer: PublicKey,
         only endpoint: SocketAddress? = nil,
         isUrgent: Bool = false,
+        transfer: TransferPriority? = nil,
         at now: Instant
     ) -> Sealed {
         precondition(
@@ -141,6 +144,13 @@ public struct Sessions: Sendable {
         var number = number ?? takeNumber()
         guard let known = position(of: peer), !peers[known].sessions.isEmpty else {
             return Sealed(number: number, outgoing: [])
+        }
+        if let transfer, message.count > LongMessage.burstBytes {
+            request(
+                Transfer(message, number: number, to: peer, priority: transfer, at: now),
+                at: now
+            )
+            return Sealed(number: number, outgoing: continueTransfers(at: now))
         }
         if let at = recognize(message, number: number, to: peer, at: now) {
             number = longMessages[at].number

@@ -146,6 +146,7 @@ struct Network: ~Copyable {
             number: firstNumber &+ envelope.number,
             to: key,
             isUrgent: envelope.isUrgent,
+            transfer: envelope.transfer,
             at: now
         )
         send(sealed.outgoing, at: now)

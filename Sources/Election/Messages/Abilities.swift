@@ -12,6 +12,8 @@ public struct Abilities: OptionSet, Hashable, Sendable {
     public static let tableChanges = Abilities(rawValue: 1)
     /// A `DecreePatch` instead of a decree.
     public static let patches = Abilities(rawValue: 2)
+    /// Fragments that the session layer acknowledges with receipts.
+    public static let receipts = Abilities(rawValue: 4)
 
-    public static let all: Abilities = [.tableChanges, .patches]
+    public static let all: Abilities = [.tableChanges, .patches, .receipts]
 }

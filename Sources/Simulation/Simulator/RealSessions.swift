@@ -56,6 +56,7 @@ extension World {
             number: line.firstNumber &+ envelope.number,
             to: key,
             isUrgent: envelope.isUrgent,
+            transfer: envelope.transfer,
             at: at
         )
         let isWhole = bytes.count <= Sessions.wholeBytesMax

@@ -154,12 +154,43 @@ struct GoldenTests {
         #expect(town.hosts.allSatisfy { $0.sessions.drops.total == 0 })
     }
 
+    @Test("a tracked fragment and its receipt have the bytes of their files")
+    func transfer() throws {
+        var town = SessionNetwork.pair()
+        let (text, beta, now) = (Self.long + Self.long, town.hosts[1].key, town.now)
+        let sealed = town.hosts[0].sessions.seal(
+            [UInt8](text.utf8),
+            number: 7,
+            to: beta,
+            transfer: .voter,
+            at: now
+        )
+        town.post(sealed, by: 0)
+        town.deliver()
+        #expect(town.hosts[1].heard == [text])
+        let kinds: [(DatagramKind, String)] = [
+            (.trackedFragment, "tracked"), (.receipt, "receipt"),
+        ]
+        for (kind, name) in kinds {
+            let sample = Sample(
+                name: name,
+                story: "the last datagram of this kind for a message of three fragments",
+                parts: [
+                    (1, "version"), (1, "kind: \(name)"), (4, "receiver"),
+                    (8, "counter, little-endian"),
+                    (0, "contents, encrypted"), (16, "tag"),
+                ]
+            )
+            _ = try golden(sample, town.recorded.last { $0.kind == kind }?.bytes ?? [])
+        }
+    }
+
     @Test("there is a file of every kind of datagram")
     func complete() throws {
         let files = try GoldenFile.all(of: datagramVersion)
         let kinds = try files.compactMap { try $0.bytes()?.dropFirst().first }.sorted()
-        #expect(kinds == [1, 2, 3, 4, 5])
+        #expect(kinds == [1, 2, 3, 4, 5, 6, 7])
         #expect(try files.allSatisfy { try $0.bytes()?.first == datagramVersion })
-        #expect(DatagramKind(rawValue: 6) == nil)
+        #expect(DatagramKind(rawValue: 8) == nil)
     }
 }

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Paxos
+
+// A long message must not fill the queue of a slow link, where it would displace heartbeats. So only a
+// few fragments are in flight, and each receipt makes room for the next one. The link sets the pace:
+//
+//     sender     0 1     2 3     4 2
+//                 ╲ ╲   ╱ ✕ ╲   ╱ ╲ ╲
+//     receiver     receipts  has 0, 1 and 3
+
+/// The fragments that a receiver has of a message.
+///
+/// ```
+///   0  8  number of the message
+///   8 16  one bit for each place
+/// ```
+struct Receipt: Equatable {
+    let number: UInt64
+    let places: UInt128
+
+    var plaintext: [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(littleEndian: number)
+        bytes.append(littleEndian: places)
+        return bytes
+    }
+}
+
+extension Receipt {
+    init?(plaintext: [UInt8]) {
+        guard plaintext.count == 24 else { return nil }
+        number = plaintext.littleEndian(at: 0, as: UInt64.self)
+        places = plaintext.littleEndian(at: 8, as: UInt128.self)
+    }
+}
+
+/// The long message that is on its way to a peer.
+struct Transfer: Sendable {
+    let peer: PublicKey
+    let bytes: [UInt8]
+    let number: UInt64
+    let priority: TransferPriority
+    /// The places without a receipt that are not in flight, in the order in which they are sent.
+    private var waiting: [Int]
+    private(set) var inFlight: [(place: Int, until: Instant)] = []
+    /// The fragments that were sent since the last receipt.
+    private var unanswered = 0
+    private var hasBegun = false
+    private(set) var forgetAt: Instant
+
+    /// The fragments in flight to one peer. Every queue has room for them.
+    static let window = 2
+    /// After this time a fragment counts as lost. Without receipts, the window then allows 140 kbit/s.
+    static let timeout = Span.milliseconds(128)
+    /// After so many fragments without a receipt, each further one needs a request of the owner.
+    static let unansweredMax = 8
+    /// The owner repeats a message until it has the reply, so a complete one is not sent again at once.
+    static let replyTime = Span.milliseconds(500)
+
+    init(
+        _ bytes: [UInt8],
+        number: UInt64,
+        to peer: PublicKey,
+        priority: TransferPriority,
+        at now: Instant
+    ) {
+        (self.peer, self.bytes, self.number, self.priority) = (peer, bytes, number, priority)
+        waiting = Array(0..<Fragment.count(messageBytes: bytes.count))
+        forgetAt = now + Reassembly.timeout
+    }
+
+    private var isComplete: Bool { waiting.isEmpty && inFlight.isEmpty }
+
+    /// Such a transfer does not give way to another message. Otherwise a slow peer would get no
+    /// decree at all while they change quickly.
+    var isAdvancing: Bool {
+        !inFlight.isEmpty || (hasBegun && !isComplete && unanswered < Self.unansweredMax)
+    }
+
+    var canSend: Bool {
+        !waiting.isEmpty && inFlight.count < Self.window && unanswered < Self.unansweredMax
+    }
+
+    var deadline: Instant { min(inFlight.first?.until ?? .never, forgetAt) }
+
+    /// The lowest goes first: peers that answer, then voters, then the message that is nearest its end.
+    var rank: (Int, TransferPriority, Int) { (unanswered / Self.window, priority, waiting.count) }
+
+    mutating func askAgain(at now: Instant) {
+        guard !isComplete else { return }
+        unanswered = min(unanswered, Self.unansweredMax - 1)
+        forgetAt = now + Reassembly.timeout
+    }
+
+    mutating func nextFragment(at now: Instant) -> [UInt8] {
+        let place = waiting.removeFirst()
+        inFlight.append((place, now + Self.timeout))
+        (unanswered, hasBegun) = (unanswered + 1, true)
+        return Fragment.plaintext(of: bytes, number: number, place: place)
+    }
+
+    mutating func take(_ receipt: Receipt, at now: Instant) {
+        guard receipt.number == number, !isComplete else { return }
+        func hasArrived(_ place: Int) -> Bool { receipt.places >> place & 1 == 1 }
+        // A fragment that a later one has overtaken is probably lost.
+        if let last = inFlight.lastIndex(where: { hasArrived($0.place) }) { land(last + 1) }
+        waiting.removeAll(where: hasArrived)
+        unanswered = 0
+        forgetAt = now + (isComplete ? Self.replyTime : Reassembly.timeout)
+    }
+
+    mutating func expire(at now: Instant) { land(inFlight.count { $0.until <= now }) }
+
+    /// The oldest fragments are no longer in flight.
+    private mutating func land(_ count: Int) {
+        for _ in 0..<count { waiting.append(inFlight.removeFirst().place) }
+    }
+}
+
+extension Sessions {
+    /// The fragments in flight to all peers. In a large cluster they have half the bytes of one
+    /// round of heartbeats, which the link must be able to queue anyway.
+    private var transferWindow: Int { max(Transfer.window, peers.count / 8) }
+
+    /// A peer has one transfer at a time. If that is advancing, the new message counts as lost.
+    mutating func request(_ new: Transfer, at now: Instant) {
+        guard let at = transfers.firstIndex(where: { $0.peer == new.peer }) else {
+            return transfers.append(new)
+        }
+        if transfers[at].bytes == new.bytes {
+            transfers[at].askAgain(at: now)
+        } else if !transfers[at].isAdvancing {
+            transfers[at] = new
+        }
+    }
+
+    mutating func take(_ receipt: Receipt, from peer: PublicKey, at now: Instant) {
+        guard let at = transfers.firstIndex(where: { $0.peer == peer }) else { return }
+        transfers[at].take(receipt, at: now)
+    }
+
+    /// Returns the fragments for which the window has room.
+    mutating func continueTransfers(at now: Instant) -> [Outgoing] {
+        transfers.removeAll { $0.forgetAt <= now }
+        for at in transfers.indices { transfers[at].expire(at: now) }
+        var room = transferWindow - transfers.reduce(0) { $0 + $1.inFlight.count }
+        var outgoing: [Outgoing] = []
+        while room > 0, let at = nextTransfer {
+            let fragment = transfers[at].nextFragment(at: now)
+            outgoing += seal([fragment], as: .trackedFragment, to: transfers[at].peer, at: now)
+            room -= 1
+        }
+        return outgoing
+    }
+
+    private var nextTransfer: Int? {
+        transfers.indices.filter { transfers[$0].canSend }.min {
+            transfers[$0].rank < transfers[$1].rank
+        }
+    }
+}
