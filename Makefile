@@ -200,6 +200,11 @@ outages: root $(DAEMON) $(VENV)/ready ## hosts that are off, dead networks, narr
 crowd: root $(DAEMON) $(VENV)/ready ## the failover of three voters, alone and with many observers; OBSERVERS=97
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/crowd.py $(or $(OBSERVERS),97)
 
+scale: root $(DAEMON) $(VENV)/ready ## traffic and the leader's costs as a cluster grows; MEMBERS="5 50 200" AGAINST=directory of other programs
+	@Packaging/need.sh python3 iproute2 util-linux
+	@ELECTD_PROGRAMS=$(CURDIR)/.build/release unshare --net --mount $(PYTHON) -u Benchmarks/scale.py \
+		$(or $(MEMBERS),5 50 200) $(if $(AGAINST),--against $(AGAINST))
+
 news: $(DAEMON) $(VENV)/ready ## the time until all hosts know of a join, a stop and a crash, beside Serf; HOSTS="5 50"
 	@Packaging/need.sh python3 serf
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Benchmarks/news.py $(or $(HOSTS),5 50)
