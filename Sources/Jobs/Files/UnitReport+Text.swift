@@ -46,6 +46,7 @@ extension UnitReport.Statement {
         case .target(.closed): (.target, "")
         case .target(.open(let epoch)): (.target, "\(epoch)")
         case .target(.ending): (.target, "ending")
+        case .member(let lastRun): (.member, lastRun.map(String.init) ?? "")
         case .running: (.running, "")
         case .runningWithoutProcess: (.running, "no-process")
         case .starting: (.starting, "")
@@ -77,6 +78,7 @@ extension UnitReport.Statement {
         let rest = String(detail.dropFirst(first.count + 1))
         switch kind {
         case .target: self = .target(UInt64(detail).map { .open(epoch: $0) } ?? .closed)
+        case .member: self = .member(lastRun: UInt64(first))
         case .missing where rest == "not-started": self = .notStarted(state: first)
         case .missing: self = .failed(state: first, reason: rest)
         case .stopping where first == "is": self = .stopping(.state(rest))

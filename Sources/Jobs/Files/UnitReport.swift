@@ -17,6 +17,9 @@ package struct UnitReport: Equatable, Sendable {
     package enum Statement: Equatable, Sendable {
         /// The unit is the leader's target, and has units on this host.
         case target(Gate)
+        /// The unit is a leader unit on this host, and is not masked. For a persistent timer, `lastRun`
+        /// is the wall-clock time of its last known run, in microseconds.
+        case member(lastRun: UInt64?)
         case running
         /// An init script has succeeded, and has never left a process.
         case runningWithoutProcess
@@ -57,7 +60,7 @@ package struct UnitReport: Equatable, Sendable {
     /// The first word of a line in the file.
     package enum Kind: String, Sendable {
         // `Statement` describes these.
-        case target, running, starting, idle, missing, stopping, failing
+        case target, member, running, starting, idle, missing, stopping, failing
 
         // Further states of a unit.
         /// It runs and should not. The detail is the chain of units from the target.

@@ -91,6 +91,14 @@ import Testing
         #expect(!counts(version: nil, atSecond: 61))
     }
 
+    @Test("the leader units and the runs of timers are read as they were written")
+    func members() {
+        check(UnitReport([.init("a", is: .member(lastRun: nil))]), "member a\n")
+        check(UnitReport([.init("a", is: .member(lastRun: 7))]), "member a 7\n")
+        check(TimerRuns(times: ["b.timer": 1, "a.timer": 2]), "a.timer 2\nb.timer 1\n")
+        #expect(TimerRuns(text: "a\nb -1\nc 3 more\n").times == ["c": 3])
+    }
+
     @Test("the list and the gate decide the state of the units")
     func units() {
         var files = JobFiles()
