@@ -298,7 +298,8 @@ final class Node {
             probeTimer, reminderTimer, publisherTimer, jobTimer, stopTimer,
         ]
 
-    func passTime() {
+    /// - Parameter timers: those of the node, and of the parts around it.
+    func passTime(firing timers: [Timer]) {
         let now = Instant.now()
         timers.fireDue(at: now)
         handle(network.takePending(), at: now)

@@ -69,8 +69,7 @@ final class Server {
             for one in ready where one.token < Token.listener { try take(one) }
             control.beginTurn()
             for one in ready where one.token >= Token.listener { control.handle(one) }
-            node.passTime()
-            control.expire(at: .now())
+            node.passTime(firing: timers)
             node.finishTurn()
             let now = Instant.now()
             for remark in node.network.followInterfaces(at: now) { node.warn(remark) }

@@ -72,7 +72,7 @@ final class ControlServer {
         connections.contains { if case .events = $0.waitsFor { true } else { false } }
     }
 
-    var timer: Timer { Timer("the socket") { self.deadline } }
+    var timer: Timer { Timer("the socket", deadline: { self.deadline }, fire: expire) }
 
     var deadline: Instant? {
         let own = orphans.reduce(acceptAgainAt) { earlier($0, $1.until) }

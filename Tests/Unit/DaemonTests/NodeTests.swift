@@ -121,7 +121,7 @@ final class NodeUnderTest {
             default: try node.takeDatagrams(from: 0)
             }
         }
-        node.passTime()
+        node.passTime(firing: node.timers)
         node.finishTurn()
     }
 
