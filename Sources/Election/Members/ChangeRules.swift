@@ -35,6 +35,8 @@ struct ChangeRules {
     var joiners: [Joiner] = []
     var needs = LeaseNeeds()
     var limits = Limits()
+    /// Whether a temporary refusal would only delay the command.
+    var mayWait = false
 
     func health(of node: NodeID) -> HostHealth {
         hosts.first { $0.id == node } ?? HostHealth(id: node)
@@ -46,6 +48,17 @@ struct ChangeRules {
 
     private var choice: SuccessorChoice {
         SuccessorChoice(decided: decided, leader: leader, hosts: hosts)
+    }
+
+    /// Just after a decree, the hosts confirm it one by one. The first to do so must not be chosen if
+    /// it cannot run the job and a later one can.
+    private func bestSuccessor(among nodes: [NodeID]) throws(Refused) -> NodeID? {
+        guard let best = choice.successor(for: .requested, among: nodes) else { return nil }
+        let better = nodes.map(health).first {
+            $0.isReportNew && !$0.isUpToDate && $0.choice < health(of: best).choice
+        }
+        if let better, mayWait { throw Refused("\(better.id) lags", isTemporary: true) }
+        return best
     }
 
     // Commands of operators.
@@ -110,7 +123,7 @@ struct ChangeRules {
             successor = member.id
         } else {
             let successors = Succession.successors(of: decided)
-            guard let next = choice.successor(for: .requested, among: successors) else {
+            guard let next = try bestSuccessor(among: successors) else {
                 try demandRelease(of: successors, for: state.settings)
                 throw Refused(
                     "no other voter that may lead is heard and up to date; start one, undrain it, "
@@ -307,7 +320,7 @@ struct ChangeRules {
         }
         // Some members may be able to lead only by this change.
         let others = state.members.filter { $0.mayLead && $0.isUp }.map(\.id)
-        guard let successor = choice.successor(for: .requested, among: successors + others) else {
+        guard let successor = try bestSuccessor(among: successors + others) else {
             try demandRelease(of: successors, for: state.settings)
             let isLagging = state.members.contains { $0.mayLead && health(of: $0.id).isHeard }
             throw Refused(

@@ -143,7 +143,8 @@ extension Replica {
             }
             throw Refused("\(order.from) is not a member of this cluster; ask on a host that is")
         }
-        let rules = rules(after: decided, at: now)
+        var rules = rules(after: decided, at: now)
+        rules.mayWait = now < order.deadline
         var state = nextState(after: decided)
         guard let members = order.members else {
             return try rules.change(state, by: order.ask.command, force: order.ask.force)

@@ -130,6 +130,22 @@ import Testing
         #expect(stage.tells("refused: the guard ends the units"))
     }
 
+    @Test(
+        "an unready host is not chosen just because it confirms a decree first",
+        arguments: ["ask n1 transfer", "ask n1 drain n1"]
+    )
+    func firstToConfirm(command: String) {
+        stage.run(
+            "unready n2",
+            "advance 500ms",
+            "cut n3>n1",
+            "ask n1 set n2 priority=200",
+            "advance 10ms"
+        )
+        stage.run(command, "advance 50ms", "heal", "advance 1s")
+        #expect(stage.leader == "n3" && stage.newest?.epoch == 2)
+    }
+
     @Test("an unready leader stays during a pause")
     func pause() {
         stage.run("ask n1 pause 10s", "advance 100ms", "unready n1", "advance 1s")
