@@ -53,9 +53,7 @@ extension Record {
                 return "it accepted slot \(accepted.value.slot) while \(open) was open"
             }
         }
-        guard maxLease >= .zero, maxLease <= .leaseLimit else {
-            return "its longest grant is \(maxLease)"
-        }
+
         return nil
     }
 

@@ -72,6 +72,7 @@ def follow_readme(witness=False):
             command, last = command.replace("join", "join --witness"), last.replace("voter", "witness")
         done = machine.run("sh", "-c", command, given=token, check=True)
         token = token or done.stdout
+        expect((machine.root / "var/lib/electd/machine").exists(), "nothing ties the state to its machine")
         expect(done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}")
         expect(token.strip() not in machine.journal(), "the token is in the journal")
         if "witness" not in last:

@@ -32,6 +32,18 @@ import Testing
         return order
     }
 
+    @Test("a repeated command keeps its newest ticket, in whichever order the copies arrive")
+    mutating func newestTicket() {
+        let asks = [1, 3, 2].map { time in
+            var ask = order(1).ask
+            ask.attempt = Attempt(ticket: Ticket(ballot: .zero, sentAt: at(time)), since: 0)
+            return ask
+        }
+        _ = queue.add(Order(ask: asks[0], from: ThreeVoters.n1), until: .never)
+        let areKnown = asks.map { queue.update($0) }
+        #expect(areKnown == [true, true, true] && queue.waiting.map(\.ask) == [asks[1]])
+    }
+
     @Test("one command is in hand at a time, and waits again if another value was chosen")
     mutating func inHand() throws {
         let areAdded = [add(1), add(2)]

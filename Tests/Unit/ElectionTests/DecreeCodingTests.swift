@@ -22,6 +22,13 @@ import Testing
         #expect(back.isUnderstood)
     }
 
+    @Test("a state with too many members is not valid")
+    func tooManyMembers() {
+        var state = ThreeVoters.decree().state
+        state.members += Array(repeating: state.members[2], count: 198)
+        #expect(state.objection == "201 members are more than 200")
+    }
+
     @Test(
         "the value of a label may begin with a mark that combines with the =",
         arguments: ["\u{338}x", "\u{200D}x", "\u{FE0F}", "\u{301}=\u{338}"]

@@ -54,6 +54,16 @@ import Testing
         #expect(host.events.contains(.removed))
     }
 
+    @Test("a departing host stays if a newer decree has it as a member")
+    func memberAgain() {
+        var host = start(without, isRemoved: true)
+        host.hear(.decided(ThreeVoters.decree(7, after: without)), slot: 7, from: ThreeVoters.n1)
+        let held = CanvassReply(durableSlot: 7, promised: .zero, freeIn: .zero, serves: false)
+        for voter in without.quorum.voters { host.hear(.canvassReply(held), slot: 7, from: voter) }
+        #expect(!host.events.contains(.removed) && !host.events.contains(.stopped))
+        #expect(host.records.last?.decided?.slot == 7)
+    }
+
     /// A founder that has promised its vote, and has no decree.
     private func founder(_ node: NodeID) -> Record {
         let list = InitialList(

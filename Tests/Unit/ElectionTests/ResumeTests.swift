@@ -30,7 +30,13 @@ import Testing
     )
     func leaderDiesAfterSuccess(hosts: String) {
         pause(hosts)
-        stage.run("cut n1>n3", "cut n1>n2 decided", "ask n1 resume", "advance 10ms")
+        stage.run(
+            "cut n1>n3",
+            "cut n1>n2 decided",
+            "cut n1>n2 heartbeat",
+            "ask n1 resume",
+            "advance 10ms"
+        )
         #expect(stage.tells("n1 done: slot=3"))
         stage.run("crash n1", "advance 3s")
         #expect(stage.leader != nil && stage.newest?.pause == nil)
