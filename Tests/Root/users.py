@@ -9,6 +9,7 @@ import pwd
 import re
 import resource
 import socket
+import subprocess
 import tempfile
 
 import pytest
@@ -92,6 +93,30 @@ def daemon_gets_no_key_of_root():
         host.start()
         cluster.agreed()
         rotates_only_its_own(host, cluster.directory / "cluster.key", cluster.directory / "secret")
+
+
+@pytest.mark.case
+def daemon_gets_no_key_of_another():
+    """`key rotate` by root does not use the key of a configuration that belongs to another runtime directory"""
+    with prepared_for(someone()) as (cluster, host), tempfile.TemporaryDirectory(dir="/run") as safe:
+        os.chmod(safe, 0o755)
+        own, key, file = cluster.directory / "cluster.key", pathlib.Path(safe, "key"), pathlib.Path(safe, "electd.conf")
+        subprocess.run(["cp", "-p", own, key], check=True)
+        text = host.configuration.read_text().replace(str(own), str(key))
+        file.write_text(text)
+        file.chmod(0o644)
+        user = host.inside
+        host.inside = [*user, "sh", "-c", f'exec "$0" --config {file}']
+        host.start()
+        host.inside = user
+        cluster.agreed()
+        # The daemon keeps naming these files, as a lying one would.
+        os.chown(key, 0, 0)
+        for runtime, succeeds in ((f"Runtime={safe}\n", False), ("", True)):
+            file.write_text(re.sub(r"Runtime=.*\n", runtime, text) if runtime else text)
+            code, said = host.electctl("key", "rotate", inside=())
+            if (code == 0) != succeeds:
+                raise Failed(f"with {runtime!r}, key rotate exits with {code}: {said}")
 
 
 @pytest.mark.case

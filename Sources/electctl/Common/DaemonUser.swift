@@ -20,6 +20,16 @@ struct DaemonUser {
         (user, group) = (found.st_uid, found.st_gid)
     }
 
+    func owns(directory: String) -> Bool {
+        DaemonUser(socket: directory + "/electd.sock")?.user == user
+    }
+
+    /// Whether systemd runs the unit as this user.
+    func runs(_ unit: String) -> Bool {
+        let shown = HostProbe.program("systemctl", "show", "-P", "UID", "--", unit)
+        return shown?.split(separator: "\n") == ["\(user)"]
+    }
+
     /// Whether this user can change the file or directory at this path, or the way to it.
     func controls(_ path: FilePath) -> Bool {
         var found = stat()

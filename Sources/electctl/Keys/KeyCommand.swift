@@ -145,10 +145,19 @@ extension KeyCommand {
                 throw Failure(.usage, "electd does not say which key file it uses: name the file")
             }
             let named = KeyFile(setup, configuration)
-            let isKnown =
-                setup == nil || named.copy != nil
-                || named.path == configuration?.clusterKeyPath ?? KeyFile.defaultPath
-            if let daemon, !isKnown || daemon.controls(wayTo: FilePath(named.path)) {
+            guard let daemon else { return named }
+            // It may also name the unit or the configuration of another daemon, to get that one's key.
+            let runtime = configuration?.runtimeDirectory ?? SwitchFile.defaultRuntime
+            let isConfigured =
+                daemon.owns(directory: runtime)
+                && (setup == nil
+                    || named.path == configuration?.clusterKeyPath ?? KeyFile.defaultPath)
+            let isCredential = named.unit.map {
+                daemon.runs($0) && KeyFile.credentialSource(of: $0) == named.path
+            }
+            if !(isConfigured || isCredential == true)
+                || daemon.controls(wayTo: FilePath(named.path))
+            {
                 try daemon.become()
             }
             return named

@@ -15,6 +15,8 @@ struct KeyFile {
     private(set) var isSecret: Bool
     /// The copy that systemd has passed to the running electd.
     let copy: String?
+    /// The unit that has received that copy.
+    private(set) var unit: String?
 
     /// The credential of this process, which in a container is that of electd too.
     private static var ownCredential: String? {
@@ -43,6 +45,7 @@ struct KeyFile {
         }
         let unit = String(setup.key.split(separator: "/").dropLast().last ?? "")
         self.init(Self.credentialSource(of: unit) ?? configured, copy: setup.key)
+        self.unit = unit
     }
 
     /// The file that systemd passes to a unit as `cluster.key`. `systemctl show` cannot print it.
