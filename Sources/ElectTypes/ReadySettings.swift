@@ -48,6 +48,9 @@ public struct ReadySettings: Hashable, Sendable {
     /// How long a leader waits for statements after a restart. Programs repeat them every second.
     public static let grace = Span.seconds(3)
 
+    /// How long systemd may be silent. It does not answer during a reload, which can take seconds.
+    package static let systemdTimeout = Span.seconds(10)
+
     /// How long the result of a check lasts. A restarted checker has a new one before that.
     public var validity: Span { interval + Self.grace }
 

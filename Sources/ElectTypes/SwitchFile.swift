@@ -14,6 +14,8 @@ package enum SwitchFile: String, Sendable {
     case units
     /// All units have ended, but the demotion of the units in this file has failed.
     case undemoted
+    /// The containers that those units have started.
+    case containers
     /// The two values of `GuardVerdict`.
     case ended, killable
     /// A directory with a marker for each promotion that may be in effect.

@@ -28,6 +28,8 @@ final class Check {
     /// Whether the next test waits for the end of a killed one.
     private var isDelayed = false
     private var hasExtraTime = false
+    /// Nil unless the last test has passed.
+    private var passedAt: Instant?
     private var failures = 0
     private var lastFailure: String?
     private(set) var due = Instant.zero
@@ -70,7 +72,7 @@ final class Check {
         case .command, .question:
             guard isDue else { return }
             if isLate, !hasExtraTime { return hasExtraTime = true }
-            count("did not end within \(settings.interval.timeSpan)")
+            if !awaitsSystemd(at: now) { count("did not end within \(settings.interval.timeSpan)") }
             kill()
             isDelayed = true
         }
@@ -104,6 +106,8 @@ final class Check {
         case .killed(let running) where running.process == news.process: test = nil
         case .command(let running) where running.process == news.process:
             test = nil
+            // systemctl exits with 1 if it cannot reach systemd, and with 3 for an inactive unit.
+            if status == 1, awaitsSystemd(at: .now()) { return }
             let failure = condition.kind == .unit ? "not active" : "exit status \(status)"
             count(status == 0 ? nil : failure)
         default: break
@@ -124,7 +128,14 @@ final class Check {
         test = .killed(running)
     }
 
+    /// systemd does not answer during a reload, which says nothing about the unit.
+    private func awaitsSystemd(at now: Instant) -> Bool {
+        guard condition.kind == .unit, let passedAt else { return false }
+        return now < passedAt + settings.interval + ReadySettings.systemdTimeout
+    }
+
     private func count(_ failure: String?) {
+        passedAt = failure == nil ? .now() : nil
         (failures, lastFailure) = (failure == nil ? 0 : failures + 1, failure)
         if failure == nil || failures >= settings.failures || statement?.isReady == false {
             state(failure)
