@@ -19,7 +19,9 @@ package struct FloatingAddress: Equatable, Sendable {
             (1...(address.isIPv4 ? 32 : 128)).contains(length)
         else {
             throw Malformed(
-                description: "'\(text)' is not an address with a prefix length: write 10.0.0.100/24"
+                description:
+                    "'\(text)' is not an address with a prefix length: write 10.0.0.100/24, "
+                    + "or 10.0.0.100-24 in the name of a unit"
             )
         }
         (self.address, prefixLength) = (address, length)
