@@ -28,12 +28,14 @@ fail() {
     exit 1
 }
 
-# Prints a line `SOURCE TARGET` for each file of a part.
+# Prints a line `SOURCE TARGET` for each file of a part. A source that begins with ../ is a symbolic link.
 files() { # PART
     case $1 in
     electd)
         # The services share one file, and its name selects the service.
-        printf 'electd %s\n' /usr/sbin/electd /usr/sbin/electd-switch /usr/lib/electd/electctl
+        printf 'electd %s\n' /usr/sbin/electd /usr/sbin/electd-switch /usr/libexec/electd/electctl
+        # Drop-ins may use this name. As a hard link, it would get the SELinux label of a library for all names.
+        echo ../../libexec/electd/electctl /usr/lib/electd/electctl
         into /usr/bin electctl
         into /usr/lib/electd services.sh
         into "$units" systemd/*.service systemd/*.socket systemd/*.target
@@ -104,6 +106,11 @@ install_part() { # PART
         mode=644
         [ ! -x "$source" ] || mode=755
         mkdir -p "$root${target%/*}"
+        case $source in ../*)
+            ln -sf "$source" "$root$target"
+            continue
+            ;;
+        esac
         # With a symbolic link, pidof(1) and the journal would take each service for the daemon.
         if [ "$source" = "${last_source:-}" ] && ln -f "$last_target" "$root$target" 2>/dev/null; then continue; fi
         install -m $mode "$source" "$root$target"
@@ -166,7 +173,7 @@ for part in $parts; do
     if [ $verb = uninstall ]; then
         [ -e "$lists/$part.files" ] || fail "cannot uninstall $part, because this script has not installed it"
     else
-        for source in $(files "$part" | cut -d' ' -f1); do
+        for source in $(files "$part" | cut -d' ' -f1 | grep -v '^\.\./'); do
             [ -e "$source" ] || fail "cannot install $part, because $source is missing; see README.md"
         done
     fi

@@ -60,6 +60,7 @@ fi
 %files -f electd.files
 %dir /etc/electd
 %dir /usr/lib/electd
+%dir /usr/libexec/electd
 %dir /usr/share/doc/electd
 %dir /usr/share/doc/electd/examples
 
