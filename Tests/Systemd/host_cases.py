@@ -228,13 +228,14 @@ def leader_comes_late():
     """after a power cut of all hosts, a boot ends without a leader, and units that need one start later"""
     fleet.ready()
     machine, *others = fleet.machines
+    needs = r"needs\x2dleader.service"
     hurry = "/etc/systemd/system/electd-wait-leader.service.d/hurry.conf"
     command = "ExecStart=\nExecStart=/usr/bin/electctl wait-leader --quiet --timeout 500ms"
     machine.write(hurry, f"[Service]\n{command}\n")
     machine.write("/etc/systemd/system/online.service", ONLINE)
-    machine.write("/etc/systemd/system/needs.service", NEEDS)
+    machine.write(f"/etc/systemd/system/{needs}", NEEDS)
     reload_units(machine)
-    machine.run("systemctl", "enable", "online.service", "needs.service", check=True)
+    machine.run("systemctl", "enable", "online.service", needs, check=True)
     try:
         for one in fleet.machines:
             one.cut()
@@ -242,12 +243,12 @@ def leader_comes_late():
         state = machine.run("systemctl", "is-system-running").stdout.strip()
         # The wait for a leader has reached its time limit, so its unit has failed.
         expect(state == "degraded", f"without a leader the boot ends as {state}")
-        for unit in ("online.service", "needs.service"):
+        for unit in ("online.service", needs):
             expect(not machine.is_active(unit), f"{unit} runs without a leader")
         for one in others:
             one.boot()
         leader = fleet.agreed()
-        for unit in ("online.service", "needs.service"):
+        for unit in ("online.service", needs):
             eventually(f"{unit} runs", lambda: machine.is_active(unit), within=20)
         seen = machine.run("cat", "/run/online", check=True).stdout.strip()
         expect(seen == leader.name, f"the unit has read the leader '{seen}'")
@@ -257,9 +258,9 @@ def leader_comes_late():
         time.sleep(1)
         expect(not machine.is_active("online.service"), "a restart of electd has started a stopped unit")
     finally:
-        machine.run("systemctl", "disable", "--now", "online.service", "needs.service")
+        machine.run("systemctl", "disable", "--now", "online.service", needs)
         machine.run("sh", "-c", f"rm {hurry} /etc/systemd/system/online.service "
-                    "/etc/systemd/system/needs.service")
+                    "/etc/systemd/system/needs*.service")
         reload_units(machine)
         machine.run("systemctl", "reset-failed")
 
