@@ -71,6 +71,7 @@ extension JobStatus {
         switch job.kind {
         case .none, .running: return nil
         case .starting, .stopping: return job.unit.isEmpty ? nil : "waiting for \(job.unit)"
+        case .stopped where job.reason == "frozen": return "run 'systemctl thaw' for it there"
         case .stopped where job.reason == "masked": return "unmask and start it there"
         case .stopped where job.reason == "skipped": return "meet its condition and start it there"
         case .stopped: return "it stays stopped until 'systemctl start \(job.unit)' there"

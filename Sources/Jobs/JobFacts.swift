@@ -87,7 +87,7 @@ extension JobState {
 
     private init(behindOpenGate report: UnitReport, hasHolder: Bool, at now: Instant) {
         let (failure, series) = (report.firstFailure, report.failureSeries)
-        let (stopped, starting) = (report.first(.stoppedByHand), report.first(.starting))
+        let (stopped, starting) = (report.stoppedUnit, report.first(.starting))
         let isLate = series.map { now - $0.since >= JobTimeout.firstStart } ?? false
 
         if let failure, !failure.isNotStarted || (isLate && starting == nil && stopped == nil) {
@@ -96,8 +96,10 @@ extension JobState {
             }
             let reason = words.joined(separator: ": ")
             self.init(.failed, unit: failure.unit, reason: reason, movesAt: series?.movesAt)
+        } else if let line = report.first(.unobserved, .frozen) {
+            self.init(.stopped, unit: line.unit, reason: line.detail.words.last ?? "")
         } else if let stopped {
-            self.init(.stopped, unit: stopped.unit)
+            self.init(.stopped, unit: stopped)
         } else if let line = report.first(.masked, .skipped) {
             self.init(.stopped, unit: line.unit, reason: line.detail)
         } else if let line = starting ?? failure {

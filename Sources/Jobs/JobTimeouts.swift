@@ -31,15 +31,17 @@ package enum JobTimeout {
     /// A unit that systemd has not tried to start this long after the gate opened has failed.
     static let firstStart = Span.seconds(3)
 
+    /// A run that lasts this long is not part of a crash loop.
+    package static let steadyRun = Span.seconds(10)
+
     /// How long a report of electd-switch is valid. It reports once a second.
     package static let companionReport = Span.seconds(1) + ReadySettings.grace
 
     /// How long a verdict of the guard is valid.
     static let guardVerdict = Span.seconds(2)
 
-    /// When a silent systemd counts as hung. It also does not answer during a reload, which can
-    /// take seconds.
-    package static let systemd = Span.seconds(10)
+    /// When a silent systemd counts as hung.
+    package static let systemd = ReadySettings.systemdTimeout
 }
 
 extension Backoff {

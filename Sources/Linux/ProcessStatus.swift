@@ -5,6 +5,7 @@ internal import CLinux
 /// What /proc/PID/status says about a process or one of its threads (proc(5)).
 package struct ProcessStatus: Equatable, Sendable {
     package let process: Int32
+    package let parent: Int32
     package let name: String
     /// Whether it waits in the kernel (state D), usually for a disk. Not even SIGKILL may end that.
     package let isWaiting: Bool
@@ -21,6 +22,7 @@ package struct ProcessStatus: Equatable, Sendable {
             String(lines.first { $0.hasPrefix("\(key):\t") }?.dropFirst(key.count + 2) ?? "")
         }
         process = Int32(value("Tgid")) ?? thread
+        parent = Int32(value("PPid")) ?? 0
         // A process chooses its name, and the kernel does not escape a terminal's control codes.
         name = value("Name").filter { (" "..."~").contains($0) }
         isWaiting = value("State").hasPrefix("D")

@@ -51,11 +51,37 @@ public enum BusValue: Equatable, Sendable {
 public enum UnitEvent: Equatable, Sendable {
     /// `state` is nil unless the event has the `ActiveState`. `job` is 0 without one.
     case changed(unit: String, state: String?, job: UInt64)
-    /// A job has succeeded. The last `changed` of its unit has the state in which it has left it.
-    case jobDone(UInt64, unit: String)
-    case jobQueued(unit: String)
+    /// A run has ended, or a start has failed. `runTime` is that of the main process, in microseconds.
+    case exited(unit: String, isClean: Bool, runTime: UInt64)
+    /// The last `changed` of the unit has the state in which the job has left it.
+    case jobEnded(UInt64, unit: String, result: String)
+    case jobQueued(UInt64, unit: String)
     /// The service manager begins or ends a reload.
     case reload
+
+    fileprivate static let properties: Set = [
+        "ActiveState", "Job", "Result", "ExecMainCode", "ExecMainStartTimestampMonotonic",
+        "ExecMainExitTimestampMonotonic",
+    ]
+
+    fileprivate init(of unit: String, _ values: [String: BusValue]) {
+        let start = values["ExecMainStartTimestampMonotonic"]?.number ?? 0
+        let exit = values["ExecMainExitTimestampMonotonic"]?.number ?? 0
+        if exit > start {
+            let isClean =
+                values["ExecMainCode"]?.number == UInt64(CLD_EXITED)
+                && values["Result"]?.text == "success"
+            self = .exited(unit: unit, isClean: isClean, runTime: exit - start)
+        } else if values["Result"].map({ $0.text != "success" }) == true {
+            self = .exited(unit: unit, isClean: false, runTime: 0)
+        } else {
+            self = .changed(
+                unit: unit,
+                state: values["ActiveState"]?.text,
+                job: values["Job"]?[0].number ?? 0
+            )
+        }
+    }
 }
 
 /// No call takes longer than `limit`, even if the service manager hangs. `start`, `stop` and
@@ -130,6 +156,8 @@ public enum UnitEvent: Equatable, Sendable {
         try send("StopUnit", [unit, alone ? "ignore-dependencies" : "replace"])
     }
 
+    public func thaw(_ unit: String) throws(BusError) { try send("ThawUnit", [unit]) }
+
     public func reload() throws(BusError) { try send("Reload", []) }
 
     /// Returns the loaded units that match a pattern, and loads none. `job` is the type of the
@@ -199,19 +227,15 @@ public enum UnitEvent: Equatable, Sendable {
             switch message.member {
             case "Reloading": return .reload
             case "JobNew":
-                _ = (message.read(), message.read())
-                return .jobQueued(unit: message.read()?.text ?? "")
-            case "PropertiesChanged":
-                guard let unit = message.object(below: "\(Self.path)/unit") else { continue }
-                let isOfUnit = message.read()?.text == "\(Self.service).Unit"
-                let values = isOfUnit ? message.readDictionary(keys: ["ActiveState", "Job"]) : [:]
-                let job = values["Job"]?[0].number ?? 0
-                return .changed(unit: unit, state: values["ActiveState"]?.text, job: job)
+                let values = BusValue.list((0..<3).compactMap { _ in message.read() })
+                return .jobQueued(values[0].number, unit: values[2].text)
             case "JobRemoved":
                 let values = BusValue.list((0..<4).compactMap { _ in message.read() })
-                if values[3].text == "done" {
-                    return .jobDone(values[0].number, unit: values[2].text)
-                }
+                return .jobEnded(values[0].number, unit: values[2].text, result: values[3].text)
+            case "PropertiesChanged":
+                guard let unit = message.object(below: "\(Self.path)/unit") else { continue }
+                _ = message.read()
+                return UnitEvent(of: unit, message.readDictionary(keys: UnitEvent.properties))
             default: break
             }
         }

@@ -30,6 +30,9 @@ struct Companion: ~Copyable {
     /// The generation of the set for which gates, fence and limits were written.
     private var generation = 0
     private var limits: [UnitReport.Line] = []
+    private var escapes = EscapeWatch()
+    private var scripts = ScriptWatch()
+    private let timers: TimerStamps
     private var stuck = StuckProcesses()
     private var report: UnitReport?
     /// How many turns in a row could not reach systemd.
@@ -49,6 +52,7 @@ struct Companion: ~Copyable {
         self.files = files
         self.signals = signals
         socket = "\(runtime)/electd.sock"
+        timers = TimerStamps(runtime: runtime)
         readiness = HostReadiness(socket: socket, moveAfter: configuration.moveAfter)
         writesGates = target == Side.leader.target && runtime == SwitchFile.defaultRuntime
         supervisor = Supervisor(holdLimit: configuration.holdLimit)
@@ -86,8 +90,9 @@ struct Companion: ~Copyable {
     private mutating func observe() throws(SystemError) {
         seen.files = files.state
         seen.isCurrent = units.update(seen.files, timeout: timeout)
-        (seen.set, seen.units) = (units.set, units.states)
+        (seen.set, seen.units, seen.listensSince) = (units.set, units.states, units.listensSince)
         if seen.isCurrent, generation != units.generation { try adoptSet() }
+        if seen.isCurrent { try examineProcesses() }
         failedTurns = units.error == nil ? 0 : failedTurns + 1
         // During a reload the service manager is busy for a moment.
         if failedTurns == 25, let error = units.error {
@@ -108,6 +113,20 @@ struct Companion: ~Copyable {
         let longest = min(.seconds(2), (notifier.watchdogInterval ?? .seconds(4)) / 2)
         guard seen.files.listed != nil else { return longest }
         return min(longest, ((seen.lease?.stopAt ?? .zero) - .now()) / 4)
+    }
+
+    /// Looks for what systemd cannot see: work outside the units, and scripts without their daemon.
+    private mutating func examineProcesses() throws(SystemError) {
+        let containers = escapes.update(seen, newScopes: units.takeNewScopes(), at: .now())
+        if containers != seen.files.containers {
+            try files.write(.containers, containers)
+            seen.files.containers = containers
+        }
+        // Its children may still hold the port. Without them, the script is restarted as after any crash.
+        for unit in scripts.update(seen, at: .now()) {
+            say(4, "the main process of \(unit) has died: killing its other processes")
+            ControlGroups(of: [unit]).kill()
+        }
     }
 
     private mutating func adoptSet() throws(SystemError) {
@@ -153,7 +172,9 @@ struct Companion: ~Copyable {
         case .list(let names?): try files.write(.units, names)
         case .list(nil): try files.remove(.units)
         case .setEnvironment(let side, let text): try files.write(side.environment, text)
-        case .prepare(let epoch): try files.prepare(epoch: epoch)
+        case .prepare(let epoch):
+            timers.prepare(seen.set)
+            try files.prepare(epoch: epoch)
         case .open(let side): try files.open(side)
         case .close(let side): try files.close(side)
         case .note(let notes): try files.write(.notes, notes)
@@ -161,9 +182,13 @@ struct Companion: ~Copyable {
         case .startAlone(let unit): units.start(unit, alone: true)
         case .restart(let unit): units.restart(unit)
         case .stop(let unit, let alone): units.stop(unit, alone: alone)
-        case .terminate(let unit): ControlGroups(of: [unit]).terminate()
+        case .thaw(let unit): units.thaw(unit)
+        case .terminate(let unit):
+            ControlGroups(of: [unit], containers: files.containers).terminate()
         case .kill(let names):
-            let killed = ControlGroups(of: names).kill().joined(separator: " ")
+            let killed = ControlGroups(of: names, containers: files.containers).kill().joined(
+                separator: " "
+            )
             if !killed.isEmpty { say(4, "killed the remaining processes of \(killed)") }
         case .fence: files.fence()
         case .mark(let unit, let marker): try files.mark(unit, marker)
@@ -183,9 +208,15 @@ struct Companion: ~Copyable {
 
     private mutating func publish() throws(SystemError) {
         stuck.update(seen, at: .now())
-        let states = seen.targetLine + seen.states
-        let new = UnitReport(states + stuck.lines + readiness.failures.lines + limits)
+        if seen.files.listed == nil { timers.learn(seen.set) }
+        let states =
+            seen.targetLine + seen.states + seen.memberLines(lastRuns: timers.lastRuns(seen.set))
+        let findings = [
+            stuck.lines, readiness.failures.lines, limits, escapes.lines, scripts.lines,
+        ]
+        let new = UnitReport(states + findings.joined())
         if new != report {
+            for line in new.lines where report?.lines.contains(line) != true { log(line) }
             report = new
             try files.write(.report, new)
             try files.write(.status, new.statusLines)
@@ -197,6 +228,21 @@ struct Companion: ~Copyable {
             }
             ?? seen.files.listed.map { "Stopping \($0.joined(separator: " "))" }
             ?? "\(target) is down"
+    }
+
+    /// Logs the findings of which systemd's own messages say nothing.
+    private func log(_ line: UnitReport.Line) {
+        if line.kind == .escapes {
+            say(
+                4,
+                "\(EscapingCommand.warning(line.unit, way: line.detail)); \(EscapingCommand.advice)"
+            )
+        } else if line.statement == .unobserved {
+            say(
+                4,
+                "\(line.unit) ended while electd-switch was away, perhaps on purpose: it stays down until it is started"
+            )
+        }
     }
 
     private mutating func wait() {

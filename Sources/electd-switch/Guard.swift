@@ -94,7 +94,7 @@ struct Guard: ~Copyable {
     }
 
     private func kill(_ units: [String], due: Instant?) {
-        let killed = ControlGroups(of: units).kill()
+        let killed = ControlGroups(of: units, containers: files.containers).kill()
         guard !killed.isEmpty else { return }
         let late = due.map { (.now() - $0).wholeMilliseconds } ?? 0
         let remark = late > 50 ? ", \(late) ms late: this host is too busy for its lease" : ""

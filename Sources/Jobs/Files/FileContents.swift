@@ -72,7 +72,9 @@ extension [String: UnitNote]: FileContents {
             guard words.count >= 6, let gate = UInt64(words[1]) else { continue }
             var note = UnitNote(gate: gate)
             (note.hasRun, note.isDaemon) = (words[2] == "true", words[3] == "true")
-            note.end = UInt64(words[4]).map { .init(start: $0, isStop: words[5] == "true") }
+            note.end = UInt64(words[4]).map {
+                .init(start: $0, kind: .init(rawValue: words[5]) ?? .failed)
+            }
             note.cause = words.dropFirst(6).first
             self[words[0]] = note
         }
@@ -80,11 +82,22 @@ extension [String: UnitNote]: FileContents {
 
     package var text: String {
         let lines = map { unit, note in
-            let end = note.end.map { "\($0.start) \($0.isStop)" } ?? "- -"
+            let end = note.end.map { "\($0.start) \($0.kind.rawValue)" } ?? "- -"
             return "\(unit) \(note.gate) \(note.hasRun) \(note.isDaemon) \(end) \(note.cause ?? "")"
         }
         return lines.sorted().text
     }
+}
+
+extension Containers: FileContents {
+    package init(text: String) {
+        self.init()
+        for words in text.split(separator: "\n").map({ String($0).words }) where words.count == 2 {
+            owners[words[0]] = words[1]
+        }
+    }
+
+    package var text: String { owners.map { "\($0) \($1)" }.sorted().text }
 }
 
 extension JobBlock: FileContents {

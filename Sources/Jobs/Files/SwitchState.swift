@@ -9,6 +9,14 @@ package struct OpenGate: Equatable {
     package init(epoch: UInt64, since: UInt64) { (self.epoch, self.since) = (epoch, since) }
 }
 
+/// The containers that provably belong to units of the leader, and so are ended with them.
+package struct Containers: Equatable {
+    /// The unit that has started each scope.
+    package var owners: [String: String] = [:]
+
+    package init() {}
+}
+
 /// The contents of the companion's directory; see `SwitchFile`.
 package struct SwitchState: Equatable {
     /// The stage of the leader's units. It follows from the files alone, so electd-switch can crash
@@ -34,6 +42,7 @@ package struct SwitchState: Equatable {
     package var notes: [String: UnitNote] = [:]
     package var environments: [Side: String] = [:]
     package var listed: [String]?
+    package var containers = Containers()
     package var markers: [String: Marker] = [:]
     /// The ID of the present start of each unit that has a marker.
     package var invocations: [String: String] = [:]

@@ -37,7 +37,8 @@ extension UnitReport.Line {
 extension UnitReport.Statement {
     private static let withFixedText: [Self] = [
         .target(.closed), .target(.ending), .running, .runningWithoutProcess, .starting, .idle,
-        .masked, .skipped, .stoppedByHand, .stopping(.awaitsOtherUnit), .stopping(.mount),
+        .masked, .skipped, .frozen, .unobserved, .stoppedByHand, .stopping(.awaitsOtherUnit),
+        .stopping(.mount),
         .stopping(.processes), .stopping(.address), .stopping(.queuedJob),
     ]
 
@@ -54,6 +55,9 @@ extension UnitReport.Statement {
         case .masked: (.idle, "masked")
         case .skipped: (.idle, "skipped")
         case .stoppedByHand: (.missing, "inactive stopped")
+        case .stoppedWith(let dependency): (.missing, "inactive stopped \(dependency)")
+        case .unobserved: (.missing, "inactive unobserved")
+        case .frozen: (.missing, "active frozen")
         case .notStarted(let state): (.missing, "\(state) not-started")
         case .failed(let state, let reason):
             (.missing, reason.isEmpty ? state : "\(state) \(reason)")
@@ -80,6 +84,7 @@ extension UnitReport.Statement {
         case .target: self = .target(UInt64(detail).map { .open(epoch: $0) } ?? .closed)
         case .member: self = .member(lastRun: UInt64(first))
         case .missing where rest == "not-started": self = .notStarted(state: first)
+        case .missing where rest.hasPrefix("stopped "): self = .stoppedWith(rest.words.last ?? "")
         case .missing: self = .failed(state: first, reason: rest)
         case .stopping where first == "is": self = .stopping(.state(rest))
         case .failing:

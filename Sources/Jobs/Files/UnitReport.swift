@@ -30,6 +30,11 @@ package struct UnitReport: Equatable, Sendable {
         /// One of the unit's own conditions has prevented its start.
         case skipped
         case stoppedByHand
+        /// An administrator has stopped this dependency of the unit.
+        case stoppedWith(String)
+        /// It ended while electd-switch was away, perhaps by an administrator's stop.
+        case unobserved
+        case frozen
         /// The unit should run, but systemd has not tried to start it. `state` is systemd's word.
         case notStarted(state: String)
         case failed(state: String, reason: String)
@@ -66,6 +71,8 @@ package struct UnitReport: Equatable, Sendable {
         /// It runs and should not. The detail is the chain of units from the target.
         case stray, inherited
         case undemoted
+        /// A timer has started it, and that run has failed.
+        case failedRun = "failed-run"
         /// It cannot end. The detail names its process that waits in the kernel.
         case stuck
 
@@ -88,6 +95,10 @@ package struct UnitReport: Equatable, Sendable {
 
         // A limit applies.
         case outside, repeats, unfenced, mount
+        /// The main process of this init script is unknown.
+        case unwatched
+        /// Only a link from `systemctl add-wants` puts it into the target.
+        case linkOnly = "link-only"
         case alsoEnabled = "also-enabled"
         case notEnabled = "not-enabled"
     }
@@ -106,11 +117,21 @@ package struct UnitReport: Equatable, Sendable {
         return nil
     }
 
-    /// The unit to blame if the job does not run. A unit that was never started comes last, because
-    /// it probably waits for one that has failed.
+    static let dependencyFailure = "dependency"
+
+    /// The unit to blame if the job does not run. Units that lack a dependency or were never started
+    /// come last, because they probably wait for one that has failed.
     var firstFailure: Line? {
-        lines.first { if case .failed = $0.statement { true } else { false } }
+        let failed = lines.filter { $0.failure != nil }
+        return failed.first { $0.failure != Self.dependencyFailure } ?? failed.first
             ?? lines.first(where: \.isNotStarted)
+    }
+
+    /// The unit that an administrator has stopped. It need not belong to the job.
+    var stoppedUnit: String? {
+        if let own = first(.stoppedByHand) { return own.unit }
+        for case .stoppedWith(let dependency) in lines.map(\.statement) { return dependency }
+        return nil
     }
 
     /// The unit that delays a stop. One that is still active only waits for its turn.
@@ -133,5 +154,8 @@ package struct UnitReport: Equatable, Sendable {
 }
 
 extension UnitReport.Line {
+    fileprivate var failure: String? {
+        if case .failed(_, let reason) = statement { reason } else { nil }
+    }
     var isNotStarted: Bool { if case .notStarted = statement { true } else { false } }
 }

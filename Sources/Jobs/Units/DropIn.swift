@@ -12,6 +12,10 @@ package struct DropIn: Equatable {
     /// Its start fails while the units of the leader must end; see its file.
     package static let gateTarget = "electd-gate.target"
 
+    package static func isGenerated(_ name: String) -> Bool {
+        name.hasPrefix("zz-electd") || Side.allCases.map(memberName).contains(name)
+    }
+
     package static func memberName(_ side: Side) -> String { "10-electd-\(side).conf" }
 
     /// For a unit that only the job needs. `systemctl isolate` would stop it, and so perhaps the
@@ -21,6 +25,15 @@ package struct DropIn: Equatable {
         let end =
             unit.isTarget ? "Conflicts=rescue.target emergency.target" : "PartOf=multi-user.target"
         return DropIn(name: "10-electd-needed.conf", text: "[Unit]\nIgnoreOnIsolate=yes\n\(end)\n")
+    }
+
+    /// A calendar timer needs its stamp, through which electd-switch passes on the last run. With a
+    /// stamp, any other timer takes `OnBootSec=` as done, and may never fire on a new leader.
+    package static func timer(hasCalendar: Bool) -> DropIn {
+        DropIn(
+            name: "zz-electd-timer.conf",
+            text: "[Timer]\nPersistent=\(hasCalendar ? "yes" : "no")\n"
+        )
     }
 
     /// The name sorts last, so that no other drop-in resets the conditions. A gate has no command,

@@ -7,15 +7,25 @@ package import ElectTypes
 package struct UnitState: Equatable {
     package enum Refusal: String { case condition, assertion }
 
+    package enum MainExit {
+        /// With a status that the unit accepts. Its stop command may have failed afterwards, as after
+        /// `pg_ctl stop`, because nothing was left to stop.
+        case clean
+        case failure, signal
+    }
+
     package struct Details: Equatable {
-        /// When systemd last tried to start it, and when it last ceased to be active. Both are on
-        /// the clock of `OpenGate.since`.
+        /// When systemd last tried to start it, when it last ceased to be active, and when that stop
+        /// was complete. All are on the clock of `OpenGate.since`.
         package var triedAt: UInt64 = 0
         package var leftAt: UInt64 = 0
+        package var downAt: UInt64 = 0
         package var result = "success"
         package var restarts: UInt64 = 0
-        /// Whether only its stop command has failed, as after `pg_ctl stop`: nothing was left to stop.
-        package var hasExitedCleanly = false
+        /// How the main process of the last start has ended; nil if systemd does not know.
+        package var mainExit: MainExit?
+        /// Whether it ended before systemd began to stop it, which rules out a stop job as the cause.
+        package var hasEndedItself = false
         /// The reason why its last start was refused.
         package var refusal: Refusal?
         /// Whether `RestartPreventExitStatus=` names its last exit.
@@ -33,8 +43,11 @@ package struct UnitState: Equatable {
     /// Whether its control group has processes. Only read if systemd expects none.
     package var hasProcesses = false
     package var hasAddress = false
-    /// Whether the companion has seen a stop job end it. It may have failed while it stopped.
-    package var wasStopped = false
+    /// Whether its control group is frozen, as after `systemctl freeze`.
+    package var isFrozen = false
+    package var jobs = JobHistory()
+    /// Whether its last run was a steady one, and ended with a clean exit.
+    package var hasCompletedRun = false
     /// Only read for a unit that should run, and for its dependencies.
     package var details = Details()
     /// Only read for a promotion.
@@ -104,6 +117,8 @@ package struct Observation {
     /// Whether `set` and `units` are complete, and were read after the last change of a gate.
     /// Otherwise they are the last known values, and prove nothing.
     package var isCurrent = false
+    /// Since when electd-switch has received all events, on the clock of `OpenGate.since`.
+    package var listensSince: UInt64 = 0
 
     package init() {}
 
@@ -114,6 +129,19 @@ package struct Observation {
     var handsOver: Bool { stopRequest != nil }
 
     package var isShuttingDown: Bool { self[Self.shutdown].job == "start" }
+
+    /// Whether this host leads, and the units were started under another epoch.
+    var hasNewEpoch: Bool {
+        guard let new = environments[.leader], let old = files.environments[.leader] else {
+            return false
+        }
+        return new != old
+    }
+
+    /// Whether the unit's last restart was part of its design, as for a worker that exits after a batch.
+    func isRestartRoutine(_ unit: String) -> Bool {
+        self[unit].hasCompletedRun && self.set[unit].hasOwnRestart
+    }
 
     /// The target, its units, and the former units of the leader that have not ended yet.
     package func names(_ side: Side) -> [String] {

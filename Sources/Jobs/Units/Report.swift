@@ -14,6 +14,16 @@ extension Observation {
         return [.init(set.leader.target, is: .target(gate))]
     }
 
+    /// The units by which hosts compare their jobs.
+    ///
+    /// - Parameter lastRuns: of the timers that make up for missed runs.
+    package func memberLines(lastRuns: [String: UInt64] = [:]) -> [UnitReport.Line] {
+        let members = self.set.leader.members.filter { self.set[$0].load == "loaded" }
+        return members.union(lastRuns.keys).sorted().map {
+            .init($0, is: .member(lastRun: lastRuns[$0]))
+        }
+    }
+
     /// One line for the state of each unit.
     package var states: [UnitReport.Line] {
         Side.allCases.flatMap { side in
@@ -35,10 +45,18 @@ extension Observation {
         guard files.gates[side] != nil else { return statement(behindClosedGate: unit, side) }
         if isMasked(unit), set[side].members.contains(unit) { return .masked }
         guard set[side].expected.contains(unit), facts.load != "masked" else {
+            if hasFailedRun(unit, side) { return .finding(.failedRun, detail: state.result) }
             return state.isDown ? .idle : .running
         }
-        if state.awaitsRestart { return .failed(state: "restarting", reason: state.result) }
-        if state.job == "stop" { return .stoppedByHand }
+        if state.job == "stop" {
+            let cause = files.gates[side].flatMap { note(on: unit, side, $0).cause }
+            return cause.map { statement(on: unit, awaiting: $0, side) } ?? .stoppedByHand
+        }
+        if state.awaitsRestart {
+            return hasJustFailed(unit)
+                ? .failed(state: "restarting", reason: wordForFailure(of: unit)) : .starting
+        }
+        if state.isFrozen, !state.isDown { return .frozen }
         func failed(_ reason: String) -> UnitReport.Statement {
             .failed(state: state.active, reason: reason)
         }
@@ -55,22 +73,47 @@ extension Observation {
         case _ where facts.load != "loaded": failed(facts.load)
         case .notStarted: .notStarted(state: state.active)
         case .noProcess: failed("no-process")
-        case .failed where state.refusal != nil: failed(state.refusal?.rawValue ?? "")
-        case .failed where !unit.isService: failed("start-failed")
-        case .failed: failed(state.result == "success" ? "exited" : state.result)
-        case .stopped where facts.isTask: .idle
-        case .stopped where state.refusal == .condition: .skipped
-        case .stopped(let cause?) where hasFailed(cause, side): failed("dependency")
-        case .stopped(let cause?) where !self[cause].hasEnded: .starting
+        case .interrupted: failed(UnitReport.dependencyFailure)
+        case .failed: failed(wordForFailure(of: unit))
+        case .awaits(let dependency): statement(on: unit, awaiting: dependency, side)
+        case _ where facts.isTask: .idle
+        case .skipped: .skipped
+        case .unobserved: .unobserved
         case .stopped: .stoppedByHand
         }
     }
 
-    /// Whether a dependency has failed that has no line of its own.
-    private func hasFailed(_ unit: String, _ side: Side) -> Bool {
+    private func statement(on unit: String, awaiting dependency: String, _ side: Side)
+        -> UnitReport.Statement
+    {
+        let other = self[dependency]
+        if other.job == "stop" || isStoppedOnPurpose(dependency, side) {
+            return .stoppedWith(dependency)
+        }
+        guard (other.isDown && other.job.isEmpty) || hasJustFailed(dependency) else {
+            return .starting
+        }
+        return .failed(state: self[unit].active, reason: UnitReport.dependencyFailure)
+    }
+
+    /// Whether the unit waits for `RestartSec=` after a failure. Once its start is queued, it only
+    /// waits for other units, which may start slowly.
+    private func hasJustFailed(_ unit: String) -> Bool {
+        self[unit].awaitsRestart && self[unit].job.isEmpty && !isRestartRoutine(unit)
+    }
+
+    /// Whether a run that a timer has started under this gate has failed.
+    private func hasFailedRun(_ unit: String, _ side: Side) -> Bool {
+        self[unit].active == "failed" && self.set[unit].triggeredBy.contains(where: \.isTimer)
+            && self[unit].triedAt >= files.gates[side]?.since ?? .max
+    }
+
+    private func wordForFailure(of unit: String) -> String {
         let state = self[unit]
-        let isGone = unit.isService ? state.active == "failed" || state.awaitsRestart : state.isDown
-        return isGone && !set[side].expected.contains(unit)
+        if let refusal = state.refusal { return refusal.rawValue }
+        guard unit.isService else { return state.active == "failed" ? "start-failed" : "gone" }
+        guard state.result == "success" else { return state.result }
+        return state.mainExit == .signal ? "signal" : "exited"
     }
 
     private func statement(behindClosedGate unit: String, _ side: Side) -> UnitReport.Statement {

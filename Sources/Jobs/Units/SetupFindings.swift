@@ -30,16 +30,13 @@ extension UnitSet {
                 }
                 // A skipped start ends the run of a timer, but a socket or path tries until it fails.
                 for trigger in facts.triggeredBy
-                where !trigger.hasSuffix(".timer") && group.parents[trigger] == nil
+                where !trigger.isTimer && group.parents[trigger] == nil
                     && self[trigger].bootTarget != nil
                 {
                     lines.append(.init(.trigger, trigger, "\(unit) \(group.target)"))
                 }
                 if group.members.contains(unit) {
-                    // Debian starts no disabled script after an upgrade.
-                    if let other = facts.bootTarget, !facts.isScript {
-                        lines.append(.init(.alsoEnabled, unit, "\(other) \(group.target)"))
-                    }
+                    lines += findings(onMember: unit, of: group.target)
                 } else if facts.dropIns.contains(DropIn.memberName(side)), unit == unit.template {
                     // Any instance that systemd has ever loaded has the lines of its template.
                     lines.append(.init(.notEnabled, unit))
@@ -47,6 +44,15 @@ extension UnitSet {
             }
         }
         return lines + leader.units.flatMap(limits(of:))
+    }
+
+    /// A `Wants=` in the target's own files is the form that survives whatever a package does with
+    /// the unit. The unit then stays enabled, because Debian restarts no disabled unit in an upgrade.
+    private func findings(onMember unit: String, of target: String) -> [UnitReport.Line] {
+        let facts = self[unit]
+        if self[target].declared.contains(unit) || facts.isScript { return [] }
+        guard facts.declared.contains(target) else { return [.init(.linkOnly, unit, target)] }
+        return facts.bootTarget.map { [.init(.alsoEnabled, unit, "\($0) \(target)")] } ?? []
     }
 
     private func limits(of unit: String) -> [UnitReport.Line] {

@@ -34,6 +34,8 @@ package struct Supervisor {
         case note([String: UnitNote])
         /// With `alone`, systemd ignores the order and the units that depend on this one.
         case stop(String, alone: Bool)
+        /// systemd 257 cannot stop a frozen unit, and cannot thaw it once its processes are dead.
+        case thaw(String)
         case terminate(String)
         case kill([String])
         /// Kills the units of `Fence=`, and records it when their processes are gone.
@@ -180,6 +182,7 @@ package struct Supervisor {
             let isHandover = seen.isJobAllowed && (seen.hold == .letGo || seen.handsOver)
             stoppedBefore = isHandover ? (gate.epoch, seen.stoppedByHand) : nil
             actions.append(.close(.leader))
+            actions += seen.all(.leader).filter { seen[$0].isFrozen }.map { .thaw($0) }
             var closed = seen
             closed.isCurrent = false
             stepWhileStopping(closed, at: now)
@@ -246,7 +249,9 @@ package struct Supervisor {
         guard seen.isCurrent else { return }
         let listed = left + promoted.filter { !left.contains($0) }
         if !listed.isEmpty, listed != seen.files.listed { return actions.append(.list(listed)) }
-        if left.isEmpty, !mustFence { finishStop(seen, mayObject: !isOver && !seen.isEnding) }
+        if left.isEmpty, !mustFence {
+            finishStop(seen, mayObject: !isOver && !seen.isEnding && !seen.isShuttingDown)
+        }
     }
 
     private mutating func finishStop(_ seen: Observation, mayObject: Bool) {
@@ -384,7 +389,9 @@ package struct Supervisor {
             }
             let waits =
                 alone ? seen.set[unit].before.contains(where: units.contains) : state.job == "stop"
-            if !waits, isDue(.stop(unit), at: now) { actions.append(.stop(unit, alone: alone)) }
+            guard !waits, isDue(.stop(unit), at: now) else { continue }
+            if state.isFrozen { actions.append(.thaw(unit)) }
+            actions.append(.stop(unit, alone: alone))
         }
     }
 
@@ -407,6 +414,7 @@ extension Observation {
         if !isJobAllowed { return "jobs=off or Strict=yes forbids the job" }
         if hold == .letGo || handsOver { return "this host is about to hand over leadership" }
         if isEnding { return "electd-switch stops" }
+        if isShuttingDown { return "this host is shutting down" }
         guard let lease, hold != .lost else { return "this host no longer leads" }
         return now < lease.stopAt ? nil : "the lease of this host was not renewed in time"
     }
@@ -416,14 +424,6 @@ extension Observation {
         let isUnbroken = lease?.epoch == gate.epoch && !files.isFenced
         return reasonToStop(at: now)
             ?? (isUnbroken ? nil : "the lease of this host was interrupted")
-    }
-
-    /// Whether this host leads, and the units were started under another epoch.
-    fileprivate var hasNewEpoch: Bool {
-        guard let new = environments[.leader], let old = files.environments[.leader] else {
-            return false
-        }
-        return new != old
     }
 
     fileprivate var mayBePromoting: Bool {

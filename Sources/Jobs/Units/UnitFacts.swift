@@ -16,6 +16,9 @@ package enum Side: String, CaseIterable {
 /// The definition of a unit, which changes only with a reload. The companion gets it from systemd.
 /// The generator runs before systemd knows any unit, and gets a part of it from unit files.
 package struct UnitFacts: Equatable {
+    /// What the timer's own `Persistent=` asks for.
+    package enum MissedRuns { case skipped, madeUp }
+
     package var load = "loaded"
     /// The units that stop with this one, or that it triggers.
     package var dependents: [String] = []
@@ -44,6 +47,8 @@ package struct UnitFacts: Equatable {
     package var remainsAfterExit = false
     /// `Restart=`; nil if no file sets it.
     package var restart: String?
+    /// False if only electd's generator has set `Restart=`.
+    package var hasOwnRestart = false
     package var restartDelay = Span.zero
     package var hasStopCommand = false
     /// Its only program is true(1), as in a service that stands for its instances.
@@ -53,11 +58,20 @@ package struct UnitFacts: Equatable {
     /// The setting by which a timer runs again on each new leader.
     package var repetition: String?
 
+    /// Nil unless it is a timer with `OnCalendar=`.
+    package var missedRuns: MissedRuns?
+    /// Whether systemd learns the main process from `PIDFile=`.
+    package var hasPIDFile = false
+    /// The units that its own files want or are wanted by. Other such relations are only links.
+    package var declared: [String] = []
+
     /// `Environment=`, and the paths of `EnvironmentFile=`.
     package var variables: [String] = []
     package var variableFiles: [String] = []
 
     package init() {}
+
+    var restartsAfterSuccess: Bool { restart == "always" || restart == "on-success" }
 
     /// It is inactive again when its work is done.
     package var isTask: Bool { isOneshot && !remainsAfterExit }
@@ -73,8 +87,18 @@ package struct UnitFacts: Equatable {
 extension String {
     package var isService: Bool { hasSuffix(".service") }
     package var isMount: Bool { hasSuffix(".mount") }
+    package var isTimer: Bool { hasSuffix(".timer") }
     package var isTarget: Bool { hasSuffix(".target") }
     package var isTemplate: Bool { instance == "" }
+
+    /// Whether this is the scope of a container, but not that of its monitor.
+    package var isContainerScope: Bool {
+        hasSuffix(".scope") && !hasPrefix("libpod-conmon-")
+            && ["libpod-", "docker-", "nerdctl-"].contains(where: hasPrefix)
+    }
+
+    /// The last component of a path.
+    package var fileName: String { split(separator: "/").last.map(String.init) ?? "" }
 
     /// `postgresql@15-main`
     package var stem: String {

@@ -21,9 +21,9 @@ package struct UnitFailures {
     private var runs: (since: Instant?, short: Int) = (nil, 0)
     /// Whether that unit is between two failures of a crash loop.
     private var isLooping = false
+    /// Since when all units have been running without a failure.
+    private var healthySince: Instant?
 
-    /// A run that fails within this time is short. After two of them, a run must last this long to count.
-    private static let steadyTime = Span.seconds(10)
     /// A failure that begins later than this after a verdict is not a relapse.
     private static let relapseWindow = Span.seconds(3_600)
 
@@ -44,7 +44,7 @@ package struct UnitFailures {
     /// Returns why this host is not ready; nil if it is.
     package mutating func step(_ seen: Observation, at now: Instant) -> String? {
         if seen.files.gates[.leader] != gate {
-            (gate, restarts, series) = (seen.files.gates[.leader], [:], nil)
+            (gate, restarts, series, healthySince) = (seen.files.gates[.leader], [:], nil, nil)
         }
         if gate != nil, seen.isCurrent { count(seen, at: now) }
         return verdict.flatMap { now < $0.until ? $0.reason : nil }
@@ -52,16 +52,18 @@ package struct UnitFailures {
 
     private mutating func count(_ seen: Observation, at now: Instant) {
         var failure = seen.failure
-        var isStarting = false
-        for unit in seen.set.leader.expected.sorted() where !seen[unit].isDown {
+        for unit in seen.set.leader.expected.sorted() {
             // The delay before a restart may be too short to be seen.
-            if let before = restarts[unit], seen[unit].restarts > before {
+            if let before = restarts[unit], seen[unit].restarts > before,
+                !seen.isRestartRoutine(unit)
+            {
                 failure = failure ?? .init(unit, is: .failed(state: "restarting", reason: ""))
             }
-            restarts[unit] = seen[unit].restarts
-            if seen[unit].active == "activating" { isStarting = true }
+            // A unit that has not started under this gate may still show an old count.
+            restarts[unit] = seen[unit].isDown && restarts[unit] == nil ? nil : seen[unit].restarts
         }
         countRuns(seen, hasFailed: failure != nil, at: now)
+        noteHealth(seen, hasFailed: failure != nil, at: now)
         if let failure {
             let since = series?.since ?? now
             // Each unit is in this state for a moment after the gate has opened.
@@ -72,23 +74,34 @@ package struct UnitFailures {
             let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"
             let length = lengthOfVerdict(failingSince: since, at: now)
             verdict = (reason, length, now + length)
-        } else if let unit = series?.unit, case .stopped(nil)? = seen.downReason(of: unit, .leader)
-        {
-            series = nil
-        } else if let until = series?.until, until <= now {
-            // A moment without a start proves nothing about the units.
-            if now - (series?.since ?? now) >= memory { verdict = nil }
-            series = nil
-        } else if isStarting {
-            // This start may still time out.
-            let until = now + memory
-            series?.until = until
+        } else if let (unit, _, until) = series {
+            let isStopped = seen.states.contains { $0.unit == unit && $0.kind == .missing }
+            if isStopped || until <= now {
+                series = nil
+            } else if seen[unit].isStarting || seen[unit].job == "start" {
+                // This start may still time out.
+                let later = now + memory
+                series?.until = later
+            }
         }
     }
 
+    /// Withdraws the verdict when the units have been repaired, in whichever way.
+    private mutating func noteHealth(_ seen: Observation, hasFailed: Bool, at now: Instant) {
+        guard verdict != nil else { return }
+        let isHealthy =
+            !hasFailed
+            && UnitReport(seen.states).all(.missing, .starting).allSatisfy {
+                seen.isRestartRoutine($0.unit)
+            }
+        healthySince = isHealthy ? healthySince ?? now : nil
+        if now - (healthySince ?? now) >= memory { (verdict, healthySince) = (nil, nil) }
+    }
+
+    /// After two short runs in a row, a unit counts as running only when a run has been steady.
     private mutating func countRuns(_ seen: Observation, hasFailed: Bool, at now: Instant) {
         if series == nil { runs = (nil, 0) }
-        let isShort = now - (runs.since ?? now) < Self.steadyTime
+        let isShort = now - (runs.since ?? now) < JobTimeout.steadyRun
         if hasFailed {
             if runs.since != nil { runs = (nil, isShort ? runs.short + 1 : 0) }
         } else if let unit = series?.unit, seen[unit].active == "active" || seen.set[unit].isTask {

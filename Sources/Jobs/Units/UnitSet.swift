@@ -16,6 +16,10 @@ package struct UnitSet {
         package var members: Set<String> = []
         /// The units that a start of the target starts.
         package var expected: Set<String> = []
+        /// The other units that can take an expected one down, directly or through others.
+        package var dependencies: Set<String> = []
+        /// The target, the expected units and their dependencies: it matters how each of these ends.
+        package var observed: Set<String> = []
         /// The vital units that were reached. They and the units on the way are left out.
         package var vital: [String] = []
         package var parents: [String: String] = [:]
@@ -72,7 +76,7 @@ package struct UnitSet {
             let group = self[side]
             // If the template belongs to the group too, one gate serves all its instances.
             let templates = group.units.filter { lacksGate($0, side) }.map(\.template)
-            return [group.target] + group.parents.keys + templates
+            return Array(group.observed) + group.parents.keys + templates
                 + group.units.flatMap { self[$0].needs }.filter(\.isService)
                 + group.units.flatMap { self[$0].triggeredBy }
         }
@@ -122,7 +126,19 @@ package struct UnitSet {
         group.members = members.intersection(units)
         let started = search(from: group.members.sorted()) { self[$0].needs.filter(units.contains) }
         group.expected = group.members.union(started.units)
+        let own = group.expected.union([target])
+        let dependencies = search(from: own.sorted()) { unit in
+            self[unit].dependsOn.filter { !Self.isAlwaysThere($0) }
+        }
+        group.dependencies = Set(dependencies.units)
+        group.observed = own.union(dependencies.units)
         return group
+    }
+
+    /// Almost every service depends on these, and only a shutdown stops them.
+    private static func isAlwaysThere(_ unit: String) -> Bool {
+        unit.hasSuffix(".slice") || VitalUnits.targets.contains(unit)
+            || [DropIn.gateTarget, "-.mount"].contains(unit)
     }
 }
 

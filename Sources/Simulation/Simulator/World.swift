@@ -115,10 +115,10 @@ struct World {
         case returnRound
     }
 
-    init(_ plan: Plan) {
+    init(_ plan: Plan, setup: JobSetup? = nil) {
         self.plan = plan
         links = plan.links
-        (setup, jobDice) = (JobSetup(plan), Dice(seed: plan.seed, 11))
+        (self.setup, jobDice) = (setup ?? JobSetup(plan), Dice(seed: plan.seed, 11))
         cuts = Array(repeating: Array(repeating: 0, count: plan.hosts), count: plan.hosts)
         installation = Installation(plan)
         faultDice = Dice(seed: plan.seed, 3)

@@ -12,16 +12,17 @@ struct ReportedUnit: Finding {
     private let kind: UnitReport.Kind
     private let unit: String
     private let detail: String
+    private let statement: UnitReport.Statement
 
     /// Returns nil if there is nothing to say about the line.
     init?(_ line: UnitReport.Line) {
-        if [.target, .running, .idle, .failing].contains(line.kind) { return nil }
-        (kind, unit, detail) = (line.kind, line.unit, line.detail)
+        if [.target, .member, .running, .idle, .failing].contains(line.kind) { return nil }
+        (kind, unit, detail, statement) = (line.kind, line.unit, line.detail, line.statement)
     }
 
     var word: String {
         switch kind {
-        case .target, .failing, .running, .idle, .starting: "unit-starting"
+        case .target, .member, .failing, .running, .idle, .starting: "unit-starting"
         case .missing: "unit-not-running"
         case .stray, .inherited: "unit-stray"
         case .stopping: "unit-stopping"
@@ -38,6 +39,9 @@ struct ReportedUnit: Finding {
         case .repeats: "unit-timer-repeats"
         case .unfenced: "unit-no-fence"
         case .mount: "unit-mount"
+        case .failedRun: "unit-run-failed"
+        case .unwatched: "unit-no-main-process"
+        case .linkOnly: "unit-link-only"
         case .alsoEnabled: "unit-also-enabled"
         case .notEnabled: "unit-not-enabled"
         }
@@ -46,19 +50,25 @@ struct ReportedUnit: Finding {
     var isFault: Bool {
         switch kind {
         case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
-            .badFence, .idleFence, .unordered, .link, .trigger, .stuck:
+            .badFence, .idleFence, .unordered, .link, .trigger, .stuck, .failedRun:
             true
-        case .target, .failing, .running, .idle, .starting, .stopping, .outside, .repeats,
+        case .target, .member, .failing, .running, .idle, .starting, .stopping, .outside, .repeats,
             .unfenced, .mount,
-            .alsoEnabled, .notEnabled:
+            .alsoEnabled, .notEnabled, .unwatched, .linkOnly:
             false
         }
     }
 
     var sentence: String {
         switch kind {
-        case .target, .failing, .running, .idle, .starting: "\(unit) is \(kind.rawValue)"
-        case .missing: "\(unit) is \(words.joined(separator: ": "))"
+        case .target, .member, .failing, .running, .idle, .starting: "\(unit) is \(kind.rawValue)"
+        case .missing: absence
+        case .failedRun:
+            "the last run of \(unit) has failed (\(detail)), and is not repeated before its timer fires again"
+        case .unwatched:
+            "the main process of \(unit) is unknown, so its death goes unnoticed while one of its children lives"
+        case .linkOnly:
+            "only a link puts \(unit) into \(detail); if a package's upgrade removes the link, the unit runs on every host"
         case .stray: "\(unit) must not run on this host, and has not stopped (\(detail))"
         case .inherited:
             "\(unit) belongs to the leader (\(detail)), and has run here since before the upgrade"
@@ -73,7 +83,7 @@ struct ReportedUnit: Finding {
             "\(unit) is active on every host, and fails where \(words.first ?? "") may not start"
         case .ungated: "\(unit) has no gate, so it can start on any host"
         case .escapes:
-            "processes of \(unit) leave its control group (\(detail)), so electd cannot end them"
+            EscapingCommand.warning(unit, way: detail)
         case .bothTargets: "\(unit) belongs to the leader and to the followers, so it never starts"
         case .badFence: "Fence= has no effect on \(unit), which \(detail)"
         case .idleFence: "Fence= never kills \(unit), because no unit of the leader is a promotion"
@@ -95,7 +105,7 @@ struct ReportedUnit: Finding {
 
     var step: String {
         switch kind {
-        case .target, .failing, .running, .idle, .starting, .missing, .stopping, .stray:
+        case .target, .member, .failing, .running, .idle, .starting, .missing, .stopping, .stray:
             "run 'systemctl status \(unit)'"
         case .stuck: JobState.stuckAdvice
         case .inherited: "run 'systemctl stop \(unit)', or remove that dependency"
@@ -108,12 +118,10 @@ struct ReportedUnit: Finding {
                 + "'rm /etc/systemd/system/\(words.first ?? "").wants/\(words.dropFirst(2).first ?? unit)' "
                 + "and 'systemctl daemon-reload'"
         case .link:
-            "if only one host needs it, run 'systemctl add-wants \(words.first ?? "") \(unit)'; "
-                + "otherwise remove one of these dependencies"
+            "if only one host needs it, \(addition(to: words.first)); otherwise remove one of these dependencies"
         case .ungated: "run 'systemctl daemon-reload', and see 'journalctl -u electd-switch'"
         case .escapes:
-            "run 'systemctl edit \(unit)'; change the user with User= or 'runuser -u', and start a "
-                + "container with 'podman run --cgroups=split', as in electd-recipes(7)"
+            "run 'systemctl edit \(unit)'; \(EscapingCommand.advice)"
         case .bothTargets:
             "run 'systemctl list-dependencies --reverse \(unit)', and remove it from one target"
         case .badFence:
@@ -124,15 +132,35 @@ struct ReportedUnit: Finding {
             "run 'systemctl edit' for each, and add RequiresMountsFor= with the mount point to [Unit]; "
                 + "a service that provides the disk gets Before=\(unit) instead"
         case .outside:
-            "if only the leader needs it, run 'systemctl edit electd-leader.target' and add Wants=\(unit) to [Unit]"
+            "if only the leader needs it, \(addition(to: Side.leader.target))"
         case .repeats:
             "make the job safe to repeat, or run the timer on every host; see Timers in electd-switch(8)"
         case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
         case .mount: "use storage that shuts the old leader out; see LIMITS in electd-switch(8)"
-        case .alsoEnabled, .trigger:
-            "run 'systemctl disable \(unit)', then 'systemctl add-wants \(words.last ?? "") \(unit)'"
+        case .alsoEnabled:
+            "remove \(words.first ?? "") from its WantedBy=, and run 'systemctl reenable \(unit)'"
+        case .linkOnly, .trigger: addition(to: words.last)
+        case .failedRun:
+            "read 'journalctl -u \(unit)', then repeat the run with 'systemctl start \(unit)'"
+        case .unwatched:
+            "run 'systemctl edit \(unit)', and add PIDFile= and RemainAfterExit=no to [Service]"
         case .notEnabled: "run 'systemctl enable \(unit)'"
         }
+    }
+
+    private var absence: String {
+        switch statement {
+        case .stoppedWith(let other):
+            "\(unit) is down until \(other), which was stopped, runs again"
+        case .unobserved:
+            "\(unit) ended while electd-switch was away, perhaps on purpose, so it was not restarted"
+        case .frozen: "\(unit) is frozen"
+        default: "\(unit) is \(words.joined(separator: ": "))"
+        }
+    }
+
+    private func addition(to target: String?) -> String {
+        "run 'systemctl edit \(target ?? "")' and add Wants=\(unit) to [Unit]"
     }
 
     private var words: [String] { detail.split(separator: " ").map(String.init) }
@@ -156,7 +184,16 @@ extension UnitReport {
     /// The lines of `electctl status`.
     func page(_ paint: Paint) -> [String] {
         let running = all(.running).map(\.unit).joined(separator: " ")
-        let others = all(.starting, .missing, .stopping, .stray, .inherited, .undemoted, .stuck)
+        let others = all(
+            .starting,
+            .missing,
+            .stopping,
+            .stray,
+            .inherited,
+            .undemoted,
+            .stuck,
+            .failedRun
+        )
         return (running.isEmpty ? [] : ["Units    \(running)"])
             + others.compactMap { line in
                 ReportedUnit(line).map {
@@ -230,9 +267,9 @@ struct UnitFigures {
         guard let members = show("ConsistsOf", of: "electd-leader.target"),
             let companion = show("ActiveState", of: "electd-switch.service")?.first
         else { return nil }
-        var report = UnitReport(runtime: runtime)
+        let report = UnitReport(runtime: runtime)
         let running = report.all(.running).map(\.unit)
-        report.lines += withSessions(running).map { .init(.escapes, $0, "a login session") }
+
         let units = Set(members + running).sorted()
         var figures = UnitFigures(
             units: units,
@@ -248,20 +285,6 @@ struct UnitFigures {
             figures.unguarded = HostProbe.program(question + units) ?? ""
         }
         return figures
-    }
-
-    /// The units that have a child process in a login session, as after `su` in a script.
-    private static func withSessions(_ units: [String]) -> [String] {
-        guard !units.isEmpty else { return [] }
-        let sessions = "cat /sys/fs/cgroup/user.slice/*/session-*.scope/cgroup.procs || true"
-        let processes = (HostProbe.program("sh", "-c", sessions) ?? "").split(separator: "\n")
-        let groups = processes.flatMap { process -> [Substring] in
-            // The parent is the second field after the name of the command.
-            let fields = HostProbe.file("/proc/\(process)/stat")?.split(separator: ")").last
-            let parent = fields?.split(separator: " ").dropFirst().first ?? ""
-            return HostProbe.file("/proc/\(parent)/cgroup")?.split(separator: "/") ?? []
-        }
-        return units.filter { groups.contains($0[...]) }
     }
 
     private static func show(_ property: String, of unit: String) -> [String]? {

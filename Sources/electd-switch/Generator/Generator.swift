@@ -33,10 +33,16 @@ struct Generator {
                     text += "After=\(addresses.joined(separator: " "))\n"
                 }
                 if unit.isService, let own = files.texts[unit] {
-                    text += Self.restart(own, isScript: files.scripts.contains(unit))
+                    let isGenerated = files.scripts.contains(unit) || files.quadlets.contains(unit)
+                    text += Self.restart(own, isGenerated: isGenerated)
                 }
                 dropIns[unit]?.append(DropIn(name: DropIn.memberName(side), text: text))
             }
+        }
+        for unit in set.leader.expected where unit.isTimer {
+            guard let own = files.texts[unit], own["OnCalendar"] != nil || own.isTrue("Persistent")
+            else { continue }
+            dropIns[unit]?.append(.timer(hasCalendar: own["OnCalendar"] != nil))
         }
         let boot = search(from: ["multi-user.target"]) { set[$0].needs }.units
         let known = Set(boot + ["multi-user.target"] + Side.allCases.map(\.target))
@@ -64,11 +70,13 @@ struct Generator {
     }
 
     /// A service without `Restart=` runs again a second after it has ended.
-    private static func restart(_ own: UnitText, isScript: Bool) -> String {
+    ///
+    /// - Parameter isGenerated: whether another generator adds its `ExecStart=`.
+    private static func restart(_ own: UnitText, isGenerated: Bool) -> String {
         guard own["Restart"] == nil else { return "" }
         // systemd refuses `always` for a oneshot, which is the default type without ExecStart=.
         // A script needs it: systemd does not know the main process, and takes a crash for a success.
-        let isOneshot = own["Type"] == "oneshot" || (own["ExecStart"] == nil && !isScript)
+        let isOneshot = own["Type"] == "oneshot" || (own["ExecStart"] == nil && !isGenerated)
         let mode = isOneshot ? "on-failure" : "always"
         return "[Service]\nRestart=\(mode)\n" + (own["RestartSec"] == nil ? "RestartSec=1s\n" : "")
     }

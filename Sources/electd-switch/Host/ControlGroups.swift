@@ -15,20 +15,48 @@ struct ControlGroups {
     private var groups: [(unit: String, path: String)] = []
 
     /// A template stands for all its instances.
-    init(of units: [String], below roots: [String] = roots) {
+    ///
+    /// - Parameter containers: Their scopes count as groups of the units that have started them.
+    init(of units: [String], containers: Containers = Containers(), below roots: [String] = roots) {
         let names = Set(units)
-        var slices = units.isEmpty ? [] : roots
+        groups = Self.all(below: units.isEmpty ? [] : roots)
+            .map { (unit: containers.owners[$0.unit] ?? $0.unit, path: $0.path) }
+            .filter { names.contains($0.unit) || names.contains($0.unit.template) }
+    }
+
+    static var scopes: Set<String> {
+        Set(all(below: roots).map(\.unit).filter { $0.hasSuffix(".scope") })
+    }
+
+    private static func all(below roots: [String]) -> [(unit: String, path: String)] {
+        var (slices, found) = (roots, [(unit: String, path: String)]())
         while let slice = slices.popLast() {
             for name in entries(of: slice, onlyDirectories: true) {
                 // systemd escapes names that look like files of the kernel: `_memory.service`.
                 let unit = name.hasPrefix("_") ? String(name.dropFirst()) : name
-                if names.contains(unit) || names.contains(unit.template) {
-                    groups.append((unit, "\(slice)/\(name)"))
-                }
+                found.append((unit, "\(slice)/\(name)"))
                 // Search only in slices, because a container may have units with the same names.
                 if name.hasSuffix(".slice") { slices.append("\(slice)/\(name)") }
             }
         }
+        return found
+    }
+
+    var frozen: [String] {
+        groups.filter { contents(of: "\($0.path)/cgroup.freeze") == "1\n" }.map(\.unit)
+    }
+
+    /// The unit of each process.
+    var owners: [pid_t: String] {
+        let pairs = groups.flatMap { group in processes(below: group.path).map { ($0, group.unit) }
+        }
+        return Dictionary(pairs) { first, _ in first }
+    }
+
+    /// The processes whose parents are not in these groups.
+    var topProcesses: [ProcessStatus] {
+        let all = Set(processes)
+        return all.compactMap { ProcessStatus(of: $0) }.filter { !all.contains($0.parent) }
     }
 
     /// The units that have processes.

@@ -9,6 +9,16 @@ func contents(of path: String) -> String? {
     (try? File.contents(path, limit: 1 << 20)).map { String(decoding: $0, as: UTF8.self) }
 }
 
+/// The beginning of a file that another user may have replaced with a pipe or a link.
+func untrustedContents(of path: String) -> String? {
+    let file = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW)
+    guard file >= 0 else { return nil }
+    defer { close(file) }
+    var bytes = [UInt8](repeating: 0, count: 1 << 16)
+    let count = unsafe pread(file, &bytes, 1 << 16, 0)
+    return count < 0 ? nil : String(decoding: bytes[..<count], as: UTF8.self)
+}
+
 /// Returns no names if the directory cannot be read.
 func entries(of path: String, onlyDirectories: Bool = false) -> [String] {
     guard let stream = unsafe opendir(path) else { return [] }
@@ -44,8 +54,4 @@ extension DropIn {
         if unsafe mkdir(path, 0o755) == 0 { _ = unsafe chmod(path, 0o755) }
         try Directory.open(path).replace(name, with: Array(text.utf8), mode: 0o644, durable: false)
     }
-}
-
-extension String {
-    var fileName: String { split(separator: "/").last.map(String.init) ?? "" }
 }

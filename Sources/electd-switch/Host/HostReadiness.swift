@@ -17,6 +17,7 @@ struct HostReadiness: ~Copyable {
     private var interfaces: [String: String] = [:]
     private var searchAt = Instant.zero
     private let moveAfter: Span
+    private var obstacles = StartObstacles()
     private var systemd = SystemdWatch()
 
     private static let searchInterval = Span.seconds(2)
@@ -38,6 +39,7 @@ struct HostReadiness: ~Copyable {
         let parts = [
             (CompanionWatch.name, own), (Readiness.addressName, link),
             (ReadySettings.ownPrefix + "switch", unit),
+            (ReadySettings.ownPrefix + "start", obstacles.step(seen, at: now)),
         ]
         var statements = parts.map { SetReady(name: $0, isReady: $1 == nil, reason: $1) }
         if moveAfter > .zero { statements[0].milliseconds = UInt64(moveAfter.millisecondsUp) }

@@ -23,10 +23,12 @@ struct SwitchDirectory: ~Copyable {
     var report: UnitReport? { read(.report) }
     var fenceUnits: [String] { read(.fence) ?? [] }
 
+    var containers: Containers { read(.containers) ?? Containers() }
+
     var state: SwitchState {
         var state = SwitchState()
         state.listed = read(.units)
-        state.markers = markers
+        (state.markers, state.containers) = (markers, containers)
         state.isFenced = has(.fenced)
         state.hasObjected = has(.undemoted)
         state.isUpgraded = has(.upgraded)

@@ -18,7 +18,7 @@ extension UnitFacts {
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName",
             "TimersCalendar", "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart",
-            "RestartUSec",
+            "RestartUSec", "Persistent", "PIDFile",
         ]
     )
 
@@ -51,12 +51,14 @@ extension UnitFacts {
         isOneshot = value("Type").text == "oneshot"
         isForking = value("Type").text == "forking"
         isScript = value("SourcePath").text.contains("/init.d/")
-        restart = values["Restart"]?.text
-        if restart == "no" {
-            // That is also the default, and the generator for SysV scripts writes it.
-            let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
-            restart = UnitText(files: files)["Restart"]
-        }
+        // systemd does not say which file has set a value. Its generator for init scripts writes
+        // Restart=no, which is no choice of the administrator.
+        let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
+        let own = UnitText(files: files.filter { !DropIn.isGenerated($0.fileName) })
+        restart = values["Restart"].flatMap { $0.text == "no" ? own["Restart"] : $0.text }
+        hasOwnRestart = own["Restart"] != nil
+        hasPIDFile = value("PIDFile").text != ""
+        declared = (Self.starts + Self.startedBy).flatMap(own.words)
         restartDelay = .microseconds(value("RestartUSec").number)
         remainsAfterExit = value("RemainAfterExit").number == 1
         hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty
@@ -65,10 +67,9 @@ extension UnitFacts {
 
         let programs = commands("ExecStart").compactMap { $0.first?.fileName }
         isPlaceholder = programs == ["true"]
-        // The stop command of a promotion ends what it has started elsewhere.
-        if !isPromotion {
-            escape = commands("ExecStart").compactMap(Self.escape(of:)).first
-        }
+        // A promotion may use these to talk to a service that runs on every host.
+        if !isPromotion { escape = programs.first(where: ["su", "docker"].contains) }
+        escape = commands("ExecStart").compactMap(EscapingCommand.container).first ?? escape
         if value("PAMName").text != "" { escape = "PAMName=" }
         if value("SourcePath").text.hasSuffix(".kube") { escape = "podman kube" }
 
@@ -76,26 +77,10 @@ extension UnitFacts {
             "\($0[0].text.dropLast("USec".count))Sec="
         }
         .first { ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0) }
-        // Even without Persistent=, a timer that starts again makes up for a run that it has missed.
-        if !value("TimersCalendar").list.isEmpty { repetition = "OnCalendar=" }
-    }
-
-    /// How this command starts processes outside the control group of its unit; nil if it is not
-    /// known to do that.
-    private static func escape(of command: [String]) -> String? {
-        let program = command.first?.fileName ?? ""
-        if ["su", "docker", "docker-compose", "podman-compose"].contains(program) {
-            return program
+        if !value("TimersCalendar").list.isEmpty {
+            missedRuns = own.isTrue("Persistent") ? .madeUp : .skipped
+            // The generator has not seen this timer, so systemd ignores its stamp.
+            if value("Persistent").number == 0 { repetition = "OnCalendar=" }
         }
-        let verbs = ["run", "start", "compose", "kube"]
-        guard program == "podman", let verb = command.first(where: verbs.contains) else {
-            return nil
-        }
-        guard verb == "run" else { return "podman \(verb)" }
-        // In its other modes, Podman moves the container into a scope of its own.
-        let words = command.flatMap { $0.split(separator: "=") }
-        let mode = words.drop { $0 != "--cgroups" }.dropFirst().first
-        let stays = mode == "split" || mode == "disabled"
-        return stays ? nil : "podman run without --cgroups=split"
     }
 }

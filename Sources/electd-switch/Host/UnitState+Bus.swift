@@ -10,6 +10,7 @@ extension UnitState.Details {
         "ActiveEnterTimestampMonotonic", "ActiveExitTimestampMonotonic",
         "StateChangeTimestampMonotonic", "Result", "NRestarts", "ExecMainCode", "ExecMainStatus",
         "RestartPreventExitStatus", "ExecReload", "ConditionResult", "AssertResult",
+        "InactiveEnterTimestampMonotonic", "ExecMainExitTimestampMonotonic",
     ]
 
     /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
@@ -21,15 +22,29 @@ extension UnitState.Details {
         self.init()
         // systemd 257 checks no condition at an automatic restart.
         triedAt = max(time("Condition"), time("InactiveExit"))
-        leftAt = time("ActiveExit")
+        (leftAt, downAt) = (time("ActiveExit"), time("InactiveEnter"))
         if time("Condition") > time("InactiveExit") {
             if value("AssertResult").number == 0 { refusal = .assertion }
             if value("ConditionResult").number == 0 { refusal = .condition }
         }
         restarts = value("NRestarts").number
         result = values["Result"]?.text ?? result
-        hasExitedCleanly =
-            result == "exit-code" && code == CLD_EXITED && status.number == 0 && triedAt < leftAt
+        if result == "exec-condition" { refusal = .condition }
+        let (exitedAt, wasActive) = (time("ExecMainExit"), time("Condition") < leftAt)
+        if exitedAt > time("Condition") {
+            let isClean =
+                result == "success" || (result == "exit-code" && status.number == 0 && wasActive)
+            mainExit = code != CLD_EXITED ? .signal : isClean ? .clean : .failure
+        }
+        if ["watchdog", "oom-kill", "start-limit-hit"].contains(result) {
+            hasEndedItself = true
+        } else if wasActive {
+            hasEndedItself = time("ActiveEnter") < exitedAt && exitedAt <= leftAt
+        } else {
+            // A stop job interrupts a start with SIGTERM.
+            hasEndedItself =
+                result != "success" && !(mainExit == .signal && status.number == SIGTERM)
+        }
         isRestartPrevented =
             code != 0
             && value("RestartPreventExitStatus")[code == CLD_EXITED ? 0 : 1].list.contains(status)

@@ -5,7 +5,7 @@ import Jobs
 import Linux
 import Systemd
 
-/// Keeps the set of units and their states up to date. It asks systemd only after an event: for the
+/// Keeps the set of units and their states up to date. It asks systemd after an event: for the
 /// definitions after a reload, and for all states with one call when a unit has changed.
 struct UnitWatch: ~Copyable {
     /// The service manager usually replies within milliseconds. The limit of a call begins here, and
@@ -16,7 +16,8 @@ struct UnitWatch: ~Copyable {
     /// While the job runs, states are read no more often than this, so that systemd starts it first.
     private static let pollInterval = Span.milliseconds(100)
 
-    /// A service manager that hangs sends no event, so it is asked after this time.
+    /// All states are read again after this time. systemd sends no events if it hangs, and holds them
+    /// back from all clients while any one of them does not read.
     private static let probeInterval = Span.seconds(5)
 
     private(set) var set: UnitSet
@@ -26,6 +27,9 @@ struct UnitWatch: ~Copyable {
     /// Why the last `update` could not reach systemd.
     private(set) var error: BusError?
 
+    /// When the present connection began; see `Observation.listensSince`.
+    private(set) var listensSince: UInt64 = 0
+
     private let configuredFence: [String]
     private var bus: UnitBus?
     private var facts: [String: UnitFacts] = [:]
@@ -33,15 +37,19 @@ struct UnitWatch: ~Copyable {
     private var watched: Set<String> = []
     /// Units outside the set that got a job. systemd may have loaded them only now.
     private var newcomers: Set<String> = []
-    /// `BindsTo=` of the units that should run. They need not be in the set.
-    private var dependencies: Set<String> = []
-    /// The job of each unit that is down, and the units that a job has left down. No property says
-    /// whether a failed unit was asked to stop.
-    private var jobsWhileDown: [String: UInt64] = [:]
-    private var stopped: Set<String> = []
+    /// The units outside the set that can stop the job or delay its start.
+    private var neighbours: Set<String> = []
+    /// The units that are starting, by their events.
+    private var starting: Set<String> = []
+    private var activeScopes = ControlGroups.scopes
+    private var newScopes: [String: Set<String>] = [:]
+    private var log = JobLog()
+    /// See `UnitState.hasCompletedRun`. The next start erases the result, so it comes from an event.
+    private var completed: Set<String> = []
     /// Each with the state in which it was read, because a state can arrive before its event.
-    private var details: [String: (sub: String, details: UnitState.Details)] = [:]
+    private var details: [String: (stage: [String], details: UnitState.Details)] = [:]
     private var lastStarts: [String: (sub: String, start: LastStart)] = [:]
+    private var containers = Containers()
     private var gates: [Side: OpenGate] = [:]
     private var isSetStale = true
     private var areStatesStale = true
@@ -65,6 +73,12 @@ struct UnitWatch: ~Copyable {
     /// Whether `update` has something to read.
     var hasWork: Bool { isSetStale || areStatesStale || !newcomers.isEmpty }
 
+    /// The scopes that have begun since the last call, each with the units that were starting then.
+    mutating func takeNewScopes() -> [String: Set<String>] {
+        defer { newScopes = [:] }
+        return newScopes
+    }
+
     // The supervisor repeats a request that has no effect, so errors need no handling here.
 
     mutating func start(_ unit: String, alone: Bool = false) {
@@ -82,6 +96,8 @@ struct UnitWatch: ~Copyable {
         areStatesStale = true
     }
 
+    mutating func thaw(_ unit: String) { try? bus?.thaw(unit) }
+
     mutating func reload() {
         try? bus?.reload()
         forget()
@@ -94,9 +110,11 @@ struct UnitWatch: ~Copyable {
         let backoff = Backoff(from: Self.limit, to: max(Self.limit, timeout))
         limit = error == nil ? min(limit, backoff.limit) : backoff.delay(after: limit)
         bus?.setLimit(limit)
+        containers = files.containers
         if files.gates != gates {
             (gates, details, lastStarts, areStatesStale) = (files.gates, [:], [:], true)
-            stopped = []
+            completed = []
+            log.keepOnly([])
         }
         do throws(BusError) {
             let isCurrent = try read(files)
@@ -111,11 +129,12 @@ struct UnitWatch: ~Copyable {
     private mutating func read(_ files: SwitchState) throws(BusError) -> Bool {
         if bus == nil {
             bus = try UnitBus(limit: limit, needsEvents: true)
+            listensSince = monotonicMicroseconds()
             forget()
         }
         if !hasWork, !set.leader.units.isEmpty, probeAt <= .now() {
             probeAt = .now() + Self.probeInterval
-            _ = try bus?.text("ActiveState", of: set.leader.target)
+            (details, lastStarts, areStatesStale) = ([:], [:], true)
         }
         try readEvents()
         guard hasWork else {
@@ -136,7 +155,9 @@ struct UnitWatch: ~Copyable {
         }
         readAt = .now()
         try readEvents()
-        for unit in stopped { states[unit]?.wasStopped = true }
+        log.keepOnly(set.leader.observed.union(set.follower.observed))
+        log.complete(&states)
+        for unit in completed { states[unit]?.hasCompletedRun = true }
         return true
     }
 
@@ -148,14 +169,27 @@ struct UnitWatch: ~Copyable {
                 switch event {
                 case .reload: forget()
                 case .changed(let unit, let state, let job):
+                    if unit.hasSuffix(".scope") { noteScope(unit, state: state) }
                     guard noteChange(of: unit), let state else { continue }
-                    let isDown = UnitState(active: state).isDown
-                    jobsWhileDown[unit] = isDown && job != 0 ? job : nil
-                    if !isDown { stopped.remove(unit) }
-                case .jobDone(let job, let unit):
-                    if jobsWhileDown[unit] == job, noteChange(of: unit) { stopped.insert(unit) }
-                case .jobQueued(let unit):
-                    if !noteChange(of: unit), facts[unit] == nil { newcomers.insert(unit) }
+                    if state == "activating" {
+                        starting.insert(unit)
+                    } else {
+                        starting.remove(unit)
+                    }
+                    log.noteState(of: unit, isDown: UnitState(active: state).isDown, job: job)
+                case .exited(let unit, let isClean, let runTime):
+                    guard noteChange(of: unit), set[unit].hasOwnRestart else { continue }
+                    let isComplete = isClean && .microseconds(runTime) >= JobTimeout.steadyRun
+                    if isComplete { completed.insert(unit) } else { completed.remove(unit) }
+                case .jobEnded(let job, let unit, let result):
+                    _ = noteChange(of: unit)
+                    log.noteEnd(of: job, for: unit, result: result)
+                case .jobQueued(let job, let unit):
+                    if noteChange(of: unit) {
+                        log.noteQueued(job, for: unit)
+                    } else if facts[unit] == nil {
+                        newcomers.insert(unit)
+                    }
                 }
             }
         } catch {
@@ -164,10 +198,21 @@ struct UnitWatch: ~Copyable {
         }
     }
 
+    private mutating func noteScope(_ scope: String, state: String?) {
+        guard let state else { return }
+        if state != "active" {
+            activeScopes.remove(scope)
+        } else if activeScopes.insert(scope).inserted {
+            newScopes[scope] = starting
+        }
+    }
+
     /// Returns whether the unit is watched.
     private mutating func noteChange(of unit: String) -> Bool {
+        // Until the set is known, any unit may belong to it.
         guard
-            watched.contains(unit) || watched.contains(unit.template) || dependencies.contains(unit)
+            generation == 0 || watched.contains(unit) || watched.contains(unit.template)
+                || neighbours.contains(unit)
         else { return false }
         (details[unit], lastStarts[unit], areStatesStale) = (nil, nil, true)
         // The next reload erases the result of a demotion.
@@ -200,8 +245,8 @@ struct UnitWatch: ~Copyable {
             generation += 1
             watched = Set([new.leader, new.follower].flatMap { [$0.target] + $0.units })
             watched.formUnion(listed + [Observation.shutdown])
-            let expected = [new.leader, new.follower].flatMap { [$0.target] + $0.expected }
-            dependencies = Set(expected.flatMap { new[$0].boundTo })
+            neighbours = new.leader.dependencies.union(new.follower.dependencies)
+                .union(new.predecessors).subtracting(watched)
             return true
         }
     }
@@ -245,7 +290,7 @@ struct UnitWatch: ~Copyable {
     }
 
     private mutating func readStates() throws(BusError) {
-        let patterns = watched.union(dependencies).map {
+        let patterns = watched.union(neighbours).map {
             $0.isTemplate ? $0.with(instance: "*") : $0
         }
         let units = try bus?.units(matching: patterns) ?? []
@@ -258,11 +303,13 @@ struct UnitWatch: ~Copyable {
 
     /// Asks the kernel what the units without a main process have left.
     private mutating func readEvidence() {
-        let quiet = watched.union(Set(states.keys).subtracting(dependencies)).sorted().filter {
-            unit in
+        let own = watched.union(Set(states.keys).subtracting(neighbours)).sorted()
+        let quiet = own.filter { unit in
             states[unit].map { $0.isDown || $0.sub == "exited" } ?? true
         }
-        let populated = ControlGroups(of: quiet).populated
+        let groups = ControlGroups(of: own, containers: containers)
+        let populated = groups.populated.filter { states[$0] == nil || quiet.contains($0) }
+        for unit in groups.frozen { states[unit]?.isFrozen = true }
         let addressed = floatingAddresses(of: quiet).map(\.unit)
         for unit in populated.union(addressed) where states[unit] == nil {
             states[unit] = UnitState()
@@ -288,14 +335,12 @@ struct UnitWatch: ~Copyable {
 
     private mutating func readDetails() throws(BusError) -> Bool {
         for side in gates.keys {
-            for unit in set[side].expected.union(dependencies + [set[side].target]) {
-                guard let state = states[unit],
-                    state.job != "start" || !state.isDown
-                        || dependencies.contains(unit)
-                else { continue }
-                if details[unit]?.sub != state.sub {
+            let failed = set[side].units.filter { states[$0]?.active == "failed" }
+            for unit in set[side].observed.union(failed) {
+                guard let state = states[unit] else { continue }
+                if details[unit]?.stage != [state.sub, state.job] {
                     guard hasTime() else { return false }
-                    details[unit] = (state.sub, try readDetails(of: unit, state))
+                    details[unit] = ([state.sub, state.job], try readDetails(of: unit, state))
                 }
                 states[unit]?.details = details[unit]?.details ?? .init()
             }
@@ -307,7 +352,9 @@ struct UnitWatch: ~Copyable {
     private mutating func readDetails(of unit: String, _ state: UnitState) throws(BusError)
         -> UnitState.Details
     {
-        let hasEnded = state.isDown || state.awaitsRestart || state.active == "deactivating"
+        let hasEnded =
+            (state.isDown && state.job != "start") || state.awaitsRestart
+            || state.active == "deactivating"
         if hasEnded || (state.sub == "exited" && set[unit].isForking) {
             return .init(try bus?.values(UnitState.Details.properties, of: unit) ?? [:])
         }
@@ -315,7 +362,7 @@ struct UnitWatch: ~Copyable {
         if unit.isService {
             details.restarts = try bus?.value("NRestarts", in: "Service", of: unit).number ?? 0
         }
-        if dependencies.contains(unit) {
+        if set.facts.values.contains(where: { $0.boundTo.contains(unit) }) {
             details.leftAt = try bus?.value("ActiveExitTimestampMonotonic", of: unit).number ?? 0
         }
         return details

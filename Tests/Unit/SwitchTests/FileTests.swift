@@ -21,7 +21,7 @@ import Testing
         check(JobBlock.stopping, "stopping\n")
         check(JobBlock.stopped, "")
         var note = UnitNote(gate: 5)
-        (note.hasRun, note.end, note.cause) = (true, .init(start: 6, isStop: true), "c")
+        (note.hasRun, note.end, note.cause) = (true, .init(start: 6, kind: .stopped), "c")
         check(
             ["a": UnitNote(gate: 5), "b": note],
             "a 5 false false - - \nb 5 true false 6 true c\n"

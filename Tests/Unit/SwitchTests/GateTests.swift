@@ -123,6 +123,17 @@ final class GateTests {
         ])
         #expect(texts.keys.sorted() == ["a.service", "b.service", "d.service"])
         #expect(texts["a.service"]?.contains("Restart=") == false)
+        #expect(texts["b.service"]?.contains("Restart=always") == true)
+    }
+
+    @Test("a calendar timer gets a stamp, and an interval timer loses it")
+    func timers() throws {
+        let texts = try generated([
+            "a.timer": "OnCalendar=daily\n\(wanted)",
+            "b.timer": "OnBootSec=1\nPersistent=on\n\(wanted)",
+        ])
+        #expect(texts["a.timer"]?.hasSuffix("Persistent=yes\n") == true)
+        #expect(texts["b.timer"]?.hasSuffix("Persistent=no\n") == true)
     }
 
     @Test("the default of Restart= fits the type, and no command is added")
@@ -256,9 +267,45 @@ final class GateTests {
         )
     }
 
+    @Test(
+        "each way into the target but its own Wants= can have a remark, and so can a daemon outside it"
+    )
+    func membership() {
+        let members = ["both.service", "linked.service", "wanted.service"]
+        var facts = [target: UnitFacts(dependents: ["off.service"], needs: members)]
+        for unit in members { facts[unit] = UnitFacts(neededBy: ["multi-user.target"]) }
+        facts[target]?.declared = ["wanted.service"]
+        facts["both.service"]?.declared = [target]
+        facts["off.service"] = UnitFacts(
+            needs: ["db.service"],
+            dropIns: [DropIn.memberName(.leader)]
+        )
+        let lines = UnitSet(facts).limits().filter { $0.kind != .ungated }
+        #expect(
+            lines.map { "\($0.kind) \($0.unit.stem)" } == [
+                "alsoEnabled both", "linkOnly linked", "notEnabled off", "outside db",
+            ]
+        )
+    }
+
+    @Test(
+        "commands that start a container outside their unit are recognised",
+        arguments: [
+            ("/usr/bin/podman run --cgroups split app", nil), ("docker exec db run", nil),
+            ("docker ps", nil),
+            ("podman run app", "podman run without --cgroups=split"),
+            ("sh -c exec docker compose up -d", "docker"),
+            ("podman run --cgroups=split --restart=always app", "a restart policy"),
+            ("podman start app", "podman start"),
+        ] as [(String, String?)]
+    )
+    func escapes(command: String, way: String?) {
+        #expect(EscapingCommand.container(startedBy: [command]) == way)
+    }
+
     @Test("faults of the set-up are reported")
     func limits() {
-        let facts = [
+        var facts = [
             target: UnitFacts(needs: ["a.service"]),
             Side.follower.target: UnitFacts(needs: ["a.service"]),
             "a.service": UnitFacts(
@@ -266,6 +313,7 @@ final class GateTests {
                 conditions: [SwitchFile.permitted.path()]
             ),
         ]
+        for side in Side.allCases { facts[side.target]?.declared = ["a.service"] }
         let set = UnitSet(facts, fence: ["ssh.service", "db.service"])
         #expect(set.fence == ["db.service"])
         #expect(

@@ -37,6 +37,7 @@ private struct Leader {
     ) {
         var state = UnitState(active: active, triedAt: started * 1_000_000)
         (state.result, state.leftAt) = (result, left * 1_000_000)
+        (state.downAt, state.mainExit) = (state.leftAt, result == "success" ? .clean : .signal)
         seen.units[unit] = state
     }
 
@@ -69,7 +70,7 @@ private struct Leader {
 
     mutating func restartCompanion() {
         supervisor = Supervisor(holdLimit: .seconds(90))
-        for unit in seen.units.keys { seen.units[unit]?.wasStopped = false }
+        for unit in seen.units.keys { seen.units[unit]?.jobs.wasStopped = false }
     }
 
     var detail: String? { seen.states.first { $0.unit == Self.job }?.detail }
@@ -103,7 +104,7 @@ struct OutageTests {
     func cleanExit() {
         var host = Leader()
         host.end(result: "exit-code")
-        host.seen.units[job]?.hasExitedCleanly = true
+        host.seen.units[job]?.mainExit = .clean
         #expect(host.starts() == [])
         #expect(host.detail == "inactive stopped")
     }
@@ -124,6 +125,8 @@ struct OutageTests {
         #expect(host.starts() == [])
         #expect(host.seen.failure == nil && host.detail == "no-process")
         host.seen.units[job]?.hadProcesses = true
+        #expect(host.starts() == [], "a reload looks like this")
+        host.seen.units[job]?.triedAt = 11_000_000
         #expect(host.starts() == [.restart(job)])
 
         // Once it was seen to run, a start that leaves no process has failed too.
@@ -139,7 +142,7 @@ struct OutageTests {
     func failedStop() {
         var host = Leader()
         host.end(result: "timeout")
-        host.seen.units[job]?.wasStopped = true
+        host.seen.units[job]?.jobs.wasStopped = true
         #expect(host.starts() == [])
         host.restartCompanion()
         #expect(host.starts() == [])
@@ -193,7 +196,7 @@ struct OutageTests {
                 facts["middle.service"]?.boundTo = ["db.service"]
             }
             host.end("db.service", at: 15)
-            host.seen.units["db.service"]?.wasStopped = !isCrash
+            host.seen.units["db.service"]?.jobs.wasStopped = !isCrash
             host.seen.units[job]?.job = "stop"
             #expect(host.starts() == [])
             host.end(as: "inactive", result: "success")
@@ -201,6 +204,83 @@ struct OutageTests {
             host.seen.units["db.service"] = UnitState(active: "active", job: "")
             #expect(host.starts(within: 0) == (isCrash ? [.start(job)] : []))
         }
+    }
+
+    @Test(
+        "a death by SIGTERM is a failure that only Restart=no and RestartPreventExitStatus= leave down"
+    )
+    func signal() {
+        for (rule, isPrevented) in [("on-failure", false), ("no", false), ("always", true)] {
+            var host = Leader { $0[job]?.restart = rule }
+            host.end(as: "inactive", result: "success")
+            host.seen.units[job]?.mainExit = .signal
+            host.seen.units[job]?.isRestartPrevented = isPrevented
+            #expect(host.starts() == (rule == "on-failure" ? [.start(job)] : []))
+            #expect(host.seen.failure?.detail == "inactive signal")
+        }
+    }
+
+    @Test(
+        "an end that electd-switch has missed is left alone, unless it cannot have been a stop",
+        arguments: [false, true]
+    )
+    func missed(isProved: Bool) {
+        var host = Leader()
+        host.end()
+        host.seen.units[job]?.hasEndedItself = isProved
+        host.seen.listensSince = 21_000_000
+        #expect(host.starts() == (isProved ? [.start(job)] : []))
+        #expect(host.detail == (isProved ? "failed signal" : "inactive unobserved"))
+        #expect((host.seen.failure != nil) == isProved)
+    }
+
+    @Test(
+        "a unit returns with its stopped dependency, unless it was then stopped itself",
+        arguments: [false, true]
+    )
+    func stoppedDependency(isStoppedAgain: Bool) {
+        var host = Leader { $0[job] = UnitFacts(dependsOn: ["db.service"]) }
+        for unit in [job, "db.service"] {
+            host.end(unit, result: "exit-code")
+            host.seen.units[unit]?.jobs.wasStopped = true
+        }
+        host.seen.units[job]?.jobs.earlierStops = ["unrelated.service", "db.service"]
+        #expect(host.starts() == [])
+        host.restartCompanion()
+        #expect(host.detail == "inactive stopped db.service" && host.seen.failure == nil)
+        host.seen.units[job]?.jobs.wasStoppedAgain = isStoppedAgain
+        host.seen.units["db.service"] = UnitState(active: "active", job: "")
+        #expect(host.starts(within: 0) == (isStoppedAgain ? [] : [.start(job)]))
+    }
+
+    @Test("a failed unit is not restarted while that would undo the stop of its dependency")
+    func stoppedRequirement() {
+        var host = Leader {
+            $0[job] = UnitFacts(dependsOn: ["db.service"], requires: ["db.service"])
+        }
+        host.end()
+        host.end("db.service")
+        #expect(host.starts() == [.start(job)])
+        host.seen.units["db.service"]?.jobs.wasStopped = true
+        #expect(host.starts() == [] && host.seen.failure == nil)
+    }
+
+    @Test("a skipped service has failed if only an address, a mount or its own socket is left")
+    func skippedAlone() {
+        let others = [
+            "electd-address@10.0.0.9-24.service", "a.mount", "job.socket", "job.timer", "b.socket",
+            "b.service",
+        ]
+        let failing = others.filter { other in
+            var host = Leader {
+                $0 = [Leader.target: UnitFacts(needs: [job, other]), other: UnitFacts()]
+                $0[job] = UnitFacts(triggeredBy: ["job.socket", "job.timer"])
+            }
+            host.end(as: "inactive", result: "success")
+            host.seen.units[job]?.refusal = .condition
+            return host.seen.failure != nil
+        }
+        #expect(failing == Array(others.prefix(3)))
     }
 
     @Test("reset-failed does not turn a crash into a stop")
@@ -247,7 +327,7 @@ struct OutageTests {
             host.end(as: "inactive", at: isCrash ? 20 : 21)
             host.end(Leader.target, as: "inactive", result: "success")
             host.seen.units[Leader.target]?.leftAt += 1
-            for unit in [job, Leader.target] { host.seen.units[unit]?.wasStopped = true }
+            for unit in [job, Leader.target] { host.seen.units[unit]?.jobs.wasStopped = true }
             #expect(host.starts() == (isCrash ? [.start(job)] : []))
             host.seen.units[job] = UnitState(active: "active", job: "")
             #expect(host.starts(within: 0) == (isCrash ? [.start(Leader.target)] : []))

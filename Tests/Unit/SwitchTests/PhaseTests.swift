@@ -62,6 +62,7 @@ import Testing
     mutating func abort() {
         runAll()
         (seen.units[b], seen.hold) = (UnitState(triedAt: 2), .letGo)
+        seen.units[b]?.jobs.wasStopped = true
         let why = "this host is about to hand over leadership: stopping \(target) and its units"
         expect(.close(.leader), .stop(target, alone: false), .log(why))
         (seen.files.gates, seen.files.opening, seen.hold) = ([:], gate, .held)

@@ -42,6 +42,50 @@ struct SupervisorTests {
         #expect(step(seen) == [.close(.leader)])
     }
 
+    @Test("a shutdown closes the gate, and a stopping service may then exceed HoldLimit=")
+    func slowShutdown() {
+        var seen = leading(["a.service": UnitFacts()])
+        seen.units[Observation.shutdown] = UnitState(job: "start")
+        #expect(step(seen).first == .close(.leader))
+        (seen.files.gates, seen.isEnding) = ([:], true)
+        seen.units["a.service"] = UnitState(active: "deactivating", job: "stop")
+        var supervisor = Supervisor(holdLimit: .seconds(3))
+        let actions = (0..<20).flatMap { supervisor.step(seen, at: second($0)) }
+        #expect(!actions.contains(.exit) && !actions.contains(.kill([target, "a.service"])))
+    }
+
+    @Test("a frozen unit does not count as running, and is thawed before it is stopped")
+    func frozen() {
+        var seen = leading(["a.service": UnitFacts()])
+        seen.units["a.service"]?.isFrozen = true
+        #expect(
+            UnitReport(seen.states).statusLines == ["a.service active frozen"]
+                && seen.failure == nil
+        )
+        seen.hold = .letGo
+        #expect(step(seen).prefix(2) == [.close(.leader), .thaw("a.service")])
+        seen.files.gates = [:]
+        #expect(step(seen).suffix(2) == [.thaw("a.service"), .stop("a.service", alone: false)])
+    }
+
+    @Test("the report covers instances, failed runs of timers, dying units and missing demotions")
+    func reported() {
+        var seen = leading([
+            "a.timer": UnitFacts(dependents: ["a@.service"]), "b.service": UnitFacts(),
+        ])
+        seen.set = UnitSet(
+            seen.set.facts.merging(["a@.service": UnitFacts(triggeredBy: ["a.timer"])]) { $1 }
+        )
+        seen.units["a@new.service"] = UnitState(active: "failed", triedAt: 2)
+        seen.units["a@old.service"] = UnitState(active: "failed", triedAt: 0)
+        seen.units["b.service"]?.active = "deactivating"
+        #expect(seen.states.map(\.kind) == [.running, .starting, .failedRun, .idle])
+        seen.units["b.service"]?.result = "signal"
+        #expect(seen.failure?.unit == "b.service")
+        (seen.units, seen.files) = ([:], SwitchState(markers: ["b.service": .begun]))
+        #expect(seen.states.map(\.kind) == [.idle, .undemoted])
+    }
+
     @Test("a companion that starts during a hand-over kills when electd would have told it to")
     func lateCompanionKills() {
         var seen = leading(["a.service": UnitFacts()])
@@ -140,6 +184,7 @@ struct SupervisorTests {
     func stoppedByHand() {
         var seen = leading(["a.service": UnitFacts()])
         seen.units["a.service"]?.active = "inactive"
+        seen.units["a.service"]?.jobs.wasStopped = true
         #expect(step(seen) == [])
         #expect(seen.states == [.init(.missing, "a.service", "inactive stopped")])
         #expect(seen.failure == nil)
@@ -159,6 +204,7 @@ struct SupervisorTests {
         #expect(supervisor.step(leading([:]), at: .zero).withoutNotes == [])
         var seen = leading(["a.service": UnitFacts(), "task.service": UnitFacts(isOneshot: true)])
         for unit in seen.set.leader.units { seen.units[unit]?.active = "inactive" }
+        seen.units["a.service"]?.jobs.wasStopped = true
         #expect(supervisor.step(seen, at: second(1)).withoutNotes == [.start("a.service")])
         #expect(supervisor.step(seen, at: second(9)).withoutNotes == [])
     }

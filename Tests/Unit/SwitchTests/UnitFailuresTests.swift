@@ -55,7 +55,7 @@ import Testing
         for time in 1...2 { #expect(failures.step(seen, at: .zero + .seconds(time)) == nil) }
         let moves = moveAfter == 0 ? "0" : "4000000000"
         #expect(failures.lines == [.init(.failing, "job.service", "1000000000 \(moves)")])
-        seen.units["job.service"]?.wasStopped = true
+        seen.units["job.service"]?.jobs.wasStopped = true
         _ = failures.step(seen, at: .zero + .seconds(3))
         #expect(failures.lines == [])
     }
@@ -89,6 +89,53 @@ import Testing
     func restarts() {
         #expect(unready { UnitState(active: "active", restarts: UInt64($0 / 8)) }.first == 16)
         #expect(unready { UnitState(active: "active", restarts: UInt64($0 / 90)) }.isEmpty)
+    }
+
+    /// The same for a host that keeps leading, beside a task that is always at work.
+    private func unreadyInPause(
+        hasOwnRestart: Bool = false,
+        _ change: (Int, inout UnitState) -> Void
+    ) -> [Int] {
+        var (failures, seen, facts) = (
+            UnitFailures(moveAfter: .seconds(10)), Observation(), UnitFacts()
+        )
+        facts.hasOwnRestart = hasOwnRestart
+        seen.set = UnitSet([
+            Side.leader.target: UnitFacts(needs: ["job.service", "task.service"]),
+            "job.service": facts, "task.service": UnitFacts(isOneshot: true),
+        ])
+        (seen.isCurrent, seen.files.gates[.leader]) = (true, OpenGate(epoch: 1, since: 0))
+        seen.units["task.service"] = UnitState(active: "activating")
+        return (0..<200).filter { time in
+            var state = UnitState(active: "active")
+            change(time, &state)
+            seen.units["job.service"] = state
+            return failures.step(seen, at: .zero + .seconds(time)) != nil
+        }
+    }
+
+    @Test("a verdict ends a minute after a repair, even if the unit was stopped for it")
+    func repaired() {
+        let unready = unreadyInPause { time, state in
+            if time < 15 { (state.active, state.jobs.wasStopped) = ("failed", time > 12) }
+        }
+        #expect(unready == Array(10..<75))
+    }
+
+    @Test("a task at work does not keep the crashes of another unit from expiring")
+    func besideTask() {
+        #expect(unreadyInPause { $1.restarts = UInt64($0 / 70) }.isEmpty)
+    }
+
+    @Test(
+        "clean exits after steady runs count only if electd has added Restart=",
+        arguments: [false, true]
+    )
+    func routine(hasOwnRestart: Bool) {
+        let unready = unreadyInPause(hasOwnRestart: hasOwnRestart) {
+            ($1.restarts, $1.hasCompletedRun) = (UInt64($0 / 11), true)
+        }
+        #expect(unready.isEmpty == hasOwnRestart)
     }
 
     @Test("starts that time out count, however long they take; one slow start does not")

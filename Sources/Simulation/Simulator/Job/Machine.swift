@@ -16,67 +16,6 @@ enum Part: Int, CaseIterable {
     case daemon, program, companion, guardian, checker, systemd
 }
 
-/// The configuration of the job. It is the same on all hosts of a world.
-struct JobSetup {
-    static let (service, mount, promotion) = ("job.service", "data.mount", "promote.service")
-    /// A timer starts it at any time, and it leaves processes behind.
-    static let timed = "timed.service"
-    static let follower = "follow.service"
-    static let check = ReadySettings.Condition(kind: .command, value: "check")
-
-    /// The reaction of systemd when the service has lost its processes.
-    enum Kind {
-        /// `Restart=always`, and the unit's own `Restart=no`.
-        case restarting, never
-        /// It leaves the unit down, because no file has `Restart=`, as for an instance.
-        case instance
-        /// It keeps the unit active, as for a SysV script.
-        case script
-    }
-
-    /// The members of the leader's target. Without any, the job is a command of `electctl run`.
-    var members: [String] = []
-    var set = UnitSet([:])
-    /// The set of a host that lacks the job.
-    var setWithoutJob = UnitSet([:])
-    var holdLimit = Span.seconds(90)
-    var moveAfter = Span.zero
-    var ready = ReadySettings()
-    var kind = Kind.restarting
-    var parts = [Part.daemon, .program]
-
-    init(_ plan: Plan) {
-        guard plan.profile == .jobs else { return }
-        var dice = Dice(seed: plan.seed, 10)
-        holdLimit = .seconds(dice.choose([0, 2, 5, 5, 20]) ?? 0)
-        if dice.one(in: 2) { (ready.conditions, ready.isStrict) = ([Self.check], dice.one(in: 2)) }
-        if !dice.one(in: 6) { addUnits(&dice) }
-        if !ready.conditions.isEmpty { parts.append(.checker) }
-    }
-
-    private mutating func addUnits(_ dice: inout Dice) {
-        parts = [.daemon, .companion, .guardian, .systemd]
-        members = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
-        moveAfter = .seconds(dice.one(in: 4) ? 0 : 3)
-        kind = dice.choose([.restarting, .restarting, .never, .instance, .script]) ?? kind
-        var facts: [String: UnitFacts] = [:]
-        facts[Side.leader.target, default: .init()].needs = members
-        facts[Side.follower.target, default: .init()].needs = dice.one(in: 2) ? [Self.follower] : []
-        facts[Self.service, default: .init()].dependents = [Self.timed]
-        facts[Self.service]?.restart = [.restarting: "always", .never: "no"][kind]
-        facts[Self.service]?.isForking = kind == .script
-        var promotion = UnitFacts()
-        (promotion.isOneshot, promotion.remainsAfterExit) = (true, true)
-        promotion.hasStopCommand = true
-        facts[Self.promotion] = promotion
-        set = UnitSet(facts, fence: dice.one(in: 2) ? ["store.service"] : [])
-        setWithoutJob = UnitSet(facts.filter { $0.key == Side.follower.target })
-    }
-
-    var usesUnits: Bool { !members.isEmpty }
-    var holder: Part { usesUnits ? .companion : .program }
-}
-
 /// Everything of a host that concerns the job and outlasts the daemon, but not a power failure.
 final class Machine {
     struct Turns {
@@ -122,6 +61,8 @@ final class Machine {
     // The companion and the guard, with the actions that a stall has held back.
     var supervisor: Supervisor?
     var failures = UnitFailures(moveAfter: .zero)
+    var obstacles = StartObstacles()
+    var jobLog = JobLog()
     var systemdWatch = SystemdWatch()
     /// The companion's last report to the daemon, and when it is repeated.
     var report: (failures: [String?], due: Instant) = ([], .zero)
@@ -133,7 +74,14 @@ final class Machine {
     var isCheckFailing = false
 
     // systemd and the kernel.
-    var units: [String: UnitState] = [:]
+    var units = [JobSetup.dependency: UnitState.running]
+    /// The number of each unit's queued job, and the last number that was given out.
+    var jobs: [String: UInt64] = [:]
+    var lastJob: UInt64 = 0
+    /// How many more starts of the dependency fail.
+    var dependencyFailures = 0
+    /// Whether the queued start of the service has tried to start the dependency.
+    var hasPulledDependency = false
     var dueAt: [String: Moment] = [:]
     var environments: [String: String] = [:]
     var starts = 0

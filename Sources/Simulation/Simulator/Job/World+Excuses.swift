@@ -13,6 +13,7 @@ package enum Excuse: String, CaseIterable, Sendable {
     case busyMount = "a mount cannot be ended"
     case noDemotion = "a mount or a promotion cannot be ended without systemd or the companion"
     case cleanExit = "the service has exited cleanly, and no Restart= covers that"
+    case missedStop = "a unit has ended while electd-switch was away, perhaps by a stop"
     case noMove = "the job fails, and MoveAfter= is off or no other host can run it"
 }
 
@@ -46,9 +47,14 @@ extension World {
             return .noDemotion
         }
         guard machine.files.gates[.leader] != nil else { return nil }
-        if machine.isLeftDown, machine[JobSetup.service].result == "success", !lacksCompanion {
+        if machine.isLeftDown, machine[JobSetup.service].mainExit == .clean, !lacksCompanion {
             return .cleanExit
         }
+        let isUnseen = (setup.members + [JobSetup.dependency]).contains {
+            machine[$0].isDown && machine.files.notes[$0]?.end?.kind == .unobserved
+                && machine[$0].downAt < machine.seen.listensSince
+        }
+        if isUnseen, !lacksCompanion { return .missedStop }
         let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
         let fails = machine.isLeftDown || machine.defect == .failingService || lacksCompanion
         return fails && !canMove ? .noMove : nil
@@ -67,6 +73,7 @@ extension World {
         case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount
         case .noDemotion: return isUnknown
         case .cleanExit: return state.kind == .stopped && state.unit == JobSetup.service
+        case .missedStop: return state.kind == .stopped
         case .noMove: return isUnknown || (state.kind == .failed && state.unit == JobSetup.service)
         }
     }

@@ -38,13 +38,18 @@ extension World {
     private mutating func disturbUnits(on host: Int) {
         let (machine, promotion) = (hosts[host].machine, JobSetup.promotion)
         switch faultDice.below(6) {
-        case 0: kill([JobSetup.service], on: host, isClean: faultDice.one(in: 2))
+        case 0: kill([JobSetup.service], on: host, by: faultDice.choose(Death.allCases) ?? .crash)
         case 1 where machine[promotion].active == "active" && machine[promotion].job.isEmpty:
             request("restart", of: promotion, on: host)
         // A reload erases the result of a demotion.
         case 2 where machine[promotion].lastStart.hasBegun:
             machine[promotion].lastStart.isUndone = false
         case 3: stopByHand(on: host)
+        case 4 where setup.definition.relation != nil:
+            guard let job = faultDice.choose(["start", "stop", nil]) ?? nil else {
+                return crashDependency(on: host, failingStarts: faultDice.below(3))
+            }
+            request(job, of: JobSetup.dependency, on: host)
         default:
             // Administrators and timers start units on any host.
             let units = setup.set.leader.units + setup.set.follower.units
@@ -107,7 +112,7 @@ extension World {
         case .program: endProgram(host)
         case .companion:
             (machine.supervisor, machine.companionRest, machine.seen.isEnding) = (nil, [], false)
-            machine.forgetStops()
+
             hosts[host].process?.jobs.close(Self.reportConnection)
             letGo(host)
         case .guardian:

@@ -52,6 +52,8 @@ extension World {
         for part in setup.parts {
             machine[part].absentUntil = min(machine[part].absentUntil, now - 1)
         }
+        machine.dependencyFailures = 0
+        if setup.definition.relation != nil { request("start", of: JobSetup.dependency, on: host) }
         startByHand(on: host)
         wakeParts(of: host)
     }

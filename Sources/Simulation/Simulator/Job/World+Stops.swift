@@ -4,13 +4,6 @@
 
 import Jobs
 
-extension Machine {
-    /// The companion knows of a stop job only from an event, and only until the next gate opens.
-    func forgetStops() {
-        for unit in units.keys { units[unit]?.wasStopped = false }
-    }
-}
-
 extension World {
     /// `systemctl stop`, when the job runs and the companion has seen that.
     mutating func stopByHand(on host: Int) {
@@ -33,7 +26,7 @@ extension World {
             return
         }
         (machine.isStoppedByHand, machine.awaitsStartByHand) = (false, false)
-        machine[JobSetup.service].job = "start"
+        machine.queue("start", for: JobSetup.service)
         machine.dueAt[JobSetup.service] = machine.dueAt[JobSetup.service] ?? now
         schedule(.systemd, on: host)
     }
@@ -44,11 +37,7 @@ extension World {
         guard machine.isStoppedByHand, [Side.leader.target, JobSetup.service].contains(unit) else {
             return
         }
-        // A stop that fails while no companion runs looks like a crash.
-        let state = machine[JobSetup.service]
-        guard state.result == "success" || state.wasStopped else {
-            return machine.isStoppedByHand = false
-        }
+
         violate("stopIsRespected", "\(hosts[host].node) starts what an administrator has stopped")
     }
 

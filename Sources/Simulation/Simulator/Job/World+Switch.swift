@@ -27,6 +27,8 @@ extension World {
             machine.supervisor = Supervisor(holdLimit: setup.holdLimit)
             (machine.failures, machine.seen) = (UnitFailures(moveAfter: setup.moveAfter), .init())
             (machine.systemdWatch, machine.report) = (SystemdWatch(), ([], .zero))
+            (machine.obstacles, machine.jobLog) = (StartObstacles(), JobLog())
+            machine.seen.listensSince = UInt64(now)
         }
         for _ in 0..<20 {
             while !machine.companionRest.isEmpty {
@@ -46,6 +48,7 @@ extension World {
         machine.seen.files = readFiles(machine)
         machine.seen.isCurrent = systemdAnswers(host)
         if machine.seen.isCurrent {
+            machine.jobLog.complete(&machine.units)
             (machine.seen.set, machine.seen.units) = (
                 hasJob(host) ? setup.set : setup.setWithoutJob, machine.units
             )
@@ -72,10 +75,11 @@ extension World {
     private mutating func report(_ unitFailure: String?, on host: Int) {
         let (machine, clock) = (hosts[host].machine, local(host))
         let own = machine.systemdWatch.failure(isSilent: !systemdAnswers(host), at: clock)
-        let failures = [own, unitFailure]
+        let failures = [own, unitFailure, machine.obstacles.step(machine.seen, at: clock)]
         guard failures != machine.report.failures || machine.report.due <= clock else { return }
         machine.report = (failures, clock + .seconds(1))
-        let names = [CompanionWatch.name, ReadySettings.ownPrefix + "switch"]
+        let names =
+            [CompanionWatch.name] + ["switch", "start"].map { ReadySettings.ownPrefix + $0 }
         for (name, failure) in zip(names, failures) {
             hosts[host].process?.jobs.readiness
                 .take(name, failure: failure, from: Self.reportConnection, at: clock)
@@ -116,7 +120,7 @@ extension World {
             else { return }
             if side == .leader { gateOpensWithinLease(host, hasLease: leaseTimes(host) != nil) }
             machine.files.gates[side] = gate
-            machine.forgetStops()
+            machine.jobLog.keepOnly([])
             schedule(.guardian, on: host)
         case .close(.leader): closeGate(host)
         case .close(.follower): machine.files.gates[.follower] = nil
@@ -143,7 +147,7 @@ extension World {
             machine.seen.hold = .none
             letGo(host)
         case .exit: end(.companion, on: host, for: calmSince == nil ? Self.second * 5 : 0)
-        case .inherit, .log, .warn: break
+        case .thaw, .inherit, .log, .warn: break
         }
     }
 

@@ -4,12 +4,39 @@
 //
 //      inactive, failed ── start, if the gate is open ──▶ activating ──▶ active
 //             ▲                                               ▲            │ dies
-//             └───────── deactivating ◀── stop                └─ auto-restart, or see `JobSetup.Kind`
+//             └───────── deactivating ◀── stop                └─ auto-restart, or see `endUnasked`
 
 import Election
 import Jobs
 
+extension Machine {
+    func queue(_ job: String, for unit: String) {
+        if self[unit].job != job || jobs[unit] == nil {
+            lastJob += 1
+            jobs[unit] = lastJob
+        }
+        self[unit].job = job
+        announce(unit)
+    }
+
+    func endJob(of unit: String, result: String) {
+        guard let job = jobs.removeValue(forKey: unit) else { return }
+        jobLog.noteEnd(of: job, for: unit, result: result)
+    }
+
+    fileprivate func announce(_ unit: String) {
+        jobLog.noteState(of: unit, isDown: self[unit].isDown, job: jobs[unit] ?? 0)
+    }
+}
+
 extension World {
+    /// How the processes of a unit end without a stop job.
+    enum Death: CaseIterable {
+        case crash, cleanExit
+        /// systemd calls a daemon's death by SIGTERM or SIGHUP a success.
+        case signal
+    }
+
     /// `TimeoutStopSec=`, and the longest start.
     static let unitTimeout = 12 * second
 
@@ -27,7 +54,8 @@ extension World {
             {
                 continue
             }
-            machine[one].job = job
+            machine.queue(job, for: one)
+            if one == JobSetup.dependency { passOn(job, on: host) }
             let isBusy = state.active == "deactivating" || (job == "start" && !state.isDown)
             if !isBusy || machine.dueAt[one] == nil {
                 machine.dueAt[one] = now + duration(on: host)
@@ -37,14 +65,16 @@ extension World {
     }
 
     /// The kernel does this at once, and systemd notices it later.
-    mutating func kill(_ units: [String], on host: Int, isClean: Bool = false) {
+    mutating func kill(_ units: [String], on host: Int, by death: Death = .crash) {
         let machine = hosts[host].machine
         for unit in units where machine[unit].hasProcesses {
             machine[unit].hasProcesses = false
             schedule(.companion, on: host)
             guard !machine[unit].isDown else { continue }
             trace.note(now, host, 55, 0, "\(unit) has lost its processes")
-            machine[unit].result = isClean ? "success" : "signal"
+            let isSuccess = death == .cleanExit || (death == .signal && !setup.set[unit].isOneshot)
+            machine[unit].result = isSuccess ? "success" : "signal"
+            machine[unit].mainExit = death == .cleanExit ? .clean : .signal
             (machine[unit].sub, machine.dueAt[unit]) = ("killed", now)
             schedule(.systemd, on: host)
         }
@@ -54,15 +84,19 @@ extension World {
         let machine = hosts[host].machine
         for unit in machine.dueAt.filter({ $1 <= now }).keys.sorted() {
             machine.dueAt[unit] = nil
-            let wasActive = machine[unit].active == "active"
-            let wasStopping = machine[unit].job == "stop"
+            let before = machine[unit]
             advance(unit, on: host)
             let state = machine[unit]
-            if wasActive, state.active != "active" { machine[unit].leftAt = UInt64(now) }
-            // Only a companion that is connected receives the event.
-            if !state.isDown { machine[unit].wasStopped = false }
-            if state.isDown, wasStopping, state.job.isEmpty, !machine[.companion].isDead {
-                machine[unit].wasStopped = true
+            if before.active == "active", state.active != "active" {
+                machine[unit].leftAt = UInt64(now)
+            }
+            if !before.isDown, state.isDown { machine[unit].downAt = UInt64(now) }
+            machine.announce(unit)
+            if state.job.isEmpty {
+                machine.endJob(
+                    of: unit,
+                    result: before.job == "stop" || !state.isDown ? "done" : "failed"
+                )
             }
             machine[unit].lastStart.isComplete = state.sub == "exited"
             machine[unit].lastStart.isOver = state.isDown
@@ -80,7 +114,9 @@ extension World {
             endUnasked(unit, on: host)
         } else if state.active == "deactivating" {
             finishStop(of: unit, on: host)
-        } else if state.job == "stop" || state.job == "restart", state.active == "active" {
+        } else if state.job == "stop" || state.job == "restart",
+            state.active == "active" || state.sub == "running"
+        {
             (machine[unit].active, machine[unit].sub) = ("deactivating", "stop")
             if unit == JobSetup.service { machine.runsOnlyStop = !state.hasProcesses }
             machine[unit].hasProcesses = unit.isService
@@ -92,7 +128,7 @@ extension World {
             }
             (machine[unit].sub, machine[unit].job) = ("dead", "")
         } else if state.awaitsRestart || (state.isDown && !state.job.isEmpty) {
-            begin(unit, on: host)
+            if unit != JobSetup.service || isDependencyMet(on: host) { begin(unit, on: host) }
         } else if state.active == "activating" {
             finishStart(of: unit, on: host)
         } else {
@@ -106,11 +142,13 @@ extension World {
             unit == JobSetup.follower || unit == Side.follower.target ? .follower : .leader
         let isRestart = machine[unit].awaitsRestart
         (machine[unit].triedAt, machine[unit].sub, machine[unit].job) = (UInt64(now), "dead", "")
-        guard machine.files.gates[side] != nil else {
+        guard machine.files.gates[side] != nil || unit == JobSetup.dependency else {
             if isRestart { machine[unit].active = "failed" }
             return
         }
         if isRestart { machine[unit].restarts += 1 }
+        if isRestart, unit == JobSetup.dependency { passOn("restart", on: host) }
+        (machine[unit].mainExit, machine[unit].hasEndedItself) = (nil, false)
         (machine[unit].active, machine[unit].job) = ("activating", "start")
         (machine[unit].hasProcesses, machine[unit].result) = (unit.isService, "success")
         machine.environments[unit] = machine.files.environments[side]
@@ -125,18 +163,23 @@ extension World {
             (machine.isLeftDown, machine.awaitsStartByHand) = (false, false)
             machine.runsOnlyStop = false
         }
-        if side == .leader, runsJob(host) { jobStarts(host) }
+        if side == .leader, unit != JobSetup.dependency, runsJob(host) { jobStarts(host) }
     }
 
     private mutating func finishStart(of unit: String, on host: Int) {
         let machine = hosts[host].machine
         machine[unit].job = ""
-        if (unit == JobSetup.service && machine.defect == .failingService) || fails(unit, on: host)
+        let isBroken = unit == JobSetup.dependency && machine.dependencyFailures > 0
+        if isBroken { machine.dependencyFailures -= 1 }
+        if isBroken || (unit == JobSetup.service && machine.defect == .failingService)
+            || fails(unit, on: host)
         {
             (machine[unit].hasProcesses, machine[unit].result) = (false, "exit-code")
             return endUnasked(unit, on: host)
         }
-        (machine[unit].active, machine[unit].sub) = ("active", "running")
+        (machine[unit].active, machine[unit].sub) = (
+            setup.set[unit].isTask ? "activating" : "active", "running"
+        )
         machine[unit].hadProcesses = unit == JobSetup.service
         if unit == JobSetup.promotion {
             (machine[unit].sub, machine[unit].hasProcesses) = ("exited", false)
@@ -149,6 +192,7 @@ extension World {
         machine[unit].active = fails ? (unit.isMount ? "active" : "failed") : "inactive"
         (machine[unit].sub, machine[unit].hasProcesses) = ("dead", unit == JobSetup.timed)
         machine[unit].job = machine[unit].job == "stop" ? "" : "start"
+        machine[unit].mainExit = .clean
         if fails { machine[unit].result = "exit-code" }
         if unit == JobSetup.promotion, !fails {
             (machine.isPrimary, machine[unit].lastStart.isUndone) = (false, true)
@@ -159,18 +203,25 @@ extension World {
         let machine = hosts[host].machine
         let state = machine[unit]
         let wasStopping = state.job == "stop" || state.active == "deactivating"
-        if unit == JobSetup.service, setup.kind == .script, state.active == "active" {
+        if unit == JobSetup.service, setup.definition.kind == .script, state.active == "active" {
             return (machine[unit].sub, machine[unit].result) = ("exited", "success")
         }
         machine[unit].active = state.result == "success" ? "inactive" : "failed"
         machine[unit].sub = "dead"
         if state.active == "activating", !wasStopping { machine[unit].job = "" }
-        guard unit == JobSetup.service, !wasStopping else { return }
-        if setup.kind == .restarting {
+        machine[unit].hasEndedItself = !wasStopping
+        guard !wasStopping else { return }
+        if unit == JobSetup.dependency, setup.definition.relation == .bindsTo,
+            !machine[JobSetup.service].isDown
+        {
+            passOn("stop", on: host)
+        }
+        let rule = unit == JobSetup.dependency ? "on-failure" : setup.set[unit].restart
+        if rule == "always" || (rule == "on-failure" && state.result != "success") {
             (machine[unit].active, machine[unit].sub) = ("activating", "auto-restart")
             machine.dueAt[unit] = now + Self.second
-        } else {
-            machine.isLeftDown = setup.kind == .never || state.result == "success"
+        } else if unit == JobSetup.service {
+            machine.isLeftDown = rule == "no" || state.mainExit == .clean
         }
     }
 

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Recognises commands that start work outside the control group of their unit. This warns before
+/// the unit has ever run, and on followers. Where the processes really run shows only on the leader.
+package enum EscapingCommand {
+    package static let engines = [
+        "docker", "podman", "nerdctl", "docker-compose", "podman-compose",
+    ]
+
+    package static let advice =
+        "change the user with User= or 'runuser -u', and start a container with "
+        + "'podman run --cgroups=split' and no restart policy, as in electd-recipes(7)"
+
+    package static func warning(_ unit: String, way: String) -> String {
+        "processes of \(unit) leave its control group (\(way)), so they can run on two hosts at once"
+    }
+
+    /// Returns how the command starts a container outside its unit; nil if it is not known to do so.
+    package static func container(startedBy command: [String]) -> String? {
+        let words = command.flatMap { $0.split { $0.isWhitespace || $0 == "=" } }.map(String.init)
+        let call = words.drop { !engines.contains($0.fileName) }
+        guard let engine = call.first?.fileName,
+            let verb = call.first(where: ["run", "start", "up", "kube", "exec"].contains),
+            verb != "exec"
+        else { return nil }
+        guard engine == "podman" else { return engine }
+        guard verb == "run" else { return "podman \(verb == "up" ? "compose" : verb)" }
+
+        func value(of option: String) -> String? { call.drop { $0 != option }.dropFirst().first }
+        // In its other modes, Podman moves the container into a scope of its own.
+        guard ["split", "disabled"].contains(value(of: "--cgroups")) else {
+            return "podman run without --cgroups=split"
+        }
+        // With these, podman-restart.service starts the container at the next boot.
+        return ["always", "unless-stopped"].contains(value(of: "--restart"))
+            ? "a restart policy" : nil
+    }
+}

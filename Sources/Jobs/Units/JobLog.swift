@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// What systemd's jobs have done to a unit since it last ran. No property of the unit shows this.
+package struct JobHistory: Equatable {
+    /// Whether a stop job has ended it. It may have failed while it stopped.
+    package var wasStopped = false
+    /// Whether another stop followed. systemd passes no stop on to a unit that is down, so that one
+    /// was meant for the unit itself.
+    package var wasStoppedAgain = false
+    /// The units whose stops were already queued when this unit's stop was, the oldest first.
+    package var earlierStops: [String] = []
+    /// Whether its last start was given up because a dependency failed.
+    package var lostDependency = false
+
+    package init() {}
+}
+
+/// Derives each `JobHistory` from the events of systemd.
+///
+/// The events do not give the type of a job, so a job that succeeds and leaves its unit down is taken
+/// for a stop. Nor do they say who has asked for it. However, systemd numbers the requested job before
+/// those that follow from it, so the oldest of several overlapping stops is the cause of the others.
+package struct JobLog {
+    private struct Job {
+        let id: UInt64
+        /// The older jobs that were queued at the same time.
+        var earlier: Set<UInt64> = []
+        var isUnitDown = false
+    }
+
+    private var queued: [String: Job] = [:]
+    /// A stop stays here after the unit has started again, because it may have caused other stops.
+    private var lastStops: [String: Job] = [:]
+    private var histories: [String: JobHistory] = [:]
+
+    package init() {}
+
+    /// The jobs of one request may be announced in any order.
+    package mutating func noteQueued(_ id: UInt64, for unit: String) {
+        guard queued[unit]?.id != id else { return }
+        for (other, job) in queued where id < job.id { queued[other]?.earlier.insert(id) }
+        queued[unit] = Job(id: id, earlier: Set(queued.values.map(\.id).filter { $0 < id }))
+    }
+
+    /// - Parameter job: 0 if the unit has none.
+    package mutating func noteState(of unit: String, isDown: Bool, job: UInt64) {
+        if job != 0 { noteQueued(job, for: unit) }
+        queued[unit]?.isUnitDown = isDown && job != 0
+        if !isDown { histories[unit] = nil }
+    }
+
+    /// - Parameter result: as in the signal JobRemoved of org.freedesktop.systemd1(5).
+    package mutating func noteEnd(of id: UInt64, for unit: String, result: String) {
+        guard let job = queued[unit], job.id == id else { return }
+        queued[unit] = nil
+        var history = JobHistory()
+        if result == "dependency" {
+            history.lostDependency = true
+        } else if result == "done", job.isUnitDown {
+            history.wasStopped = true
+            history.wasStoppedAgain = histories[unit]?.wasStopped == true
+            lastStops[unit] = job
+        } else {
+            return
+        }
+        histories[unit] = history
+    }
+
+    /// Forgets the finished jobs of units that do not count any more.
+    package mutating func keepOnly(_ units: Set<String>) {
+        lastStops = lastStops.filter { units.contains($0.key) }
+        histories = histories.filter { units.contains($0.key) }
+    }
+
+    package func complete(_ states: inout [String: UnitState]) {
+        let stops = lastStops.merging(queued.filter { states[$0.key]?.job == "stop" }) { $1 }
+        for (unit, state) in states {
+            var history = histories[unit] ?? JobHistory()
+            if history.wasStopped || state.job == "stop", let own = stops[unit] {
+                history.earlierStops = stops.filter { own.earlier.contains($1.id) }
+                    .sorted { $0.value.id < $1.value.id }.map(\.key)
+            }
+            states[unit]?.jobs = history
+        }
+    }
+}

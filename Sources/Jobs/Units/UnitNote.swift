@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// How a unit has ended. systemd shows a stopped unit and many failed ones alike, as inactive and
+// successful, so a unit has failed unless there is evidence that it was meant to stop.
+
+/// Facts about a unit that systemd forgets. They are in a file, so that they outlast electd-switch.
+package struct UnitNote: Equatable {
+    package struct End: Equatable {
+        /// The raw values are those of the file. Release 0.3.0 reads all but `true` as a failure.
+        package enum Kind: String {
+            /// A stop job has ended it, or a clean exit that its `Restart=` does not cover.
+            case stopped = "true"
+            case failed = "false"
+            /// systemd stopped it for a restart, and then gave up because a dependency failed.
+            case interrupted
+            /// It ended while electd-switch was not listening, and perhaps by a stop job.
+            case unobserved
+            /// It is a script that is still active, but has no process.
+            case exited
+        }
+
+        /// The start that has ended, as `UnitState.triedAt`.
+        package var start: UInt64
+        package var kind: Kind
+    }
+
+    /// `OpenGate.since`. A note counts only until the gate closes.
+    package var gate: UInt64
+    /// Whether it was seen active. It may have been started before the gate opened.
+    package var hasRun = false
+    /// Whether this forking service was seen with processes. Some scripts never leave one.
+    package var isDaemon = false
+    package var end: End?
+    /// The dependency whose stop or failure has stopped this unit.
+    package var cause: String?
+
+    package init(gate: UInt64) { self.gate = gate }
+
+    /// The same note for a gate that has opened again.
+    func carried(to new: OpenGate) -> UnitNote {
+        var note = self
+        (note.gate, note.hasRun) = (new.since, true)
+        return note
+    }
+}
+
+extension Observation {
+    /// How much earlier than a unit the cause of its stop may have ended, in microseconds.
+    private static let propagation: UInt64 = 1_000_000
+
+    /// The notes that fit the present states.
+    var dueNotes: [String: UnitNote] {
+        var notes: [String: UnitNote] = [:]
+        for (side, gate) in files.gates {
+            for unit in set[side].observed {
+                let due = note(on: unit, side, gate)
+                if due != UnitNote(gate: gate.since) { notes[unit] = due }
+            }
+        }
+        return notes
+    }
+
+    func note(on unit: String, _ side: Side, _ gate: OpenGate) -> UnitNote {
+        let state = self[unit]
+        var note = UnitNote(gate: gate.since)
+        if let old = files.notes[unit], old.gate == gate.since { note = old }
+        if let end = note.end, end.start != state.triedAt, state.job != "start" {
+            (note.end, note.cause) = (nil, nil)
+        }
+        // The stop may wait for other units until its cause runs again.
+        if state.job == "stop" { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
+        guard state.job.isEmpty else { return note }
+        if state.active == "active" { note.hasRun = true }
+        if state.sub == "running", set[unit].isForking { note.isDaemon = true }
+
+        if isScriptWithoutProcess(unit) {
+            // Each start is judged once, because later reloads look like the end of a process.
+            if note.end == nil, state.hadProcesses { note.isDaemon = true }
+            (note.end, note.cause) = (.init(start: state.triedAt, kind: .exited), nil)
+        } else if !state.isDown {
+            (note.end, note.cause) = (nil, nil)
+        } else if note.end?.kind != .stopped || state.jobs.lostDependency {
+            let kind = kindOfEnd(of: unit, side, note)
+            let hasCause = kind == .stopped || (kind == .unobserved && note.end == nil)
+            note.cause = hasCause ? note.cause ?? cause(ofStopOf: unit, side) : nil
+            note.end = .init(start: state.triedAt, kind: note.cause == nil ? kind : .stopped)
+        } else if state.jobs.wasStoppedAgain || isStoppedWithTarget(unit, side) {
+            note.cause = nil
+        }
+        return note
+    }
+
+    /// `Restart=no` is the only way to say that the processes of a forking service are meant to end.
+    func isScriptWithoutProcess(_ unit: String) -> Bool {
+        set[unit].isForking && set[unit].restart != "no" && self[unit].sub == "exited"
+            && !self[unit].hasProcesses
+    }
+
+    /// Whether systemd meant to restart the unit, which is down, and has not. That happens if a
+    /// dependency fails, or if a stop job replaces the restart.
+    func isRestartAbandoned(_ unit: String) -> Bool {
+        let state = self[unit]
+        return unit.isService && state.active == "inactive" && !state.isRestartPrevented
+            && (state.result != "success" || set[unit].restartsAfterSuccess)
+    }
+
+    private func kindOfEnd(of unit: String, _ side: Side, _ note: UnitNote) -> UnitNote.End.Kind {
+        let state = self[unit]
+        let ownEnd: UnitNote.End.Kind = note.end == nil && hasFinished(unit) ? .stopped : .failed
+        if hasStoppedTarget(unit, side) { return ownEnd }
+        if isTargetStopped(side), !set[side].dependencies.contains(unit) { return .stopped }
+        if let refusal = state.refusal {
+            // A condition may be meant to skip the unit on this host.
+            return refusal == .condition && !note.hasRun ? .stopped : .failed
+        }
+        if state.jobs.wasStopped { return .stopped }
+        if state.jobs.lostDependency { return .interrupted }
+        // `systemctl reset-failed` must not change the verdict.
+        if let known = note.end?.kind, known != .exited { return known }
+        let isProved = state.hasEndedItself && !isRestartAbandoned(unit)
+        return isProved || state.downAt >= listensSince ? ownEnd : .unobserved
+    }
+
+    /// Whether the unit has ended by its own choice, and its `Restart=` agrees.
+    private func hasFinished(_ unit: String) -> Bool {
+        let state = self[unit]
+        // With RemainAfterElapse=no, a timer ends after its last run.
+        guard unit.isService else { return unit.isTimer && state.active == "inactive" }
+        if set[unit].isTask, state.result == "success" { return true }
+        return state.mainExit == .clean && !isRestartAbandoned(unit)
+    }
+
+    private func isTargetStopped(_ side: Side) -> Bool {
+        self[set[side].target].job == "stop" || self[set[side].target].jobs.wasStopped
+    }
+
+    private func isStoppedWithTarget(_ unit: String, _ side: Side) -> Bool {
+        let target = set[side].target
+        return unit != target && isTargetStopped(side) && files.notes[target]?.cause == nil
+            && cause(ofStopOf: target, side) == nil
+    }
+
+    /// With `BindsTo=` in the target, a unit that ends by itself stops the target, and that stop
+    /// cancels its restart. An administrator's stop of the unit ends the target first.
+    private func hasStoppedTarget(_ unit: String, _ side: Side) -> Bool {
+        let target = set[side].target
+        return set[target].boundTo.contains(unit) && isTargetStopped(side)
+            && self[unit].active != "active" && !self[target].jobs.earlierStops.contains(unit)
+            && (self[target].job == "stop" || self[unit].leftAt < self[target].leftAt)
+    }
+
+    /// The dependency from which systemd has passed a stop on to this unit; nil if the stop was
+    /// meant for the unit itself or for its target.
+    private func cause(ofStopOf unit: String, _ side: Side) -> String? {
+        let state = self[unit]
+        guard state.refusal == nil else { return nil }
+        let chain = search(from: [unit]) { set[$0].dependsOn }.units
+        // Only `BindsTo=` passes on an end that no stop job has caused.
+        let ended = ([unit] + chain).flatMap { set[$0].boundTo }.first { name in
+            let other = self[name]
+            if hasStoppedTarget(name, side) { return true }
+            guard name != unit, set[side].observed.contains(name), other.job != "stop",
+                !other.jobs.wasStopped, state.job == "stop" || state.triedAt < state.leftAt
+            else { return false }
+            let isJustBack =
+                state.triedAt < min(state.leftAt, other.leftAt)
+                && state.leftAt < other.leftAt + Self.propagation
+            return other.active != "active" || isJustBack
+        }
+        let stopped = state.jobs.earlierStops.first(where: chain.contains)
+        return ended ?? (stopped == set[side].target ? nil : stopped)
+    }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import CLinux
+internal import Glibc
+
+/// An empty file whose modification time records an event. Times are microseconds of the wall clock.
+package struct StampFile {
+    private let path: String
+
+    package init(_ path: String) { self.path = path }
+
+    package static var now: UInt64 {
+        var time = timespec()
+        unsafe clock_gettime(CLOCK_REALTIME, &time)
+        return microseconds(time)
+    }
+
+    /// Nil if the file does not exist.
+    package var time: UInt64? {
+        var status = stat()
+        return unsafe stat(path, &status) == 0 ? Self.microseconds(status.st_mtim) : nil
+    }
+
+    /// Creates the file if necessary. On a read-only file system, it keeps its old time.
+    package func set(to time: UInt64) {
+        let file = unsafe open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
+        guard file >= 0 else { return }
+        defer { close(file) }
+        let date = timespec(tv_sec: Int(time / 1_000_000), tv_nsec: Int(time % 1_000_000) * 1_000)
+        unsafe futimens(file, [date, date])
+    }
+
+    private static func microseconds(_ time: timespec) -> UInt64 {
+        UInt64(clamping: time.tv_sec) &* 1_000_000 &+ UInt64(time.tv_nsec / 1_000)
+    }
+}

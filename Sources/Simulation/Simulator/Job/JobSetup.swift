@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Jobs
+
+/// The configuration of the job. It is the same on all hosts of a world.
+struct JobSetup {
+    static let (service, mount, promotion) = ("job.service", "data.mount", "promote.service")
+    /// A timer starts it at any time, and it leaves processes behind.
+    static let timed = "timed.service"
+    static let follower = "follow.service"
+    static let check = ReadySettings.Condition(kind: .command, value: "check")
+
+    /// It runs on every host, with `Restart=on-failure`, and the service may depend on it.
+    static let dependency = "db.service"
+
+    /// The definition of the job's main service.
+    struct Service {
+        enum Kind {
+            case daemon
+            /// systemd keeps it active without processes.
+            case script
+            /// A oneshot, which is `activating` while it works.
+            case task
+        }
+
+        enum Relation: String, CaseIterable {
+            case wants = "Wants", requires = "Requires", requisite = "Requisite"
+            case bindsTo = "BindsTo", partOf = "PartOf"
+
+            var passesStopsOn: Bool { self != .wants }
+            var startsDependency: Bool { self != .requisite && self != .partOf }
+            var needsDependency: Bool { self != .wants && self != .partOf }
+        }
+
+        var kind = Kind.daemon
+        /// Nil if no file has `Restart=`, as for an instance.
+        var restart: String?
+        var relation: Relation?
+
+        var facts: UnitFacts {
+            var facts = UnitFacts()
+            (facts.dependents, facts.restart) = ([timed], restart)
+            (facts.isForking, facts.isOneshot) = (kind == .script, kind == .task)
+            if relation?.passesStopsOn == true { facts.dependsOn = [dependency] }
+            if relation?.needsDependency == true { facts.requires = [dependency] }
+            if relation == .bindsTo { facts.boundTo = [dependency] }
+            return facts
+        }
+    }
+
+    /// The members of the leader's target. Without any, the job is a command of `electctl run`.
+    var members: [String] = []
+    var set = UnitSet([:])
+    /// The set of a host that lacks the job.
+    var setWithoutJob = UnitSet([:])
+    var holdLimit = Span.seconds(90)
+    var moveAfter = Span.zero
+    var ready = ReadySettings()
+    var definition = Service()
+    var parts = [Part.daemon, .program]
+
+    init(_ plan: Plan) {
+        guard plan.profile == .jobs else { return }
+        var dice = Dice(seed: plan.seed, 10)
+        holdLimit = .seconds(dice.choose([0, 2, 5, 5, 20]) ?? 0)
+        if dice.one(in: 2) { (ready.conditions, ready.isStrict) = ([Self.check], dice.one(in: 2)) }
+        if !dice.one(in: 6) { addUnits(&dice) }
+        if !ready.conditions.isEmpty { parts.append(.checker) }
+    }
+
+    /// A job of this one service.
+    init(_ definition: Service, moveAfter: Span) {
+        (self.definition, self.moveAfter, members) = (definition, moveAfter, [Self.service])
+        define(hasFollower: false, hasFence: false)
+    }
+
+    private mutating func addUnits(_ dice: inout Dice) {
+        members = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
+        moveAfter = .seconds(dice.one(in: 4) ? 0 : 3)
+        let daemons = ["always", "on-failure", "no", nil].map { Service(restart: $0) }
+        definition = dice.choose(daemons + [Service(kind: .script)]) ?? definition
+        let (hasFollower, hasFence) = (dice.one(in: 2), dice.one(in: 2))
+        if dice.one(in: 3) { definition.relation = dice.choose(Service.Relation.allCases) }
+        define(hasFollower: hasFollower, hasFence: hasFence)
+    }
+
+    private mutating func define(hasFollower: Bool, hasFence: Bool) {
+        parts = [.daemon, .companion, .guardian, .systemd]
+        var facts: [String: UnitFacts] = [:]
+        facts[Side.leader.target, default: .init()].needs = members
+        facts[Side.follower.target, default: .init()].needs = hasFollower ? [Self.follower] : []
+        facts[Self.service] = definition.facts
+        var promotion = UnitFacts()
+        (promotion.isOneshot, promotion.remainsAfterExit) = (true, true)
+        promotion.hasStopCommand = true
+        facts[Self.promotion] = promotion
+        set = UnitSet(facts, fence: hasFence ? ["store.service"] : [])
+        setWithoutJob = UnitSet(facts.filter { $0.key == Side.follower.target })
+    }
+
+    var usesUnits: Bool { !members.isEmpty }
+    var holder: Part { usesUnits ? .companion : .program }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// How systemd passes starts, stops and restarts between the service and its dependency.
+
+import Jobs
+
+extension UnitState {
+    static var running: UnitState {
+        var state = UnitState(active: "active", sub: "running")
+        state.hasProcesses = true
+        return state
+    }
+}
+
+extension World {
+    /// Called when the dependency has got a job, or is restarted automatically.
+    mutating func passOn(_ job: String, on host: Int) {
+        let service = hosts[host].machine[JobSetup.service]
+        guard setup.definition.relation?.passesStopsOn == true,
+            job == "stop" || (job == "restart" && service.sub == "running" && service.job != "stop")
+        else { return }
+        request(job, of: JobSetup.service, on: host)
+    }
+
+    /// Returns false if the start of the service must wait, or has failed for lack of the dependency.
+    mutating func isDependencyMet(on host: Int) -> Bool {
+        guard let relation = setup.definition.relation else { return true }
+        let (machine, service) = (hosts[host].machine, JobSetup.service)
+        if relation.startsDependency, !machine.hasPulledDependency {
+            request("start", of: JobSetup.dependency, on: host)
+        }
+        let dependency = machine[JobSetup.dependency]
+        machine.hasPulledDependency = !dependency.job.isEmpty
+        if dependency.job.isEmpty, dependency.active == "active" || !relation.needsDependency {
+            return true
+        }
+        if !machine[service].isDown {
+            (machine[service].active, machine[service].sub) = ("inactive", "dead")
+        }
+        if machine[service].job != "start" { machine.queue("start", for: service) }
+        if dependency.job.isEmpty {
+            machine[service].job = ""
+            machine.endJob(of: service, result: "dependency")
+        } else {
+            machine.dueAt[service] = now + Self.second / 20
+        }
+        return false
+    }
+
+    mutating func crashDependency(on host: Int, failingStarts: Int) {
+        hosts[host].machine.dependencyFailures = failingStarts
+        kill([JobSetup.dependency], on: host)
+    }
+}

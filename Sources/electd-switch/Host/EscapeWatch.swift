@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+import Jobs
+import Linux
+
+/// Finds work that the leader's units have started outside their control groups, where killing the
+/// unit does not reach it. There are three kinds of evidence:
+///
+/// - A scope consists of children of the unit's processes, as after `podman run` or `su`. If it is a
+///   container, it is ended with the unit. Any other scope may be somebody's login session.
+/// - A process of the unit is a client that has asked an engine such as Docker to run a container.
+/// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script.
+struct EscapeWatch {
+    private struct Origin {
+        var unit: String
+        var isProved: Bool
+    }
+
+    private(set) var lines: [UnitReport.Line] = []
+    /// The scopes that were examined already; nil for those that are harmless.
+    private var scopes: [String: Origin?] = [:]
+
+    private var pollAt = Instant.zero
+
+    private static let pollInterval = Span.seconds(5)
+
+    /// Returns the containers that must end with their units.
+    ///
+    /// - Parameter newScopes: each with the units that were starting when it appeared.
+    mutating func update(_ seen: Observation, newScopes: [String: Set<String>], at now: Instant)
+        -> Containers
+    {
+        var containers = seen.files.containers
+        let isNeeded = seen.files.listed != nil || !lines.isEmpty || !containers.owners.isEmpty
+        guard isNeeded, pollAt <= now || !newScopes.isEmpty else { return containers }
+        pollAt = now + Self.pollInterval
+        let owners = ControlGroups(of: seen.all(.leader).filter(\.isService)).owners
+        let present = ControlGroups.scopes
+        scopes = scopes.filter { present.contains($0.key) && newScopes[$0.key] == nil }
+        containers.owners = containers.owners.filter {
+            present.contains($0.key) && newScopes[$0.key] == nil
+        }
+
+        for scope in present where scopes[scope] == nil {
+            let starting = newScopes[scope]?.filter {
+                seen.set[$0].isOneshot && seen.set[$0].remainsAfterExit
+            }
+            let suspect = starting?.intersection(seen.set.leader.units).min()
+            let origin = Self.origin(of: scope, owners: owners, suspect: suspect)
+            scopes.updateValue(origin, forKey: scope)
+            if let origin, origin.isProved, scope.isContainerScope {
+                containers.owners[scope] = origin.unit
+            }
+        }
+
+        lines = findings(owners).filter { seen.set[$0.key].escape == nil }
+            .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
+        return containers
+    }
+
+    private func findings(_ owners: [pid_t: String]) -> [String: String] {
+        var findings: [String: String] = [:]
+        for (process, unit) in owners {
+            if let way = Self.container(startedBy: process) { findings[unit] = way }
+        }
+        for case (let scope, let origin?) in scopes.sorted(by: { $0.key < $1.key }) {
+            let place = scope.hasPrefix("session-") ? "a login session" : scope
+            findings[origin.unit] =
+                origin.isProved ? place : "\(place), which began during its start"
+        }
+        return findings
+    }
+
+    private static func origin(of scope: String, owners: [pid_t: String], suspect: String?)
+        -> Origin?
+    {
+        let parents = Set(ControlGroups(of: [scope]).topProcesses.map { owners[$0.parent] })
+        // `podman exec` also puts a child into a container, beside the processes of its real owner.
+        if parents.count == 1, let unit = parents.first ?? nil {
+            return Origin(unit: unit, isProved: true)
+        }
+        if scope.isContainerScope { return suspect.map { Origin(unit: $0, isProved: false) } }
+        return parents.compactMap { $0 }.min().map { Origin(unit: $0, isProved: true) }
+    }
+
+    private static func container(startedBy process: pid_t) -> String? {
+        // Reading a command line can block on the memory of a stuck process, so check the name first.
+        guard let name = contents(of: "/proc/\(process)/comm")?.words.first,
+            EscapingCommand.engines.contains(name),
+            let line = contents(of: "/proc/\(process)/cmdline")
+        else { return nil }
+        return EscapingCommand.container(startedBy: line.split(separator: "\0").map(String.init))
+    }
+}

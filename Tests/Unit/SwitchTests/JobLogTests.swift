@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Testing
+
+@testable import Jobs
+
+@Suite struct JobLogTests {
+    private var log = JobLog()
+
+    private mutating func finish(
+        _ job: UInt64,
+        of unit: String,
+        isDown: Bool = true,
+        as result: String = "done"
+    ) {
+        log.noteState(of: unit, isDown: isDown, job: job)
+        log.noteEnd(of: job, for: unit, result: result)
+    }
+
+    private func history(of unit: String) -> JobHistory? {
+        var states = ["app": UnitState(), "db": UnitState()]
+        log.complete(&states)
+        return states[unit]?.jobs
+    }
+
+    @Test(
+        "the older of two overlapping stops comes first, in whichever order they are announced",
+        arguments: [[1, 2], [2, 1]]
+    )
+    mutating func overlapping(order: [UInt64]) {
+        for job in order { log.noteQueued(job, for: job == 1 ? "db" : "app") }
+        finish(2, of: "app")
+        finish(1, of: "db")
+        #expect(history(of: "db")?.earlierStops == [])
+        finish(3, of: "db", isDown: false)
+        #expect(history(of: "db") == JobHistory())
+        #expect(history(of: "app")?.earlierStops == ["db"])
+    }
+
+    @Test("neither a finished stop nor a start has caused a later stop")
+    mutating func unrelated() {
+        finish(1, of: "db")
+        log.noteQueued(2, for: "db")
+        finish(3, of: "app")
+        #expect(history(of: "app")?.wasStopped == true && history(of: "app")?.earlierStops == [])
+        finish(4, of: "app")
+        #expect(history(of: "app")?.wasStoppedAgain == true)
+    }
+
+    @Test(
+        "a job that does not succeed is no stop",
+        arguments: ["failed", "canceled", "dependency"]
+    )
+    mutating func unsuccessful(result: String) {
+        finish(1, of: "app", as: result)
+        #expect(history(of: "app")?.wasStopped == false)
+        #expect(history(of: "app")?.lostDependency == (result == "dependency"))
+    }
+}
