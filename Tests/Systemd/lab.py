@@ -122,7 +122,7 @@ class Machine:
 
     # Power.
 
-    def boot(self):
+    def boot(self, waits=True):
         """Switches the machine on, and waits until the boot has finished."""
         for part in ("disk", "work", "root"):
             (self.directory / part).mkdir(parents=True, exist_ok=True)
@@ -155,7 +155,8 @@ class Machine:
                 start_new_session=True,
                 env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"},
             )
-        self.wait_up()
+        if waits:
+            self.wait_up()
 
     def wait_up(self):
         """Waits until the boot has finished."""

@@ -29,7 +29,7 @@ def everywhere(script):
 
 
 @contextlib.contextmanager
-def installed(files, switch=""):
+def installed(files, switch="", waits=True):
     """Writes files, enables and starts their units on every host, and yields the leader.
 
     A relative name is below /etc/systemd/system. `switch` is added to [Switch] of electd.conf. At the end, no two
@@ -50,7 +50,7 @@ def installed(files, switch=""):
             machine.write(path, text)
     began = boottime()
     try:
-        everywhere(f"{restart}; systemctl enable --now {enabled}")
+        everywhere(f"{restart}; systemctl enable --now {'' if waits else '--no-block'} {enabled}")
         yield leader
         ticks.never_at_once(fleet.machines, began)
     finally:
