@@ -104,16 +104,43 @@ def quadlet_as_the_job():
         survives_the_faults()
 
 
+def wrapped(recipe):
+    """No command line shows what this unit starts."""
+    for machine in fleet.machines:
+        machine.write("/usr/local/bin/engine", '#!/bin/sh\npodman "$@"\n', mode=0o755)
+    return nested(recipe).replace("podman run --cgroups=split", "engine run")
+
+
 @pytest.mark.case
 def plain_podman_is_a_fault():
-    """without --cgroups=split the container does run on two hosts after a cut, and the doctor warns of that"""
-    with container("A container as the job", lambda recipe: nested(recipe).replace("run --cgroups=split", "run")):
-        old = works_on(fleet.agreed())
-        eventually("a finding", lambda: "podman run without --cgroups=split" in old.run("electctl", "doctor").stdout)
+    """without --cgroups=split, doctor and journal warn even behind a wrapper, and the container ends with its unit"""
+    with container("A container as the job", wrapped):
+        began, old = boottime(), works_on(fleet.agreed())
+        eventually("a finding", lambda: "leave its control group (libpod-" in old.run("electctl", "doctor").stdout)
+        expect("--cgroups=split" in old.journal("-u", "electd-switch"), "the journal does not name the safe form")
+        # The container of another owner must survive.
+        old.run("systemd-run", "-u", "other", "podman", "run", "--privileged", "--network=none", "localhost/app", "/busybox", "sleep", "77")
+        eventually("the other container", lambda: old.run("pgrep", "-fx", "/busybox sleep 77").stdout, within=60)
         old.pull_out()
-        works_on(fleet.agreed(fleet.others(old), above=page(old).epoch))
-        since = boottime()
-        eventually("the old container still works", lambda: ticks.runs([old], since))
+        new = works_on(fleet.agreed(fleet.others(old), above=page(old).epoch))
+        old.run("pgrep", "-fx", "/busybox sleep 77", check=True)
+        new.run("electctl", "transfer", "--timeout", "60s", check=True)
+        works_on(fleet.others(old, new)[0])
+        ticks.never_at_once(fleet.machines, began)
+
+
+@pytest.mark.case
+def detached_container_is_a_fault():
+    """a container that an engine's daemon starts for a oneshot is reported, although no process links the two"""
+
+    def detached(recipe):
+        lines = "Type=oneshot\nRemainAfterExit=yes\nExecStop=podman rm -f -t0 app"
+        return wrapped(recipe).replace("engine run", "engine --remote run --detach").replace("Delegate=yes", lines)
+
+    everywhere("systemctl start podman.socket")
+    with container("A container as the job", detached):
+        leader = works_on(fleet.agreed())
+        eventually("a finding", lambda: "which began during its start" in leader.run("electctl", "doctor").stdout)
 
 
 @pytest.mark.case

@@ -162,7 +162,7 @@ def script_without_its_daemon():
 
 @pytest.mark.case
 def bound_units_return():
-    """units that BindsTo= has stopped return after a crash, also if the target has that line, but not after a stop"""
+    """units that BindsTo= has stopped return with their dependency, also if the target has that line"""
     files = {
         **instances(base=""),
         "middle.service": ticks.unit("middle", WANTED, more="BindsTo=db@base.service\nAfter=db@base.service"),
@@ -176,7 +176,8 @@ def bound_units_return():
             time.sleep(4)
             is_ticking(leader, "base", "middle", "top")
             leader.run("sh", "-ec", "systemctl stop top db@base; sleep 1; systemctl start db@base", check=True)
-            is_silent(leader, "middle", "top")
+            is_ticking(leader, "middle")
+            is_silent(leader, "top")
         leader.run("systemctl", "start", "electd-leader.target", check=True)
 
 

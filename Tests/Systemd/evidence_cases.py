@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Ends that are easy to misjudge: systemd hides them, electd-switch misses them, or they are no failure at all."""
+
+import contextlib
+import time
+
+import pytest
+import ticks
+from fleet import expect, fleet, page
+from job_cases import WANTED
+from lease_page import boottime
+from ready_cases import afresh
+from restart_cases import REPORT, crash, instances, is_silent
+from unit_cases import INSTALL, TICKS, doctor_says, everywhere, findings, installed, is_ticking, prints, soon
+
+pytestmark = pytest.mark.order(177)
+
+
+@contextlib.contextmanager
+def keeps_leading(leader):
+    epoch = page(leader).epoch
+    yield
+    expect(page(leader).epoch == epoch, "the job has moved")
+
+
+@pytest.mark.case
+def missed_stop_stays():
+    """a stop that fails while electd-switch is away is reported and not undone, but a proven crash is restarted"""
+    files = instances(stopped="KillSignal=SIGKILL", crashed="")
+    files["electd-switch.service.d/slow.conf"] = "[Service]\nRestartSec=2s\n"
+    with installed(files, switch="MoveAfter=3s") as leader, keeps_leading(leader):
+        is_ticking(leader, "stopped", "crashed")
+        leader.run("sh", "-c", "systemctl kill -s KILL electd-switch db@crashed; systemctl stop db@stopped")
+        is_ticking(leader, "crashed")
+        doctor_says(leader, "db@stopped.service ended while electd-switch was away")
+        is_silent(leader, "stopped", seconds=5)
+
+
+@pytest.mark.case
+def withheld_events():
+    """a crash is noticed although systemd holds its events back, because one of its clients does not read"""
+    other = "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nExecStart=true\n"
+    files = instances(main="") | {"other.service": other, "slow.service": other.replace("true", "sleep 3")}
+    with installed(files) as leader:
+        is_ticking(leader, "main")
+        stall = "systemd-run -u stalled systemctl start slow; sleep 1; systemctl kill -s STOP stalled"
+        try:
+            leader.run("sh", "-ec", f"{stall}; for i in $(seq 700); do systemctl start other; done", check=True)
+            leader.run("sh", "-ec", "kill -KILL $(systemctl show -P MainPID db@main)", check=True)
+            is_ticking(leader, "main")
+        finally:
+            leader.run("systemctl", "stop", "stalled")
+
+
+@pytest.mark.case
+def slow_start_moves_nothing():
+    """one crash of a slow database, and one of the service that waits for it, move nothing"""
+    start = f"ExecStart=sh -c 'sleep 8; systemd-notify --ready; exec {TICKS} db'"
+    files = {
+        "db.service": f"[Service]\nType=notify\nNotifyAccess=all\n{start}\n{INSTALL}",
+        "app.service": ticks.unit("app", WANTED, more="After=db.service"),
+    }
+    with installed(files, switch="MoveAfter=5s") as leader, keeps_leading(leader):
+        is_ticking(leader, "db", "app")
+        leader.run("sh", "-c", "systemctl kill -s KILL db; sleep 0.5; systemctl kill -s KILL app")
+        is_ticking(leader, "db", "app")
+        time.sleep(2)
+
+
+@pytest.mark.case
+def routine_exits_move_nothing():
+    """a worker that exits with 0 after each batch, under its own Restart=, is healthy"""
+    worker = f"[Service]\nExecStart=timeout --preserve-status 10.5 {TICKS} %N\nRestart=always\n"
+    files = {"quick.service": f"{worker}RestartSec=0\n{INSTALL}", "lazy.service": f"{worker}RestartSec=3s\n{INSTALL}"}
+    with installed(files, switch="MoveAfter=2s") as leader, keeps_leading(leader):
+        since = boottime()
+        soon("three runs of each", lambda: len(ticks.runs([leader], since)) >= 6, within=45)
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("line", ["[Unit]\nConditionPathExists=!/run/skip", "[Service]\nExecCondition=test ! -e /run/skip"], ids=["Condition", "ExecCondition"])
+def skipped_service(line):
+    """a skipped service is reported beside another service, and has failed when it is the only one"""
+    files = {"job.service.d/skip.conf": f"{line}\n", "app.service": ticks.unit("app", WANTED)}
+    with installed(files, switch="MoveAfter=2s") as leader:
+        skipper = fleet.others(leader)[0]
+        try:
+            skipper.run("touch", "/run/skip", check=True)
+            fleet.transfer(skipper)
+            epoch = page(skipper).epoch
+            with keeps_leading(skipper):
+                prints(skipper, REPORT, "idle job.service skipped")
+                time.sleep(4)
+            everywhere("systemctl disable --now app")
+            fleet.job_runs_on(fleet.agreed(above=epoch))
+        finally:
+            skipper.run("rm", "/run/skip")
+    afresh()
+
+
+# The daemon leaves a child, as for a client that stays connected. A reload kills it, and starts another.
+FORKING_SCRIPT = f"""#!/bin/sh
+usage='{{start|stop|reload}}'
+name=${{0##*/}}
+[ $1 = start ] || pkill -KILL -f "[t]icks $name"
+[ $1 = stop ] && exit 0
+(sleep 999 & exec {TICKS} $name) &
+[ $name = nameless ] || echo $! >/run/$name.pid
+"""
+
+
+@pytest.mark.case
+def script_loses_its_daemon():
+    """the death of a script's daemon is noticed beside its children, a reload is harmless, and doctor knows the limit"""
+    files = {
+        "electd-leader.target.d/scripts.conf": "[Unit]\nWants=server.service nameless.service\n",
+        "other.service": ticks.unit("other", WANTED),
+    }
+    fleet.ready()
+    for machine in fleet.machines:
+        for name in ("server", "nameless"):
+            machine.write(f"/etc/init.d/{name}", FORKING_SCRIPT, mode=0o755)
+    with installed(files) as leader:
+        try:
+            is_ticking(leader, "server", "nameless")
+            doctor_says(leader, "unit-no-main-process: the main process of nameless.service")
+            soon("the other daemon is known", lambda: "server.service" not in findings(leader))
+            leader.run("systemctl", "reload", "server", check=True)
+            since = boottime()
+            time.sleep(6)
+            expect([run.name for run in ticks.runs([leader], since)].count("server") == 1, "the reload has ended it")
+            leader.run("sh", "-ec", "kill -KILL $(cat /run/server.pid)", check=True)
+            is_ticking(leader, "server")
+        finally:
+            everywhere("systemctl stop server nameless; pkill -fx 'sleep 999' || :; cd /etc/init.d; rm server nameless")

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Timers of the leader: no run is repeated, `Persistent=` still makes one up, and a failed run is reported."""
+
+import contextlib
+import time
+
+import pytest
+from fleet import expect, fleet, page
+from unit_cases import INSTALL, cut_off, doctor_says, everywhere, installed, prints, soon, transferred
+
+pytestmark = pytest.mark.order(176)
+
+# A run of `spread` comes up to 4 s after its tick.
+KINDS = {"plain": "", "persistent": "Persistent=yes", "spread": "Persistent=yes\nRandomizedDelaySec=4s"}
+
+
+@contextlib.contextmanager
+def timers(lines, command=":", **options):
+    files = {}
+    for name, own in lines.items():
+        files[f"{name}.timer"] = f"[Timer]\nAccuracySec=100ms\n{own}\n{INSTALL}"
+        files[f"{name}.service"] = f"[Service]\nType=oneshot\nExecStart=sh -c 'echo %N >>/var/log/fired; {command}'\n"
+    fleet.ready()
+    everywhere("rm -f /var/lib/systemd/timers/*; : >/var/log/fired")
+    with installed(files, **options) as leader:
+        yield leader
+
+
+def daily(tick):
+    return {name: f"OnCalendar={time.strftime('%T', time.gmtime(tick))} UTC\n{own}" for name, own in KINDS.items()}
+
+
+def fired(machines=None):
+    return sorted(name for m in machines or fleet.machines for name in (m.root / "var/log/fired").read_text().split())
+
+
+def settles_at(*names):
+    soon(f"{names} have run", lambda: set(fired()) >= set(names), within=45)
+    time.sleep(5)
+    expect(fired() == sorted(names), lambda: f"these ran: {fired()}")
+
+
+@pytest.mark.case
+def daily_run_is_not_repeated():
+    """after a run, neither a host that led before, nor a rebooted one, nor the host of the run repeats it"""
+    fleet.ready()
+    with timers(daily(time.time() + 20)) as first:
+        second = transferred(first)
+        settles_at(*KINDS)
+        first.reboot()
+        for host in (first, second):
+            fleet.transfer(host)
+            settles_at(*KINDS)
+        cut_off(second)
+        settles_at(*KINDS)
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("gap", ["failover", "jobs-off"])
+def missed_run_is_made_up(gap):
+    """a tick without a leader's job is made up once with Persistent=, even by a host that has never led"""
+    fleet.ready()
+    tick = time.time() + 20
+    with timers(daily(tick)) as first:
+        second, third = fleet.others(first)
+        prints(second, "ls /var/lib/systemd/timers", "stamp-spread.timer")
+        if gap == "failover":
+            third.pull_out()
+            first.pull_out()
+        else:
+            first.run("electctl", "set", "jobs=off", check=True)
+        time.sleep(tick + 1 - time.time())
+        expect(not fired(), "a timer has fired in the gap")
+        if gap == "failover":
+            third.plug_in()
+        else:
+            fleet.transfer(second)
+            second.run("electctl", "set", "jobs=on", check=True)
+        settles_at("persistent", "spread")
+        first.plug_in()
+        fleet.transfer(first)
+        settles_at("persistent", "spread")
+
+
+@pytest.mark.case
+def interval_timer_after_a_reboot():
+    """an interval timer with a needless Persistent= fires on a host that leads long after its boot"""
+    with timers({"often": "OnBootSec=1s\nOnUnitActiveSec=1s\nPersistent=yes"}) as leader:
+        soon("a run", fired)
+        leader.reboot()
+        time.sleep(2)
+        before = fired([leader])
+        fleet.transfer(leader)
+        soon("runs after the reboot", lambda: len(fired([leader])) > len(before) + 1)
+
+
+@pytest.mark.case
+def failed_run_is_reported():
+    """status and doctor name a failed run, which is not repeated and moves nothing"""
+    with timers({"nightly": "OnActiveSec=1s"}, command="exit 1", switch="MoveAfter=1s") as leader:
+        epoch = page(leader).epoch
+        doctor_says(leader, "unit-run-failed: the last run of nightly.service")
+        prints(leader, "electctl status", "the last run of nightly.service has failed")
+        settles_at("nightly")
+        expect(page(leader).epoch == epoch, "the job has moved")
