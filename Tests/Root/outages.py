@@ -273,7 +273,7 @@ def source_by_route(setting: Setting) -> None:
 
 @pytest.mark.case
 def carrier_lost(setting: Setting) -> None:
-    """with the sysctls of electd(7), the job survives a lost carrier as it survives a silence"""
+    """with the sysctls of electd-operations(7), the job survives a lost carrier as it survives a silence"""
     with hosts(setting, 3) as (network, cluster):
         leader = lead_from_first(cluster)
         # Only this lease is too short for a neighbour request that is repeated after a second.

@@ -50,7 +50,7 @@ def started_as_the_pages_say():
     leader = fleet.ready()
     for machine in fleet.machines:
         does(machine, example("electd.8", "systemctl enable "))
-    does(leader, example("electd.7", "electctl drain "))
+    does(leader, example("electd-operations.7", "electctl drain "))
     expect(fleet.agreed() is not leader, "a drained host leads")
 
 

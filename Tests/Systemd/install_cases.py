@@ -60,7 +60,7 @@ def whole_life(file, install, upgrade, remove):
 @pytest.mark.ci
 def installed_from_the_tar_file():
     """three hosts from the tar file follow README; an upgrade keeps the job, a removal keeps gates and state"""
-    install = re.search(r"`(tar xf .*?)`", (ROOT / "README.md").read_text())[1]
+    install = re.search(r"`\+(tar xf .*?)\+`", (ROOT / "man/electd-operations.7.adoc").read_text())[1]
     remove = "electd-*/install.sh --uninstall"
     whole_life(newest("electd-*.tar.gz", "tar"), install, install, remove)
 
