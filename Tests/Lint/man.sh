@@ -231,10 +231,10 @@ for source in man/*.adoc; do
     silent "$page: references to it"
 done
 
-# Each link of a page or of README.md leads to a page, and to a heading of it.
+# Each link of a page or of a top-level document leads to a page, and to a heading of it.
 {
     (cd "$work/html" && grep -o '<a href="[^":]*"' -- *) | sed 's/^\(.*\):<a href="#/\1#/; s/.*href="//; s/"$//'
-    grep -o '(man/[^)]*' README.md | sed 's/^(man.//; s/\.adoc/.html/'
+    grep -ho '(man/[^)]*' ./*.md | sed 's/^(man.//; s/\.adoc/.html/'
 } | sort -u | while IFS='#' read -r file heading; do
     grep -qs "id=\"${heading:-content}\"" "$work/html/$file" || echo "$file#$heading does not exist"
 done >"$work/said"
@@ -329,6 +329,10 @@ between man/electctl.1 metrics | tags | xargs -n 1 |
     sed -E 's/^(peer|messages)_(heartbeats|acks|sent|resent)_/\1_\\(name)_/' >"$work/page"
 code Daemon | sed -n 's/.*"electd_\([a-z_\\()]*\)".*/\1/p' >"$work/code"
 same "man/electctl.1: metrics"
+
+between man/electd-troubleshooting.7 alerts | tags >"$work/page"
+sed -n 's/^ *- alert: //p' Packaging/monitoring/electd.rules.yml >"$work/code"
+same "man/electd-troubleshooting.7: alerts"
 
 # --- electd.conf.
 
