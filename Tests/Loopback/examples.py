@@ -53,7 +53,7 @@ ELSEWHERE = {
 }
 # Examples that need a real systemd.
 for page, beginning in [
-    ("electd.7", "electctl drain "),
+    ("electd-operations.7", "electctl drain "),
     ("electd-address.8", "systemctl enable "),
     ("electd-address.8", "INTERFACE="),
     ("electd-address.8", "ip address show "),
@@ -151,24 +151,31 @@ def begins_a_job():
 
 
 @pytest.mark.case
-def readme_asks_electd():
-    """the status, the socket, the file and the shell of README.md show the leader"""
-    job = world.begin(hosts[0].words("electctl", "run", "--", "sleep", "60"))
-    try:
-        for step in re.split(r"(?m)^\$ ", text("README.md", "$ "))[1:]:
-            command, shown = step.split("\n", 1)
-            eventually(f"'{command}' of README.md", lambda: pages.fits(shown, hosts[0].run(command)[1]))
-    finally:
-        job.terminate()
-        job.wait()
-    questions = text("README.md", "electctl leader ")
+def readme_shows_the_demo():
+    """the demo prints the lines that README.md quotes"""
+    expect_fit(text("README.md", "demo: "), hosts[0].does(f"ELECTD_BIN='{PROGRAMS}' '{ROOT}/Demo/demo.sh'"))
+
+
+@pytest.mark.case
+def one_loop_in_python():
+    """electd-socket(7) has the same loop as README.md, which Tests/Interop/Clients runs"""
+    expect(text("electd-socket.7", "import electd") == text("README.md", "import electd"), "the loops differ")
+
+
+@pytest.mark.case
+def asks_electd():
+    """the commands, the socket and the status file show the leader"""
+    for step in re.split(r"(?m)^\$ ", text("README.md", "$ ") + text("electd-status.5", "$ "))[1:]:
+        command, shown = step.split("\n", 1)
+        eventually(f"'{command}' prints its lines", lambda: pages.fits(shown, hosts[0].run(command)[1]))
+    questions = text("electctl.1", "electctl leader ")
     expect([host.run(questions) for host in hosts[:2]] == [(0, "db1\n"), (3, "db1\n")], "the shell is wrong")
 
 
 @pytest.mark.case
-def readme_notices_an_expired_file():
-    """after the leader's daemon was killed, README's jq names no leader on its host"""
-    [line] = re.findall(r"(?m)^\$ (.* jq .*)", text("README.md", "$ "))
+def jq_notices_an_expired_file():
+    """after the leader's daemon was killed, the jq line of electd-status(5) names no leader on its host"""
+    [line] = re.findall(r"(?m)^\$ (.* jq .*)", text("electd-status.5", "$ "))
     hosts[0].stop()
     try:
         hosts[1].does("electctl wait-leader --timeout 20s --after $(jq .epoch /run/electd/status.json)")
@@ -201,7 +208,7 @@ def runs_by_cron():
     """the line of a crontab runs its command on the leader, and prints nothing on other hosts"""
     # The second one is a line of /etc/cron.d, which also names a user.
     report = text("electctl.1", "* * * * *").split(maxsplit=5)[5]
-    backup = text("README.md", "0 3 * * *").split(maxsplit=6)[6].replace("/usr/local/bin/", "")
+    backup = text("electctl.1", "0 3 * * *").split(maxsplit=6)[6].replace("/usr/local/bin/", "")
     for line in (report, backup):
         world_.program(line.split()[-1], "echo $ELECTD_LEADER")
         expect(hosts[0].run(line) == (0, "db1\n"), f"on the leader: {line}")
@@ -324,8 +331,8 @@ def leads_in_c():
 
 @pytest.mark.case
 def batch_job_in_python():
-    """README's batch job writes nothing more after another host has led, although its own host leads again"""
-    script = text("README.md", "import sys, electd")
+    """the batch job in Python writes nothing more after another host has led, although its own host leads again"""
+    script = text("electd-socket.7", "import sys, electd")
     keeps_its_epoch("env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
 
 
