@@ -6,7 +6,10 @@ extension Observation {
     /// The line that says for which epoch the other lines hold.
     package var targetLine: [UnitReport.Line] {
         // A unit with `PartOf=` stays in the set after it was disabled, but nothing starts it.
-        let hasMember = self.set.leader.members.contains(where: { !isMasked($0) })
+        // One that is not installed counts only on the leader, which must report it as failed.
+        let hasMember = self.set.leader.members.contains { unit in
+            !isMasked(unit) && (self.set[unit].load != "not-found" || files.listed != nil)
+        }
         let isRunning = all(.leader).dropFirst().contains(where: { !self[$0].hasEnded })
         guard hasMember || (isRunning && files.listed != nil) else { return [] }
         let closed: UnitReport.Gate = files.listed == nil ? .closed : .ending

@@ -54,6 +54,19 @@ struct SupervisorTests {
         #expect(!actions.contains(.exit) && !actions.contains(.kill([target, "a.service"])))
     }
 
+    @Test(
+        "a wanted unit that is not installed is a failure on the leader, and no job on a follower"
+    )
+    func notInstalled() {
+        var facts = UnitFacts()
+        facts.load = "not-found"
+        var seen = leading(["a.service": facts])
+        seen.units["a.service"] = nil
+        #expect(seen.failure?.detail == "inactive not-found" && seen.targetLine.count == 1)
+        seen.files = SwitchState()
+        #expect(seen.targetLine.isEmpty && seen.memberLines().isEmpty)
+    }
+
     @Test("a frozen unit does not count as running, and is thawed before it is stopped")
     func frozen() {
         var seen = leading(["a.service": UnitFacts()])

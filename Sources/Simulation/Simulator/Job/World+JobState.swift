@@ -41,7 +41,8 @@ extension World {
         let machine = hosts[host].machine
         guard machine.seen.isCurrent else { return true }
         let report = UnitReport(
-            machine.seen.targetLine + machine.seen.states + machine.failures.lines
+            machine.seen.targetLine + machine.seen.states + machine.seen.memberLines()
+                + machine.failures.lines
         )
         guard report != machine.unitReport else { return true }
         guard machine.fullUntil <= now else { return false }
