@@ -208,7 +208,11 @@ struct Companion: ~Copyable {
 
     private mutating func publish() throws(SystemError) {
         stuck.update(seen, at: .now())
-        if seen.files.listed == nil { timers.learn(seen.set) }
+        if seen.files.listed == nil {
+            timers.learn(seen.set)
+        } else {
+            timers.skipWhileStopped(seen)
+        }
         let states =
             seen.targetLine + seen.states + seen.memberLines(lastRuns: timers.lastRuns(seen.set))
         let findings = [

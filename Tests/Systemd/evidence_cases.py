@@ -11,7 +11,7 @@ from job_cases import WANTED
 from lease_page import boottime
 from ready_cases import afresh
 from restart_cases import REPORT, crash, instances, is_silent
-from unit_cases import INSTALL, TICKS, doctor_says, everywhere, findings, installed, is_ticking, prints, soon
+from unit_cases import INSTALL, TICKS, doctor_says, everywhere, findings, installed, is_ticking, prints, soon, transferred
 
 pytestmark = pytest.mark.order(177)
 
@@ -34,6 +34,21 @@ def missed_stop_stays():
         is_ticking(leader, "crashed")
         doctor_says(leader, "db@stopped.service ended while electd-switch was away")
         is_silent(leader, "stopped", seconds=5)
+
+
+@pytest.mark.case
+def chained_tasks_run_once():
+    """oneshots that require each other are done when they have succeeded, whichever numbers their jobs get"""
+    task = f"[Service]\nType=oneshot\nExecStart=sh -c 'echo %N >>/run/tasks'\n{INSTALL}"
+    files = {"t0.service": task}
+    files |= {f"t{n + 1}.service": f"[Unit]\nRequires=t{n}.service\nAfter=t{n}.service\n{task}" for n in range(4)}
+    with installed(files, switch="MoveAfter=2s") as first:
+        leader = transferred(first)
+        with keeps_leading(leader):
+            time.sleep(5)
+        ran = leader.run("cat", "/run/tasks").stdout.split()
+        expect(ran == ["t0", "t1", "t2", "t3", "t4"], f"these ran: {ran}")
+        leader.run("electctl", "job", check=True)
 
 
 @pytest.mark.case
@@ -71,9 +86,11 @@ def slow_start_moves_nothing():
 def routine_exits_move_nothing():
     """a worker that exits with 0 after each batch, under its own Restart=, is healthy"""
     worker = f"[Service]\nExecStart=timeout --preserve-status 10.5 {TICKS} %N\nRestart=always\n"
-    files = {"quick.service": f"{worker}RestartSec=0\n{INSTALL}", "lazy.service": f"{worker}RestartSec=3s\n{INSTALL}"}
+    files = {"quick.service": f"{worker}RestartSec=0\n{INSTALL}", "lazy.service": f"{worker}RestartSec=5s\n{INSTALL}"}
     with installed(files, switch="MoveAfter=2s") as leader, keeps_leading(leader):
         since = boottime()
+        prints(leader, "systemctl show -P SubState lazy", "auto-restart")
+        leader.run("systemctl", "restart", "electd-switch", check=True)
         soon("three runs of each", lambda: len(ticks.runs([leader], since)) >= 6, within=45)
 
 

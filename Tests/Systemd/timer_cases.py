@@ -83,6 +83,18 @@ def missed_run_is_made_up(gap):
 
 
 @pytest.mark.case
+def stopped_timer_skips_its_run():
+    """without Persistent=, a tick is not made up after an administrator has stopped the timer for it"""
+    fleet.ready()
+    tick = time.time() + 12
+    with timers(daily(tick)) as leader:
+        leader.run("systemctl", "stop", "plain.timer", "persistent.timer", check=True)
+        time.sleep(tick + 2 - time.time())
+        leader.run("systemctl", "start", "plain.timer", "persistent.timer", check=True)
+        settles_at("persistent", "spread")
+
+
+@pytest.mark.case
 def interval_timer_after_a_reboot():
     """an interval timer with a needless Persistent= fires on a host that leads long after its boot"""
     with timers({"often": "OnBootSec=1s\nOnUnitActiveSec=1s\nPersistent=yes"}) as leader:

@@ -42,7 +42,7 @@ extension Observation {
         if reason.needsAdministrator { return reason }
         // A start of this unit would also start a dependency that an administrator has stopped.
         let required = search(from: [unit]) { set[$0].requires }.units
-        if let stopped = required.first(where: { isStoppedOnPurpose($0, side) }) {
+        if let stopped = required.first(where: { mustStayDown($0, side) }) {
             return .awaits(dependency: stopped)
         }
         return reason == .skipped && side == .leader && isJobMissing(without: unit)
@@ -75,6 +75,12 @@ extension Observation {
         !set[unit].isTask && recordedReason(of: unit, side)?.needsAdministrator == true
     }
 
+    /// A dependency may also end because its work is done, or because nothing needs it any more.
+    private func mustStayDown(_ dependency: String, _ side: Side) -> Bool {
+        let isDone = self[dependency].hasEndedItself && self[dependency].mainExit == .clean
+        return !isDone && !set[dependency].stopsWhenUnneeded && isStoppedOnPurpose(dependency, side)
+    }
+
     /// The reason that follows from the unit's own note.
     private func recordedReason(of unit: String, _ side: Side) -> DownReason? {
         let state = self[unit]
@@ -94,12 +100,14 @@ extension Observation {
     }
 
     /// Whether nothing else could do the work of the job. Another service that is down has its own
-    /// verdict, so it counts too. A socket that only starts the skipped unit does not.
+    /// verdict, so it counts too. A socket that only starts the skipped unit does not, nor does a
+    /// task beside a skipped daemon.
     private func isJobMissing(without skipped: String) -> Bool {
         guard !isStoppedOnPurpose(set.leader.target, .leader) else { return false }
         return !set.leader.expected.contains { unit in
             let facts = set[unit]
             guard facts.load == "loaded", self[unit].refusal != .condition else { return false }
+            if facts.isTask, !set[skipped].isTask { return false }
             if unit.isService { return unit.floatingAddress == nil && !facts.isPlaceholder }
             let isTrigger = unit.hasSuffix(".socket") || unit.hasSuffix(".path")
             return unit.isTimer || (isTrigger && !set[skipped].triggeredBy.contains(unit))

@@ -15,11 +15,16 @@ package enum EscapingCommand {
         "processes of \(unit) leave its control group (\(way)), so they can run on two hosts at once"
     }
 
+    private static func isEngine(_ word: String) -> Bool {
+        engines.contains { word == $0 || word.hasSuffix("bin/\($0)") }
+    }
+
     /// Returns how the command starts a container outside its unit; nil if it is not known to do so.
     package static func container(startedBy command: [String]) -> String? {
         let words = command.flatMap { $0.split { $0.isWhitespace || $0 == "=" } }.map(String.init)
-        let call = words.drop { !engines.contains($0.fileName) }
-        guard let engine = call.first?.fileName,
+        let isWrapped = ["sh", "bash", "env", "runuser"].contains(words.first?.fileName)
+        let call = words.drop { isWrapped && !isEngine($0) }
+        guard let engine = call.first?.fileName, engines.contains(engine),
             let verb = call.first(where: ["run", "start", "up", "kube", "exec"].contains),
             verb != "exec"
         else { return nil }

@@ -4,8 +4,7 @@
 package struct JobHistory: Equatable {
     /// Whether a stop job has ended it. It may have failed while it stopped.
     package var wasStopped = false
-    /// Whether another stop followed. systemd passes no stop on to a unit that is down, so that one
-    /// was meant for the unit itself.
+    /// Whether that job found it down already.
     package var wasStoppedAgain = false
     /// The units whose stops were already queued when this unit's stop was, the oldest first.
     package var earlierStops: [String] = []
@@ -17,15 +16,29 @@ package struct JobHistory: Equatable {
 
 /// Derives each `JobHistory` from the events of systemd.
 ///
-/// The events do not give the type of a job, so a job that succeeds and leaves its unit down is taken
-/// for a stop. Nor do they say who has asked for it. However, systemd numbers the requested job before
-/// those that follow from it, so the oldest of several overlapping stops is the cause of the others.
+/// The events do not give the type of a job, so a job counts as a stop if it succeeds, leaves its unit
+/// down, and has not started it in between. Nor do they say who has asked for it. However, systemd
+/// numbers the requested job before those that follow from it, so the oldest of several overlapping
+/// stops is the cause of the others.
 package struct JobLog {
     private struct Job {
         let id: UInt64
         /// The older jobs that were queued at the same time.
         var earlier: Set<UInt64> = []
-        var isUnitDown = false
+        var course = Course.unknown
+    }
+
+    /// The states through which a job has taken its unit.
+    private enum Course {
+        case unknown, up, wentDown, stayedDown, started
+
+        mutating func add(isDown: Bool) {
+            switch self {
+            case .unknown: self = isDown ? .stayedDown : .up
+            case .up: if isDown { self = .wentDown }
+            case .wentDown, .stayedDown, .started: if !isDown { self = .started }
+            }
+        }
     }
 
     private var queued: [String: Job] = [:]
@@ -44,8 +57,10 @@ package struct JobLog {
 
     /// - Parameter job: 0 if the unit has none.
     package mutating func noteState(of unit: String, isDown: Bool, job: UInt64) {
-        if job != 0 { noteQueued(job, for: unit) }
-        queued[unit]?.isUnitDown = isDown && job != 0
+        if job != 0 {
+            noteQueued(job, for: unit)
+            queued[unit]?.course.add(isDown: isDown)
+        }
         if !isDown { histories[unit] = nil }
     }
 
@@ -56,9 +71,9 @@ package struct JobLog {
         var history = JobHistory()
         if result == "dependency" {
             history.lostDependency = true
-        } else if result == "done", job.isUnitDown {
+        } else if result == "done", job.course == .wentDown || job.course == .stayedDown {
             history.wasStopped = true
-            history.wasStoppedAgain = histories[unit]?.wasStopped == true
+            history.wasStoppedAgain = job.course == .stayedDown
             lastStops[unit] = job
         } else {
             return

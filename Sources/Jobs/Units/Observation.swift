@@ -26,6 +26,8 @@ package struct UnitState: Equatable {
         package var mainExit: MainExit?
         /// Whether it ended before systemd began to stop it, which rules out a stop job as the cause.
         package var hasEndedItself = false
+        /// Whether its last run was a steady one, and ended with a clean exit.
+        package var hasCompletedRun = false
         /// The reason why its last start was refused.
         package var refusal: Refusal?
         /// Whether `RestartPreventExitStatus=` names its last exit.
@@ -46,8 +48,8 @@ package struct UnitState: Equatable {
     /// Whether its control group is frozen, as after `systemctl freeze`.
     package var isFrozen = false
     package var jobs = JobHistory()
-    /// Whether its last run was a steady one, and ended with a clean exit.
-    package var hasCompletedRun = false
+    /// How many reloads of the unit electd-switch has seen.
+    package var reloads = 0
     /// Only read for a unit that should run, and for its dependencies.
     package var details = Details()
     /// Only read for a promotion.

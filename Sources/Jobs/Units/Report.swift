@@ -56,6 +56,9 @@ extension Observation {
             return cause.map { statement(on: unit, awaiting: $0, side) } ?? .stoppedByHand
         }
         if state.awaitsRestart {
+            // The pause between two batches is part of the work, like the wait of a timer.
+            if isRestartRoutine(unit), state.job.isEmpty { return .running }
+
             return hasJustFailed(unit)
                 ? .failed(state: "restarting", reason: wordForFailure(of: unit)) : .starting
         }

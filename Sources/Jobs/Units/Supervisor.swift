@@ -363,7 +363,9 @@ package struct Supervisor {
         for unit in due {
             deadSince[unit] = nil
             guard seen[unit].active == "active" else {
-                actions.append(.start(unit))
+                // The units that stopped with the target return by themselves, and the others must not.
+                let isReturning = unit == group.target && notes[unit]?.cause != nil
+                actions.append(isReturning ? .startAlone(unit) : .start(unit))
                 continue
             }
             actions += [.warn("\(unit) has no process left: restarting it"), .restart(unit)]

@@ -50,6 +50,7 @@ package struct UnitFacts: Equatable {
     /// False if only electd's generator has set `Restart=`.
     package var hasOwnRestart = false
     package var restartDelay = Span.zero
+    package var stopsWhenUnneeded = false
     package var hasStopCommand = false
     /// Its only program is true(1), as in a service that stands for its instances.
     package var isPlaceholder = false

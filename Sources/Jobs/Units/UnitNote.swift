@@ -84,7 +84,9 @@ extension Observation {
             let hasCause = kind == .stopped || (kind == .unobserved && note.end == nil)
             note.cause = hasCause ? note.cause ?? cause(ofStopOf: unit, side) : nil
             note.end = .init(start: state.triedAt, kind: note.cause == nil ? kind : .stopped)
-        } else if state.jobs.wasStoppedAgain || isStoppedWithTarget(unit, side) {
+        } else if (state.jobs.wasStoppedAgain && state.jobs.earlierStops.isEmpty)
+            || isStoppedWithTarget(unit, side)
+        {
             note.cause = nil
         }
         return note
@@ -110,8 +112,9 @@ extension Observation {
         if hasStoppedTarget(unit, side) { return ownEnd }
         if isTargetStopped(side), !set[side].dependencies.contains(unit) { return .stopped }
         if let refusal = state.refusal {
-            // A condition may be meant to skip the unit on this host.
-            return refusal == .condition && !note.hasRun ? .stopped : .failed
+            // A condition may be meant to skip the unit on this host, but it does not excuse a crash.
+            let hasCrashed = note.hasRun && !["success", "exec-condition"].contains(state.result)
+            return refusal == .condition && !hasCrashed ? .stopped : .failed
         }
         if state.jobs.wasStopped { return .stopped }
         if state.jobs.lostDependency { return .interrupted }
@@ -167,7 +170,9 @@ extension Observation {
                 && state.leftAt < other.leftAt + Self.propagation
             return other.active != "active" || isJustBack
         }
-        let stopped = state.jobs.earlierStops.first(where: chain.contains)
+        // A task or a skipped unit never comes back, and its start can look like a stop.
+        let lasting = chain.filter { !set[$0].isTask && self[$0].refusal == nil }
+        let stopped = state.jobs.earlierStops.first(where: lasting.contains)
         return ended ?? (stopped == set[side].target ? nil : stopped)
     }
 }

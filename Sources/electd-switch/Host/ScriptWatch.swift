@@ -13,6 +13,8 @@ struct ScriptWatch {
     private struct Daemon {
         var process: pid_t
         var file: String
+        /// `UnitState.reloads` when it was last seen.
+        var reloads: Int
         var isMissing = false
     }
 
@@ -43,27 +45,36 @@ struct ScriptWatch {
         guard isDue || isNew else { return [] }
         pollAt = now + Self.pollInterval
 
-        var dead: [String] = []
+        var (dead, replaced) = ([String](), Set<String>())
         for unit in scripts {
             let groups = ControlGroups(of: [unit])
             guard let daemon = daemons[unit] else {
-                daemons[unit] = Self.daemon(in: groups)
+                daemons[unit] = Self.daemon(in: groups, reloads: seen[unit].reloads)
                 continue
             }
             let candidates = [Self.process(in: daemon.file), daemon.process].compactMap { $0 }
             if let living = candidates.first(where: groups.processes.contains) {
-                daemons[unit] = Daemon(process: living, file: daemon.file)
+                daemons[unit] = Daemon(
+                    process: living,
+                    file: daemon.file,
+                    reloads: seen[unit].reloads
+                )
+            } else if daemon.reloads != seen[unit].reloads {
+                // A reload has replaced it, and the successor may take any time to write the file.
+                replaced.insert(unit)
             } else if daemon.isMissing, isDue {
                 dead.append(unit)
             } else {
                 daemons[unit]?.isMissing = true
             }
         }
-        lines = scripts.filter { daemons[$0] == nil }.sorted().map { .init(.unwatched, $0) }
+        lines = scripts.filter { daemons[$0] == nil || replaced.contains($0) }.sorted().map {
+            .init(.unwatched, $0)
+        }
         return dead
     }
 
-    private static func daemon(in groups: ControlGroups) -> Daemon? {
+    private static func daemon(in groups: ControlGroups, reloads: Int) -> Daemon? {
         let top = groups.topProcesses
         guard top.count == 1, let guess = top.first?.process else { return nil }
         // Any user can write to /run/lock.
@@ -71,7 +82,9 @@ struct ScriptWatch {
         let files = (["/run"] + below.map { "/run/\($0)" }).flatMap { directory in
             entries(of: directory).filter { $0.hasSuffix("pid") }.map { "\(directory)/\($0)" }
         }
-        return files.first { process(in: $0) == guess }.map { Daemon(process: guess, file: $0) }
+        return files.first { process(in: $0) == guess }.map {
+            Daemon(process: guess, file: $0, reloads: reloads)
+        }
     }
 
     private static func process(in file: String) -> pid_t? {

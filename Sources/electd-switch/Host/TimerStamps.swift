@@ -36,6 +36,13 @@ struct TimerStamps {
         for timer in timers(of: set, .skipped) { stamp(of: timer).set(to: StampFile.now) }
     }
 
+    /// An administrator who stops such a timer for a while expects its runs to be skipped.
+    func skipWhileStopped(_ seen: Observation) {
+        for timer in timers(of: seen.set, .skipped) where seen[timer].isDown {
+            stamp(of: timer).set(to: StampFile.now)
+        }
+    }
+
     private func timers(of set: UnitSet, _ rule: UnitFacts.MissedRuns) -> [String] {
         set.leader.expected.filter { set[$0].missedRuns == rule }
     }

@@ -18,7 +18,7 @@ extension UnitFacts {
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName",
             "TimersCalendar", "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart",
-            "RestartUSec", "Persistent", "PIDFile",
+            "RestartUSec", "Persistent", "PIDFile", "StopWhenUnneeded",
         ]
     )
 
@@ -57,6 +57,7 @@ extension UnitFacts {
         let own = UnitText(files: files.filter { !DropIn.isGenerated($0.fileName) })
         restart = values["Restart"].flatMap { $0.text == "no" ? own["Restart"] : $0.text }
         hasOwnRestart = own["Restart"] != nil
+        stopsWhenUnneeded = value("StopWhenUnneeded").number == 1
         hasPIDFile = value("PIDFile").text != ""
         declared = (Self.starts + Self.startedBy).flatMap(own.words)
         restartDelay = .microseconds(value("RestartUSec").number)

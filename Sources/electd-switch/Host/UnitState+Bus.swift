@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Glibc
 import Jobs
 import Systemd
@@ -10,7 +11,8 @@ extension UnitState.Details {
         "ActiveEnterTimestampMonotonic", "ActiveExitTimestampMonotonic",
         "StateChangeTimestampMonotonic", "Result", "NRestarts", "ExecMainCode", "ExecMainStatus",
         "RestartPreventExitStatus", "ExecReload", "ConditionResult", "AssertResult",
-        "InactiveEnterTimestampMonotonic", "ExecMainExitTimestampMonotonic",
+        "InactiveEnterTimestampMonotonic", "ExecMainStartTimestampMonotonic",
+        "ExecMainExitTimestampMonotonic",
     ]
 
     /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
@@ -35,6 +37,9 @@ extension UnitState.Details {
             let isClean =
                 result == "success" || (result == "exit-code" && status.number == 0 && wasActive)
             mainExit = code != CLD_EXITED ? .signal : isClean ? .clean : .failure
+            let runTime = Span.microseconds(exitedAt - min(exitedAt, time("ExecMainStart")))
+            hasCompletedRun =
+                result == "success" && mainExit == .clean && runTime >= JobTimeout.steadyRun
         }
         if ["watchdog", "oom-kill", "start-limit-hit"].contains(result) {
             hasEndedItself = true

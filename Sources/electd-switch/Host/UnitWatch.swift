@@ -43,8 +43,9 @@ struct UnitWatch: ~Copyable {
     private var starting: Set<String> = []
     private var activeScopes = ControlGroups.scopes
     private var newScopes: [String: Set<String>] = [:]
+    private var reloads: [String: Int] = [:]
     private var log = JobLog()
-    /// See `UnitState.hasCompletedRun`. The next start erases the result, so it comes from an event.
+    /// See `UnitState.hasCompletedRun`. The next start erases the result, so events count too.
     private var completed: Set<String> = []
     /// Each with the state in which it was read, because a state can arrive before its event.
     private var details: [String: (stage: [String], details: UnitState.Details)] = [:]
@@ -157,6 +158,8 @@ struct UnitWatch: ~Copyable {
         try readEvents()
         log.keepOnly(set.leader.observed.union(set.follower.observed))
         log.complete(&states)
+        for (unit, state) in states where state.hasCompletedRun { completed.insert(unit) }
+        for (unit, count) in reloads { states[unit]?.reloads = count }
         for unit in completed { states[unit]?.hasCompletedRun = true }
         return true
     }
@@ -176,9 +179,10 @@ struct UnitWatch: ~Copyable {
                     } else {
                         starting.remove(unit)
                     }
+                    if state == "reloading" { reloads[unit, default: 0] += 1 }
                     log.noteState(of: unit, isDown: UnitState(active: state).isDown, job: job)
                 case .exited(let unit, let isClean, let runTime):
-                    guard noteChange(of: unit), set[unit].hasOwnRestart else { continue }
+                    guard noteChange(of: unit) else { continue }
                     let isComplete = isClean && .microseconds(runTime) >= JobTimeout.steadyRun
                     if isComplete { completed.insert(unit) } else { completed.remove(unit) }
                 case .jobEnded(let job, let unit, let result):

@@ -292,7 +292,8 @@ final class GateTests {
         "commands that start a container outside their unit are recognised",
         arguments: [
             ("/usr/bin/podman run --cgroups split app", nil), ("docker exec db run", nil),
-            ("docker ps", nil),
+            ("docker ps", nil), ("app --data /srv/docker run", nil),
+            ("sh app /srv/docker run", nil),
             ("podman run app", "podman run without --cgroups=split"),
             ("sh -c exec docker compose up -d", "docker"),
             ("podman run --cgroups=split --restart=always app", "a restart policy"),

@@ -41,10 +41,19 @@ import Testing
     mutating func unrelated() {
         finish(1, of: "db")
         log.noteQueued(2, for: "db")
+        log.noteState(of: "app", isDown: false, job: 3)
         finish(3, of: "app")
+        #expect(history(of: "app")?.wasStoppedAgain == false)
         #expect(history(of: "app")?.wasStopped == true && history(of: "app")?.earlierStops == [])
         finish(4, of: "app")
         #expect(history(of: "app")?.wasStoppedAgain == true)
+    }
+
+    @Test("the start of a oneshot is no stop, although it succeeds and leaves the unit down")
+    mutating func task() {
+        for isDown in [true, false] { log.noteState(of: "app", isDown: isDown, job: 1) }
+        finish(1, of: "app")
+        #expect(history(of: "app") == JobHistory())
     }
 
     @Test(

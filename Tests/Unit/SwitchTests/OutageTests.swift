@@ -248,6 +248,7 @@ struct OutageTests {
         #expect(host.starts() == [])
         host.restartCompanion()
         #expect(host.detail == "inactive stopped db.service" && host.seen.failure == nil)
+        host.seen.units[job]?.jobs = JobHistory()
         host.seen.units[job]?.jobs.wasStoppedAgain = isStoppedAgain
         host.seen.units["db.service"] = UnitState(active: "active", job: "")
         #expect(host.starts(within: 0) == (isStoppedAgain ? [] : [.start(job)]))
@@ -265,22 +266,44 @@ struct OutageTests {
         #expect(host.starts() == [] && host.seen.failure == nil)
     }
 
-    @Test("a skipped service has failed if only an address, a mount or its own socket is left")
+    @Test(
+        "a dependency that has finished, or is no longer needed, excuses no crash",
+        arguments: [false, true]
+    )
+    func finishedRequirement(isUnneeded: Bool) {
+        var host = Leader {
+            $0[job] = UnitFacts(dependsOn: ["db.service"], requires: ["db.service"])
+            $0["db.service", default: UnitFacts()].stopsWhenUnneeded = isUnneeded
+        }
+        host.end()
+        host.end("db.service", as: "inactive", result: "success")
+        host.seen.units["db.service"]?.jobs.wasStopped = isUnneeded
+        host.seen.units["db.service"]?.hasEndedItself = !isUnneeded
+        #expect(host.starts() == [.start(job)] && host.seen.failure?.unit == job)
+    }
+
+    @Test(
+        "a skipped service has failed if only an address, a mount, a task or its own socket is left"
+    )
     func skippedAlone() {
         let others = [
-            "electd-address@10.0.0.9-24.service", "a.mount", "job.socket", "job.timer", "b.socket",
+            "electd-address@10.0.0.9-24.service", "a.mount", "task.service", "job.socket",
+            "job.timer", "b.socket",
             "b.service",
         ]
         let failing = others.filter { other in
             var host = Leader {
-                $0 = [Leader.target: UnitFacts(needs: [job, other]), other: UnitFacts()]
+                $0 = [
+                    Leader.target: UnitFacts(needs: [job, other]),
+                    other: UnitFacts(isOneshot: other == "task.service"),
+                ]
                 $0[job] = UnitFacts(triggeredBy: ["job.socket", "job.timer"])
             }
             host.end(as: "inactive", result: "success")
             host.seen.units[job]?.refusal = .condition
             return host.seen.failure != nil
         }
-        #expect(failing == Array(others.prefix(3)))
+        #expect(failing == Array(others.prefix(4)))
     }
 
     @Test("reset-failed does not turn a crash into a stop")
@@ -292,15 +315,17 @@ struct OutageTests {
         #expect(host.starts(within: 0) == [.start(job)])
     }
 
-    @Test("a failed assertion is a failure, and so is a condition that skips a restart")
+    @Test(
+        "a failed assertion is a failure, and so is a condition that skips the restart after a crash"
+    )
     func refused() {
-        for (refusal, hasRun, detail) in [
+        for (refusal, hasCrashed, detail) in [
             (UnitState.Refusal.assertion, false, "inactive assertion"),
             (.condition, true, "inactive condition"), (.condition, false, "skipped"),
         ] {
             var host = Leader()
-            if hasRun { _ = host.starts() }
-            host.end(as: "inactive", result: "success")
+            _ = host.starts()
+            host.end(as: "inactive", result: hasCrashed ? "signal" : "success")
             host.seen.units[job]?.refusal = refusal
             #expect(host.detail == detail)
         }
@@ -330,7 +355,7 @@ struct OutageTests {
             for unit in [job, Leader.target] { host.seen.units[unit]?.jobs.wasStopped = true }
             #expect(host.starts() == (isCrash ? [.start(job)] : []))
             host.seen.units[job] = UnitState(active: "active", job: "")
-            #expect(host.starts(within: 0) == (isCrash ? [.start(Leader.target)] : []))
+            #expect(host.starts(within: 0) == (isCrash ? [.startAlone(Leader.target)] : []))
         }
     }
 }
