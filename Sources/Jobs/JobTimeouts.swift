@@ -31,6 +31,10 @@ package enum JobTimeout {
     /// A unit that systemd has not tried to start this long after the gate opened has failed.
     static let firstStart = Span.seconds(3)
 
+    /// In a shutdown, systemd usually stops electd right after the job, and the history then gives the
+    /// cause `stop`. If other units delay that for this long, the leader hands over as an unready host.
+    static let daemonStop = Span.seconds(1)
+
     /// A run that lasts this long is not part of a crash loop.
     package static let steadyRun = Span.seconds(10)
 

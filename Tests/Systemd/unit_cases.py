@@ -161,10 +161,10 @@ def queued_start():
 
 @pytest.mark.case
 def calendar_timers():
-    """the doctor names a calendar timer of the leader; one that runs on every host repeats no run"""
+    """the doctor names a timer that fires on each new leader; one that runs on every host repeats no run"""
     timer = "[Timer]\nOnCalendar=*:*:0/10\nAccuracySec=1ms\n"
     files = {
-        "member.timer": timer + INSTALL,
+        "member.timer": f"[Timer]\nOnActiveSec=1h\n{INSTALL}",
         "member.service": "[Service]\nExecStart=/bin/true\n",
         "shared.timer": f"{timer}[Install]\nWantedBy=timers.target\n",
         "shared.service": "[Unit]\nPartOf=electd-leader.target\n[Service]\nType=oneshot\n"
@@ -183,7 +183,7 @@ def calendar_timers():
         periods = [period for machine in fleet.machines for period in runs(machine)]
         everywhere("rm -f /run/shared-runs")
         expect(len(periods) == len(set(periods)), f"a run was repeated: {periods}")
-        doctor_says(leader, "unit-timer-repeats: member.timer has OnCalendar=")
+        doctor_says(leader, "unit-timer-repeats: member.timer has OnActiveSec=")
         expect("shared.timer" not in findings(leader), "the doctor names the timer of every host")
 
 

@@ -9,6 +9,8 @@ package struct StartObstacles {
     /// Later starts do not count, or each run of a periodic unit would make the host unready.
     private var booting: [String]?
     private var blockedSince: Instant?
+    /// When the units had ended in a shutdown.
+    private var stoppedAt: Instant?
     private var obstacle: String?
 
     package init() {}
@@ -24,7 +26,10 @@ package struct StartObstacles {
 
         if seen.isShuttingDown {
             // A leader first stops its units. `HoldLimit=` would cut that short in a hand-over.
-            obstacle = seen.files.listed == nil ? "this host is shutting down" : nil
+            if seen.files.listed == nil { stoppedAt = stoppedAt ?? now }
+            let wait = seen.lease == nil ? .zero : JobTimeout.daemonStop
+            obstacle =
+                stoppedAt.map { $0 + wait <= now } == true ? "this host is shutting down" : nil
         } else if let leftover, now - (blockedSince ?? now) >= JobTimeout.killedUnits {
             obstacle = "\(leftover) cannot be ended, so the job cannot start here"
         } else {

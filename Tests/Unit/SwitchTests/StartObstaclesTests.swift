@@ -35,7 +35,9 @@ import Testing
         #expect(blocked == [!hasJobBegun, !hasJobBegun, false, false])
     }
 
-    @Test("a host that shuts down is unready as soon as its units have ended")
+    @Test(
+        "a host that shuts down is unready when its units have ended, and a leader a second later"
+    )
     mutating func shutdown() {
         (seen.units[Observation.shutdown], seen.files.listed) = (
             UnitState(job: "start"), ["job.service"]
@@ -43,6 +45,8 @@ import Testing
         #expect(obstacle() == nil)
         seen.files.listed = nil
         #expect(obstacle() == "this host is shutting down")
+        seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 1)
+        #expect([obstacle(), obstacle(at: 1)] == [nil, "this host is shutting down"])
     }
 
     @Test(
