@@ -70,6 +70,9 @@ struct Joining: Hashable, Sendable {
 
     init(wasMember: Bool = false) { self.wasMember = wasMember }
 
+    /// Whether no leader has answered the last request.
+    var isUnanswered: Bool { attempts > 0 }
+
     /// A refused host asks again after this time.
     private static var joinRetryInterval: Span { .milliseconds(2000) }
 
@@ -123,6 +126,9 @@ extension Replica {
 
     mutating func askToJoin(at now: Instant) {
         guard let decided = learner.decided else { return }
+        let window = settings.contactWindow
+        let hearsVoter = electorate.contains { isHeard($0, within: window, at: now) }
+        if joining.isUnanswered, !hearsVoter { canvassNextObserver() }
         let asked = joining.ask(by: decided, interval: settings.contactInterval, at: now)
         stopResending(.join)
         var join = Join(member: own.member, versions: own.versions)
@@ -132,9 +138,6 @@ extension Replica {
             join.waited = min(now - since, Join.longestWait)
         }
         ask(asked, .join, .join(join), at: now)
-        if !electorate.contains(where: { isHeard($0, within: settings.contactWindow, at: now) }) {
-            canvassNextObserver()
-        }
     }
 
     mutating func handleJoinAnswer(_ answer: JoinAnswer, from node: NodeID, at now: Instant) {
