@@ -326,7 +326,10 @@ extension Replica {
 
     /// All voters may have moved or be gone. Another member may be a voter by now, or know one.
     mutating func canvassNextObserver() {
-        let others = learner.decided?.state.members.filter { !$0.role.votes && $0.id != me } ?? []
+        let observers = learner.decided?.state.members.filter { !$0.role.votes } ?? []
+        // Each observer begins behind its own place. Otherwise all of them would flood the same
+        // host with handshakes.
+        let others = Array(observers.split { $0.id == me }.reversed().joined())
         guard phase != .departing, !others.isEmpty else { return }
         let other = candidate.contactRetry.next(of: others)
         if !isAsking(other, .canvass) { send(to: other, .canvass(founding.question)) }

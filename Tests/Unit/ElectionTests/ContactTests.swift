@@ -52,6 +52,21 @@ import Testing
         #expect(Set(host.sent.filter(\.message.body.isCanvass).map(\.to.name)) == ["n2", "n3"])
     }
 
+    @Test("observers without a leader do not all ask the same observer")
+    func spread() {
+        let members = Self.nodes.map {
+            Member(id: $0, role: $0 == Self.nodes[0] ? .voter : .observer)
+        }
+        let decree = LoneHost.decree(5, leader: Self.nodes[0], epoch: 3, members: members)
+        let askedFirst = Self.nodes.dropFirst().compactMap { node in
+            let record = Record(id: RecordID(9), node: node, origin: .join, decided: decree)
+            var host = LoneHost(record, disk: .quick)
+            host.pass(.seconds(5))
+            return host.sent.first { $0.message.body.isCanvass && $0.to != Self.nodes[0] }?.to.name
+        }
+        #expect(askedFirst.sorted() == ["n2", "n3", "n4"])
+    }
+
     @Test("a Hello has only the write number of its receiver")
     func hello() {
         let hello = ThreeVoters.candidate().replica.hello(to: ThreeVoters.n3)
