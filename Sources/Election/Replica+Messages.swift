@@ -149,7 +149,7 @@ extension Replica {
     }
 
     /// Before the first decree there are no heartbeats to protect, and a ballot has little time.
-    func transfer(of body: Message.Body, to node: NodeID) -> TransferPriority? {
+    private func transfer(of body: Message.Body, to node: NodeID) -> TransferPriority? {
         guard body.decree != nil, learner.decided != nil, abilities(of: node).contains(.receipts)
         else { return nil }
         return isElector(node) ? .voter : .other

@@ -68,6 +68,11 @@ extension Replica {
         switch (peers[at].base, body) {
         case (.different, _): return nil
         case (.shown(let slot), .decided): return recentDecrees.patch(from: slot, to: decree)
+        case (.presumed, .decided) where decree.state.member(node)?.isUp != true:
+            // A member that receives but cannot send is unable to report a lost patch. So this one
+            // also covers the decrees that it has not confirmed.
+            let oldest = max(peers[at].shownSlot, recentDecrees.bases.first?.slot ?? 0)
+            return recentDecrees.patch(from: min(oldest, decree.slot - 1), to: decree)
         // A proposal is of use only to a host that has the decree before it (R11).
         default: return recentDecrees.patch(from: decree.slot - 1, to: decree)
         }

@@ -49,6 +49,27 @@ import Testing
         #expect(replies == [[6], [nil], []])
     }
 
+    @Test("a member that is down gets all that it has not confirmed, as far as the bases reach")
+    mutating func unconfirmed() throws {
+        _ = bases(at: 7)
+        var decree = try #require(host.replica.learner.decided)
+        var chosen: [Slot?] = []
+        for slot in Slot(8)...16 {
+            var members = decree.state.members
+            members[2].isUp = slot < 10
+            decree = LoneHost.decree(
+                slot,
+                after: decree.id,
+                leader: ThreeVoters.n1,
+                epoch: 3,
+                members: members
+            )
+            host.hear(.decided(decree), slot: slot, from: ThreeVoters.n1)
+            chosen.append(host.replica.patch(of: .decided(decree), for: ThreeVoters.n3)?.base)
+        }
+        #expect(chosen == [7, 8, 7, 7, 7, 7, 7, 8, 9])
+    }
+
     @Test("an unusable patch is refused, unless it is of another cluster")
     mutating func unusable() {
         let patches = [
