@@ -48,10 +48,14 @@ struct Transfer: Sendable {
     /// The fragments that were sent since the last receipt.
     private var unanswered = 0
     private var hasBegun = false
+    /// How many fragments may be in flight. Timely receipts widen it, so that a distant peer needs
+    /// fewer round trips.
+    private var window = Transfer.windowMin
     private(set) var forgetAt: Instant
 
-    /// The fragments in flight to one peer. Every queue has room for them.
-    static let window = 2
+    /// Every queue has room for so many fragments.
+    static let windowMin = 2
+    static let windowMax = 8
     /// After this time a fragment counts as lost. Without receipts, the window then allows 140 kbit/s.
     static let timeout = Span.milliseconds(128)
     /// After so many fragments without a receipt, each further one needs a request of the owner.
@@ -80,13 +84,13 @@ struct Transfer: Sendable {
     }
 
     var canSend: Bool {
-        !waiting.isEmpty && inFlight.count < Self.window && unanswered < Self.unansweredMax
+        !waiting.isEmpty && inFlight.count < window && unanswered < Self.unansweredMax
     }
 
     var deadline: Instant { min(inFlight.first?.until ?? .never, forgetAt) }
 
     /// The lowest goes first: peers that answer, then voters, then the message that is nearest its end.
-    var rank: (Int, TransferPriority, Int) { (unanswered / Self.window, priority, waiting.count) }
+    var rank: (Int, TransferPriority, Int) { (unanswered / window, priority, waiting.count) }
 
     mutating func askAgain(at now: Instant) {
         guard !isComplete else { return }
@@ -105,13 +109,20 @@ struct Transfer: Sendable {
         guard receipt.number == number, !isComplete else { return }
         func hasArrived(_ place: Int) -> Bool { receipt.places >> place & 1 == 1 }
         // A fragment that a later one has overtaken is probably lost.
-        if let last = inFlight.lastIndex(where: { hasArrived($0.place) }) { land(last + 1) }
+        if let last = inFlight.lastIndex(where: { hasArrived($0.place) }) {
+            land(last + 1)
+            window = last == 0 ? min(window + 1, Self.windowMax) : Self.windowMin
+        }
         waiting.removeAll(where: hasArrived)
         unanswered = 0
         forgetAt = now + (isComplete ? Self.replyTime : Reassembly.timeout)
     }
 
-    mutating func expire(at now: Instant) { land(inFlight.count { $0.until <= now }) }
+    mutating func expire(at now: Instant) {
+        let late = inFlight.count { $0.until <= now }
+        land(late)
+        if late > 0 { window = Self.windowMin }
+    }
 
     /// The oldest fragments are no longer in flight.
     private mutating func land(_ count: Int) {
@@ -122,7 +133,7 @@ struct Transfer: Sendable {
 extension Sessions {
     /// The fragments in flight to all peers. In a large cluster they have half the bytes of one
     /// round of heartbeats, which the link must be able to queue anyway.
-    private var transferWindow: Int { max(Transfer.window, peers.count / 8) }
+    private var transferWindow: Int { max(Transfer.windowMin, peers.count / 8) }
 
     /// A peer has one transfer at a time. If that is advancing, the new message counts as lost.
     mutating func request(_ new: Transfer, at now: Instant) {

@@ -49,6 +49,40 @@ struct TransferTests {
         #expect(fragmentsSent == 3 * 67)
     }
 
+    @Test("in a large cluster, receipts widen a peer's window and a timeout narrows it again")
+    mutating func widening() {
+        for number in 1...100 {
+            network.add("n\(number)", ring: KeyRing(SessionNetwork.clusterKey(7)))
+        }
+        for host in network.hosts.dropFirst() {
+            network.hosts[0].sessions.setEndpoints([host.endpoint], of: host.key)
+        }
+        send(to: 1)
+        var flights: [Int] = []
+        for _ in 0..<4 {
+            flights.append(network.queue.count)
+            // The fragments, and then their receipts.
+            for _ in 0..<2 * network.queue.count { network.hand(network.queue.removeFirst()) }
+        }
+        network.queue = []
+        network.skip(Transfer.timeout)
+        network.wakeAll()
+        #expect(flights + [network.queue.count] == [2, 4, 8, 8, 2])
+    }
+
+    @Test("a peer that restarts during a transfer gets the message when the owner repeats it")
+    mutating func restart() {
+        send(to: 1)
+        for _ in 0..<20 { network.hand(network.queue.removeFirst()) }
+        network.restart(1)
+        network.introduceAll()
+        network.begin(1, with: 0)
+        network.pass(.seconds(1))
+        send(to: 1)
+        network.deliver()
+        #expect(network.hosts[1].heard.map(\.utf8.count) == [Sessions.messageBytesMax])
+    }
+
     @Test("only lost fragments are sent again")
     mutating func loss() {
         send(to: 1)
