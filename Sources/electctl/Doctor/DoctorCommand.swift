@@ -76,7 +76,10 @@ struct DaemonFigures {
     init(asking socket: String) throws(ClientError) {
         var electd = try Electd(socket: socket)
         // This comes first, so that the rest is from the time of the measurement.
-        let measured = try electd.measure()
+        var measured = try electd.measure()
+        if Self.lacksPathBetweenObservers(measured.hosts, of: try electd.status().members) {
+            measured = try electd.measure()
+        }
         (hosts, setup) = (measured.hosts, measured.setup)
         status = try electd.status()
         timing = try electd.timing()
@@ -84,6 +87,16 @@ struct DaemonFigures {
 
     init(hosts: [MeasuredHost], status: Status, timing: TimingReply, setup: Setup? = nil) {
         (self.hosts, self.status, self.timing, self.setup) = (hosts, status, timing, setup)
+    }
+
+    /// Observers connect to each other only on demand. Over a long distance, their handshakes can
+    /// take up most of a first measurement.
+    static func lacksPathBetweenObservers(_ hosts: [MeasuredHost], of members: [Member]) -> Bool {
+        let observers = Set(members.filter { $0.role == .observer && $0.reachable }.map(\.name))
+        return hosts.contains { host in
+            observers.contains(host.name)
+                && !observers.isSubset(of: host.ways.map(\.to) + [host.name])
+        }
     }
 
     /// The quorum, including the voters that have just answered. During a pause without a leader,

@@ -304,6 +304,19 @@ struct DoctorTests {
         #expect(reachable(host("db1"), host("db2"), host("db3")) == 2)
     }
 
+    @Test("only a missing path between two running observers is measured again")
+    func pathBetweenObservers() {
+        var members = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure)).members
+        for at in 1...2 { (members[at].role, members[at].reachable) = (.observer, true) }
+        func isRepeated(_ hosts: MeasuredHost...) -> Bool {
+            DaemonFigures.lacksPathBetweenObservers(hosts, of: members)
+        }
+        #expect(!isRepeated(host("db1"), host("db2", to: "db3"), host("db3", to: "db2")))
+        #expect(isRepeated(host("db2", to: "db3"), host("db3", to: "db1")))
+        members[2].reachable = false
+        #expect(!isRepeated(host("db2", to: "db1"), host("db3", answered: false)))
+    }
+
     /// The rules of a chain at the input, as nft(8) prints them.
     private func ruleset(_ policy: String, _ rules: String...) -> String {
         """
