@@ -34,11 +34,13 @@ extension Status {
         return max(0, min(quorum.reachable - quorum.needed, leaders - 1))
     }
 
-    /// Empty without a leader, because no command can help then.
+    /// Empty without a leader, because no command can help then. A voter that answers again needs no
+    /// repair: the leader declares it up after a while.
     var downVoters: [DownVoter] {
         guard answer.role != .unsure else { return [] }
         var waiting = members.filter { $0.up && $0.waitsFor != nil }
-        return members.filter { $0.role != .observer && !$0.up }.map { voter in
+        let down = members.filter { $0.role != .observer && !$0.up && !$0.reachable }
+        return down.map { voter in
             let at = waiting.firstIndex { $0.waitsFor == voter.role }
             let replacement = at.map { waiting.remove(at: $0).name }
             return DownVoter(name: voter.name, replacement: replacement, isCritical: spare == 0)

@@ -66,6 +66,15 @@ struct JobTests {
         #expect(examine(jobOf: lacking, at: now)?.findings.map(\.word) == ["job-not-installed"])
     }
 
+    @Test("nobody is told to start a voter that runs, and only waits to be declared up")
+    func returningVoter() {
+        var status = status(nil) { $0.members[0].up = false }
+        status.members[0].reachable = true
+        #expect(!status.downVoters.contains { $0.name == "db1" })
+        status.members[0].reachable = false
+        #expect(status.downVoters.contains { $0.name == "db1" })
+    }
+
     @Test("the JSON keeps every field, and a time before the boot")
     func json() throws {
         var job = JobState(.failed, unit: "a", reason: "b", movesAt: now)
