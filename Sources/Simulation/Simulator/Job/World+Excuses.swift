@@ -12,6 +12,7 @@ package enum Excuse: String, CaseIterable, Sendable {
     case restartedWithoutJob = "the leader lacks the job, and has restarted"
     case busyMount = "a mount cannot be ended"
     case noDemotion = "a mount or a promotion cannot be ended without systemd or the companion"
+    case strictDemotion = "a demotion has failed without Fence=, and Strict=yes forbids the job"
     case cleanExit = "the service has exited cleanly, and no Restart= covers that"
     case missedStop = "a unit has ended while electd-switch was away, perhaps by a stop"
     case noMove = "the job fails, and MoveAfter= is off or no other host can run it"
@@ -46,6 +47,10 @@ extension World {
         if lacksCompanion, isPromoted, machine[JobSetup.promotion].active == "failed" {
             return .noDemotion
         }
+        // Another leader would be a second primary, and this one may not run the job again.
+        if isPromoted, machine.files.hasObjected, setup.ready.isStrict, machine.isCheckFailing {
+            return .strictDemotion
+        }
         guard machine.files.gates[.leader] != nil else { return nil }
         if machine.isLeftDown, machine[JobSetup.service].mainExit == .clean, !lacksCompanion {
             return .cleanExit
@@ -72,6 +77,8 @@ extension World {
         case .notInstalled, .restartedWithoutJob: return state.kind == .absent
         case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount
         case .noDemotion: return isUnknown
+        case .strictDemotion:
+            return state.unit == JobSetup.promotion && state.reason == JobState.cannotEnd
         case .cleanExit: return state.kind == .stopped && state.unit == JobSetup.service
         case .missedStop: return state.kind == .stopped
         case .noMove: return isUnknown || (state.kind == .failed && state.unit == JobSetup.service)
