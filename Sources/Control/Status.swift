@@ -53,8 +53,11 @@ public struct Status: Hashable, Sendable, Decodable {
     public var unreadyReasons: [String] = []
     /// Whether the job runs; nil before release 0.3.0.
     public var job: JobStatus?
-    /// The members that may lead, and have no units for the leader although another member has.
+    /// The members that may lead, and have no units for the leader although another member has, or only
+    /// addresses and mounts although another has a service.
     public var withoutJob: [String] = []
+    /// The leader units that only some of the members that may lead have.
+    public var missingUnits: [MissingUnit] = []
     /// The last outage since the daemon's start.
     public var lastOutage: Outage?
     /// A fixed word for the reason of this answer, such as `expired`.
@@ -116,6 +119,7 @@ public struct Status: Hashable, Sendable, Decodable {
         unreadyReasons = try object.decodeIfPresent([String].self, forKey: .unreadyReasons) ?? []
         job = try object.decodeIfPresent(JobStatus.self, forKey: .job)
         withoutJob = try object.decodeIfPresent([String].self, forKey: .withoutJob) ?? []
+        missingUnits = try object.decodeIfPresent([MissingUnit].self, forKey: .missingUnits) ?? []
         lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
         cause = try object.decode(String.self, forKey: .cause)
         text = try object.decode(String.self, forKey: .text)
@@ -136,6 +140,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case unreadyReasons = "unready_reasons"
         case job
         case withoutJob = "without_job"
+        case missingUnits = "missing_units"
         case lastOutage = "last_outage"
     }
 }
@@ -179,6 +184,7 @@ extension Status: JSONWritable {
             if !unreadyReasons.isEmpty { writer.field("unready_reasons", unreadyReasons) }
             if let job { writer.field("job", job.write) }
             if !withoutJob.isEmpty { writer.field("without_job", withoutJob) }
+            if !missingUnits.isEmpty { writer.field("missing_units", missingUnits) }
             if let lastOutage { writer.field("last_outage", lastOutage.write) }
             writer.field("cause", cause)
             writer.field("text", text)

@@ -42,6 +42,7 @@ final class Node {
     var jobsDueAt = Instant.zero
     var companion: CompanionFiles
     var jobReporter = JobReporter()
+    var timerFile = TimerFile()
     private var requestIDs: SplitMix64
 
     var control: ControlServer?
@@ -414,6 +415,8 @@ struct CachedReplica: ~Copyable {
     var runsJobs: Bool { replica.runsJobs }
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
+    var unitDifferences: [UnitDifference] { replica.unitDifferences }
+    var heardTimerRuns: [Inventory.Item] { replica.heardTimerRuns }
     var outlived: [NodeID] { replica.outlived }
     var hasAskedToLeave: Bool { replica.hasAskedToLeave }
     func electionFacts(at now: Instant) -> ElectionFacts { replica.electionFacts(at: now) }

@@ -8,13 +8,40 @@ public struct LocalJob: Hashable, Sendable {
     public var isHeld = false
     /// Why this host cannot do the leader's work; nil if it is ready.
     public var unreadyReason: String?
+    public var failures = Failures()
     /// Whether units for the leader are installed. With nil, the replica says nothing about the job,
     /// like one of release 0.2.0.
     public var hasJob: Bool?
     /// The state of the job if this host leads, and otherwise the state with which it would begin.
     public var state: JobState?
+    /// The leader units of this host, and the runs of timers that it knows. See `Inventory.Topic`.
+    public var units: [Inventory.Item] = []
+    public var timers: [Inventory.Item] = []
 
     public init() {}
+}
+
+/// What makes a host unready. Hosts compare this, so that a check that fails everywhere does not
+/// prevent a failover for another reason.
+public struct Failures: Hashable, Sendable {
+    /// The conditions of `[Ready]` that fail.
+    public var checks: [String]
+    /// Whether the job could not run in spite of those checks: `Strict=yes` forbids it, or one of
+    /// electd's own programs reports a failure.
+    public var preventsJob: Bool
+
+    public init(checks: [String] = [], preventsJob: Bool = false) {
+        (self.checks, self.preventsJob) = (checks, preventsJob)
+    }
+
+    /// Whether only checks fail here, and the other host has all these failures and more.
+    package func areMilder(than other: Failures) -> Bool {
+        !checks.isEmpty && !preventsJob && isSubset(of: other) && !other.isSubset(of: self)
+    }
+
+    package func isSubset(of other: Failures) -> Bool {
+        checks.allSatisfy(other.checks.contains) && (other.preventsJob || !preventsJob)
+    }
 }
 
 /// What the job's rules ask of the election.
@@ -43,6 +70,8 @@ package struct ElectionFacts: Equatable, Sendable {
     package var isPaused = false
     /// Whether any member has units for the leader.
     package var jobExists = false
+    /// Whether this host has only addresses or mounts, and another voter has a service.
+    package var lacksService = false
 
     package init() {}
 }

@@ -30,6 +30,7 @@ struct Peer: Hashable, Sendable {
     private(set) var isReady = true
     /// From the same sources; nil for a host of an older release.
     private(set) var hasJob: Bool?
+    var inventory = InventoryExchange()
     /// The last epoch in which this peer may have lacked the job. If the job is installed there later
     /// in that epoch, a leader without the job does not hand over to it.
     var passedOverIn: UInt64 = 0
@@ -72,6 +73,8 @@ struct Peer: Hashable, Sendable {
         // A new run may have lost its last decree (R5).
         if before != nil, copies.run != before {
             shownSlot = 0
+            inventory = InventoryExchange()
+            for topic in Inventory.Topic.allCases { requests.stopResending(.inventory(topic)) }
             liveness.restarted()
         }
         if copies.run != before { requests.restartMeasuring(at: now) }

@@ -108,6 +108,8 @@ extension Replica {
         case .answer(let answer): handleAnswer(answer, from: node, at: now)
         case .join(let join): handleJoin(join, from: node, at: now)
         case .joinAnswer(let answer): handleJoinAnswer(answer, from: node, at: now)
+        case .inventory(let update): handleInventory(update, from: node)
+        case .inventoryAck(let ack): handleInventoryAck(ack, from: node)
         }
     }
 

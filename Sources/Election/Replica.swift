@@ -122,6 +122,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             return tell(.superseded(by: survivor))
         }
         resend(at: now)
+        sendInventory(at: now)
         advanceCommands(at: now)
         if commands.delaysExit, !owesResults(at: now) {
             commands.delaysExit = false

@@ -108,6 +108,7 @@ struct Retransmission: Hashable, Sendable {
 struct Wanted: Hashable, Sendable {
     enum Kind: Hashable, Comparable, Sendable {
         case hello, canvass, prepare, accept, release, decided, ask, join
+        case inventory(Inventory.Topic)
 
         /// Whether the peer must write its record before it answers, which takes about as
         /// long as a write here.
@@ -121,13 +122,14 @@ struct Wanted: Hashable, Sendable {
     var after: RecordID?
     var due: Instant
 
-    /// After so many repetitions without an answer, a decree, a greeting or a request to join is
-    /// given up until the peer is heard or a new session begins. Any message of the peer shows that
-    /// it still lags.
+    /// After so many repetitions without an answer, a decree, a greeting, an inventory or a request to
+    /// join is given up until the peer is heard or a new session begins. Any message of the peer shows
+    /// that it still lags.
     private static let attemptsLimit = 8
 
     var isExhausted: Bool {
         guard envelope.attempt >= Self.attemptsLimit else { return false }
+        if case .inventory = kind { return true }
         return kind == .decided || kind == .hello || kind == .join
     }
 }

@@ -10,6 +10,8 @@ package struct JobFacts: Equatable {
     package var hasJob = false
     /// Whether any member has.
     package var jobExists = false
+    /// Whether this host has only addresses or mounts, and another voter has a service.
+    package var lacksService = false
     package var report = UnitReport([])
     /// Why the report proves nothing; nil if it is current.
     package var silence: String?
@@ -66,6 +68,8 @@ extension JobState {
             self.init(withoutUnits: facts, block: block)
         } else if let end {
             self.init(facts.handsOver ? .stopping : .failed, reason: end)
+        } else if facts.lacksService {
+            self.init(withoutUnits: facts, block: block)
         } else if let epoch = facts.epoch, gate == .open(epoch: epoch) {
             self.init(behindOpenGate: facts.report, hasHolder: facts.hasHolder, at: now)
         } else {
@@ -79,7 +83,7 @@ extension JobState {
         } else if facts.awaitsHolders {
             self.init(.unknown, reason: "electd has just restarted")
         } else if facts.jobExists {
-            self.init(.absent)
+            self.init(.absent, reason: facts.lacksService ? "it has only addresses or mounts" : "")
         } else {
             self.init(block == nil ? .none : .failed, reason: block ?? "")
         }

@@ -56,3 +56,46 @@ extension JobState {
         try row.finish()
     }
 }
+
+private enum ItemTag {
+    static let name: UInt8 = 1, time: UInt8 = 2
+}
+
+extension InventoryUpdate {
+    func encode(into row: inout FieldWriter) {
+        row.put(Tag.run, run)
+        row.put(Tag.topic, topic.rawValue)
+        row.put(Tag.listVersion, number: version)
+        for item in items { row.put(Tag.item, item.encode) }
+    }
+
+    init(from row: inout FieldCursor) throws(WireError) {
+        let run = try row.field(Tag.run).reading { field throws(FieldError) in
+            try field.number(UInt64.self)
+        }
+        self.init(
+            run: run,
+            topic: try row.choice(Tag.topic),
+            version: try row.number(Tag.listVersion)
+        )
+        for field in try row.list(Tag.item, atMost: Inventory.itemLimit, { $0 }) {
+            items.append(try Inventory.Item(field))
+        }
+    }
+}
+
+extension Inventory.Item {
+    fileprivate func encode(into row: inout FieldWriter) {
+        row.put(ItemTag.name, name)
+        if time > 0 { row.put(ItemTag.time, number: time) }
+    }
+
+    fileprivate init(_ field: Field) throws(WireError) {
+        var row = try FieldCursor(field.fields)
+        let name = try row.field(ItemTag.name).reading { field throws(FieldError) in
+            try field.text(atMost: Inventory.nameLimit)
+        }
+        self.init(name.withoutControls, time: try row.number(ifAny: ItemTag.time) ?? 0)
+        try row.finish()
+    }
+}

@@ -147,6 +147,7 @@ extension Message.Body {
         case .answer(let body): body.encode(into: &row)
         case .join(let body): body.encode(into: &row)
         case .joinAnswer(let body): body.encode(into: &row)
+        case .inventory(let body), .inventoryAck(let body): body.encode(into: &row)
         }
     }
 
@@ -173,6 +174,8 @@ extension Message.Body {
         case .answer: self = .answer(try AskAnswer(from: &row))
         case .join: self = .join(try Join(from: &row, versions: versions))
         case .joinAnswer: self = .joinAnswer(try JoinAnswer(from: &row))
+        case .inventory: self = .inventory(try InventoryUpdate(from: &row))
+        case .inventoryAck: self = .inventoryAck(try InventoryUpdate(from: &row))
         }
     }
 }
@@ -195,6 +198,8 @@ package enum MessageKind: UInt8, CaseIterable {
     case answer = 14
     case join = 15
     case joinAnswer = 16
+    case inventory = 22
+    case inventoryAck = 23
 }
 
 extension Message.Body {
@@ -216,6 +221,8 @@ extension Message.Body {
         case .answer: .answer
         case .join: .join
         case .joinAnswer: .joinAnswer
+        case .inventory: .inventory
+        case .inventoryAck: .inventoryAck
         }
     }
 }
@@ -245,6 +252,7 @@ enum Tag {
     static let ticketBallot: UInt8 = 80, ticketTime: UInt8 = 81, since: UInt8 = 82
     static let mayBeProposed: UInt8 = 83, endedPause: UInt8 = 84
     static let tableVersion: UInt8 = 85, changedSince: UInt8 = 86, tableEntry: UInt8 = 87
+    static let topic: UInt8 = 90, listVersion: UInt8 = 91, item: UInt8 = 92
 }
 
 /// The versions of the protocol that this host understands.

@@ -18,11 +18,25 @@ struct JobReporter {
     fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
         nil, nil, []
     )
+    fileprivate var missingUnits: [MissingUnit] = []
     fileprivate var downtime = Downtime()
     fileprivate(set) var lastOutage: Outage?
 }
 
 extension Node {
+    var missingUnits: [MissingUnit] {
+        replica.unitDifferences.map { MissingUnit(unit: $0.unit, hosts: $0.missingOn.map(\.name)) }
+    }
+
+    /// Logs each new difference between the units of the hosts.
+    func reportMissingUnits() {
+        let (old, new) = (jobReporter.missingUnits, missingUnits)
+        guard new != old else { return }
+        jobReporter.missingUnits = new
+        writeFiles(at: .now())
+        for missing in new where !old.contains(missing) { say(.notice, missing.sentence) }
+    }
+
     /// Publishes a change of the state, and logs each outage that has ended.
     func reportJobState() {
         let now = Instant.now()

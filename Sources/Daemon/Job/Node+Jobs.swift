@@ -29,6 +29,7 @@ extension Node {
         jobsDueAt = min(jobs.deadline, companion.pollAt)
         reportReadiness()
         reportJobState()
+        reportMissingUnits()
     }
 
     /// Takes steps of `JobControl` until it has no effect left.
@@ -60,6 +61,7 @@ extension Node {
             at: now
         )
         (facts.files, facts.companion) = (companion.files, companion.connection)
+        facts.timers = updateTimerRuns()
         let warning: JobEnd.Warning = settings.stopGuard.map { .stopGuard($0) } ?? .standard
         let margin = JobMargin(lease: lease, heartbeat: clusterSettings.heartbeat, warning)
         (facts.survivableOutage, facts.moveAfter) = (margin.silence, settings.moveAfter)

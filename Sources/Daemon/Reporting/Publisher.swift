@@ -65,6 +65,17 @@ struct Publisher: ~Copyable {
         return isDone
     }
 
+    /// The file `timers` as it is now.
+    var timerRuns: TimerRuns {
+        let text = try? directory.contents(TimerRuns.fileName, limit: 1 << 16)
+        return TimerRuns(text: String(decoding: text ?? [], as: UTF8.self))
+    }
+
+    /// Returns false after a failure.
+    func write(_ runs: TimerRuns) -> Bool {
+        set(TimerRuns.fileName, to: runs.times.isEmpty ? nil : runs.text)
+    }
+
     /// Removes the file if `text` is nil. Returns false after a failure.
     private func set(_ name: String, to text: String?) -> Bool {
         guard let text else { return (try? directory.removeIfPresent(name)) != nil }

@@ -34,6 +34,7 @@ extension Node: ControlHost {
         status.unreadyReasons = reporter.readiness.reasons
         status.text += reporter.history.leaderChange?.addition(to: status.answer) ?? ""
         status.withoutJob = replica.membersWithoutJob.map(\.name)
+        status.missingUnits = missingUnits
         status.job = JobStatus(replica.jobState(at: now), in: status)
         status.lastOutage = jobReporter.lastOutage
         return status

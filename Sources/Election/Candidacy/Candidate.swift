@@ -111,11 +111,16 @@ struct Candidate: Hashable, Sendable {
             ? settings.heartbeat / 2 : settings.lease * 2
     }
 
-    func rank(of me: NodeID, by decided: Decree, _ canvassing: Canvassing) -> Int {
+    func rank(
+        of me: NodeID,
+        by decided: Decree,
+        _ canvassing: Canvassing,
+        _ differences: [UnitDifference]
+    ) -> Int {
         if successor == me { return 0 }
         let isPresent =
             canvassing.reply(of: decided.leader) != nil && decided.leader != departedLeader
-        return Succession.rank(of: me, by: decided, leaderIsPresent: isPresent)
+        return Succession.rank(of: me, by: decided, leaderIsPresent: isPresent, differences)
     }
 
     mutating func forgetIncidentals(promised: Ballot, at now: Instant) {
@@ -213,17 +218,25 @@ struct Canvassing: Hashable, Sendable {
 
 /// The order in which hosts try to lead, so that candidates do not block each other (hazard 4).
 ///
-/// All hosts compute the same order from the same decree: by priority, then by the order of
-/// the members. Each host waits one step longer than the one before it, and hears of that
-/// candidate meanwhile.
+/// All hosts compute the same order from the same decree: by priority, then by the number of units
+/// that they lack, then by the order of the members. Each host waits one step longer than the one
+/// before it, and hears of that candidate meanwhile.
 package enum Succession {
     /// How many candidates go before `node`.
     ///
     /// The leader of the decree goes first if it is present, because it may only have restarted.
-    static func rank(of node: NodeID, by decree: Decree, leaderIsPresent present: Bool) -> Int {
+    static func rank(
+        of node: NodeID,
+        by decree: Decree,
+        leaderIsPresent present: Bool,
+        _ differences: [UnitDifference] = []
+    ) -> Int {
         if decree.leader == node { return 0 }
         let members = decree.state.members
         guard let own = decree.state.place(of: node) else { return members.count }
+        func tieBreaker(_ at: Int) -> (Int, Int) {
+            (differences.count(missingOn: members[at].id), at)
+        }
         var rank = present ? 1 : 0
         for at in members.indices where at != own {
             guard members[at].mayLead, members[at].isUp, members[at].id != decree.leader else {
@@ -231,19 +244,20 @@ package enum Succession {
             }
             let goesFirst =
                 members[at].priority > members[own].priority
-                || (members[at].priority == members[own].priority && at < own)
+                || (members[at].priority == members[own].priority
+                    && tieBreaker(at) < tieBreaker(own))
             if goesFirst || !members[own].isUp { rank += 1 }
         }
         return rank
     }
 
-    static func successors(of decree: Decree) -> [NodeID] {
+    static func successors(of decree: Decree, _ differences: [UnitDifference] = []) -> [NodeID] {
         decree.state.members
             .filter { $0.mayLead && $0.isUp && $0.id != decree.leader }
             .map(\.id)
             .sorted {
-                rank(of: $0, by: decree, leaderIsPresent: false)
-                    < rank(of: $1, by: decree, leaderIsPresent: false)
+                rank(of: $0, by: decree, leaderIsPresent: false, differences)
+                    < rank(of: $1, by: decree, leaderIsPresent: false, differences)
             }
     }
 

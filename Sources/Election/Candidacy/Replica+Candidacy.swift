@@ -147,7 +147,7 @@ extension Replica {
             askAgain: candidate.askAgainAfter(settings)
         )
         guard let free else { return nil }
-        let rank = candidate.rank(of: me, by: decided, canvassing) + placesLost
+        let rank = candidate.rank(of: me, by: decided, canvassing, unitDifferences) + placesLost
         let wait = turnStep * rank + waitForReadyHosts(by: decided, step: turnStep)
         return max(free + wait, candidate.backoffUntil, silentVotersDue, yieldsUntil ?? .zero)
     }

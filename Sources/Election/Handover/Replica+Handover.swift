@@ -131,16 +131,16 @@ extension Replica {
     /// Returns the host that should lead instead of this one, and the reason for the history.
     private func betterLeader(by decided: Decree, at now: Instant) -> (NodeID, String)? {
         func choose(_ motive: SuccessorChoice.Motive, _ reason: String) -> (NodeID, String)? {
-            let nodes = Succession.successors(of: decided)
+            let nodes = Succession.successors(of: decided, unitDifferences)
             let others = nodes.compactMap { peer($0) }.map { health(of: $0, by: decided, at: now) }
             var choice = SuccessorChoice(decided: decided, leader: me, hosts: [ownHealth] + others)
             choice.ledFor = now - maintenance.since
             return choice.successor(for: motive, among: nodes).map { ($0, reason) }
         }
         guard pauseEnd(at: now) == nil else { return nil }
+        guard maintenance.handoverRetryAt ?? now <= now else { return nil }
         if seeksJob, let found = choose(.noJob, "no job") { return found }
         if let why = job.unreadyReason {
-            guard maintenance.handoverRetryAt ?? now <= now else { return nil }
             return choose(.unready, why.isEmpty ? "unready" : "unready: \(why)")
         }
         // A priority alone is not worth interrupting the job a second time in this epoch.

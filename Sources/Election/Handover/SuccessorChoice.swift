@@ -31,16 +31,28 @@ struct SuccessorChoice {
         let known = able.filter { $0.readyFor != nil }
         switch motive {
         case .requested:
-            return able.min { $0.choice < $1.choice }?.id
+            let best = able.filter { host in !able.contains { $0.isLessBroken(than: host) } }
+            return best.min { $0.choice < $1.choice }?.id
         case .noJob:
             let withJob = known.filter { $0.hasJob == true && !$0.isJobNew && isRetryDue($0) }
-            return withJob.min { $0.choice < $1.choice }?.id
+            return withJob.filter(hasMoreThanLeader).min { $0.choice < $1.choice }?.id
         case .unready:
+            let ready = ready(among: known)
+            let better = ready.isEmpty ? known.filter(isLessBrokenThanLeader) : ready
             // Some failures show only while a host leads. Two such hosts must not take turns forever.
-            return ready(among: known).filter(isRetryDue).min { rest(of: $0) > rest(of: $1) }?.id
+            return better.filter(isRetryDue).min { rest(of: $0) > rest(of: $1) }?.id
         case .priority(let delay):
             return ready(among: known).first { outranksLeader($0) && isSteady($0, for: delay) }?.id
         }
+    }
+
+    /// A host that does not name its units may have only the same addresses as the leader.
+    private func hasMoreThanLeader(_ host: HostHealth) -> Bool {
+        health(of: leader)?.hasJob == true ? host.hasService : !host.lacksJob
+    }
+
+    private func isLessBrokenThanLeader(_ host: HostHealth) -> Bool {
+        health(of: leader).map(host.isLessBroken) ?? false
     }
 
     /// A leader that has the job never hands over by itself to a host that lacks it.
@@ -54,11 +66,13 @@ struct SuccessorChoice {
         guard let priority = decided.state.member(host.id)?.priority,
             priority > decided.state.member(leader)?.priority ?? .max
         else { return false }
-        guard host.hasJob == nil else { return true }
+        guard host.hasJob == nil || !host.comparesUnits else { return true }
         // A host of an older release would hand on to a still better one, even if that lacks the job.
+        // Release 0.3.0 does so only if that one has addresses or mounts.
         return !decided.state.members.contains { other in
             other.isUp && other.mayLead && other.priority > priority
                 && health(of: other.id)?.lacksJob == true
+                && (host.hasJob == nil || health(of: other.id)?.hasJob == true)
         }
     }
 

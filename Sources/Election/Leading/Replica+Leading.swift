@@ -255,6 +255,7 @@ extension Replica {
             let epoch = learner.decided?.epoch ?? 0
             withPeer(node) { $0.acknowledged(ack, in: epoch, at: now) }
             if now < job.formerHostsUntil { withPeer(node) { $0.passedOverIn = epoch } }
+            passOverIfWithoutService(node, in: epoch)
             noteWrite(ack.writeNumber, of: node, at: now)
             sentTable.acknowledged(ack, by: node)
             noteAnswer(ack, of: node, at: now)

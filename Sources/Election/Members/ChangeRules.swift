@@ -32,6 +32,7 @@ struct ChangeRules {
     let leader: NodeID
     let decided: Decree
     let hosts: [HostHealth]
+    var unitDifferences: [UnitDifference] = []
     var joiners: [Joiner] = []
     var needs = LeaseNeeds()
     var limits = Limits()
@@ -122,7 +123,7 @@ struct ChangeRules {
             }
             successor = member.id
         } else {
-            let successors = Succession.successors(of: decided)
+            let successors = Succession.successors(of: decided, unitDifferences)
             guard let next = try bestSuccessor(among: successors) else {
                 try demandRelease(of: successors, for: state.settings)
                 throw Refused(
@@ -145,7 +146,7 @@ struct ChangeRules {
         }
         if !force, !health(of: successor).isReady,
             let rival = choice.successor(for: .requested, among: rivals),
-            health(of: rival).isReady
+            health(of: rival).isReady || health(of: rival).isLessBroken(than: health(of: successor))
         {
             throw Refused("\(successor) is not ready; run 'electctl status' there to see why")
         }
@@ -315,7 +316,7 @@ struct ChangeRules {
         if state.leader != leader || state.member(leader)?.mayLead ?? false { return }
         // The new list shows which members may lead. Their order comes from the old list, which has
         // a place for the leader.
-        let successors = Succession.successors(of: decided).filter {
+        let successors = Succession.successors(of: decided, unitDifferences).filter {
             state.member($0)?.mayLead ?? false
         }
         // Some members may be able to lead only by this change.

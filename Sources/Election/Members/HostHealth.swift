@@ -14,9 +14,14 @@ struct HostHealth: Hashable, Sendable {
     var streak = 0
     var versions: ClosedRange<UInt8>?
     var isReady = true
+    var failures = Failures()
     /// Nil for a host of an older release, and for one that was not heard.
     var hasJob: Bool?
     var lacksJob = false
+    /// Whether it is known to have more than addresses and mounts.
+    var hasService = false
+    /// False for a host of release 0.3.0 or older.
+    var comparesUnits = true
     /// Whether it may have got the job only during the present epoch.
     var isJobNew = false
     /// For how long it has answered this leader as a ready host; nil before its first answer.
@@ -39,6 +44,11 @@ struct HostHealth: Hashable, Sendable {
 
     var choice: Int { Self.choice(isReady: isReady, lacksJob: lacksJob) }
 
+    /// Whether an unready leader like `other` would hand over to this host, although it is unready too.
+    func isLessBroken(than other: HostHealth) -> Bool {
+        !other.isReady && failures.areMilder(than: other.failures) && (!lacksJob || other.lacksJob)
+    }
+
     /// Only such a host may take over leadership (R18), or count for new voters.
     var isLive: Bool { isUpToDate && isReportNew }
 
@@ -56,6 +66,7 @@ extension Replica {
         var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
         (host.versions, host.isReady) = (own.versions, isReady)
         (host.hasJob, host.lacksJob) = (job.hasJob, lacksJob(me))
+        host.failures = job.failures
         return host
     }
 
@@ -69,8 +80,11 @@ extension Replica {
             streak: history.streak,
             versions: peer.versions,
             isReady: peer.isReady,
+            failures: Failures(checks: peer.inventory.lists[.failedChecks].map(\.name)),
             hasJob: peer.hasJob,
             lacksJob: lacksJob(peer.id),
+            hasService: peer.inventory.lists.hasService,
+            comparesUnits: peer.abilities.contains(.inventories),
             isJobNew: peer.passedOverIn == decided.epoch,
             readyFor: history.answeredAt == nil ? nil : now - history.readySince,
             ledAgo: peer.ledAt.map { now - $0 },

@@ -158,6 +158,7 @@ extension Replica {
             leader: me,
             decided: decided,
             hosts: [ownHealth] + peers.map { health(of: $0, by: decided, at: now) },
+            unitDifferences: unitDifferences,
             joiners: maintenance.joiners,
             needs: presentLeaseNeeds(at: now),
             limits: own.limits

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The cheaper forms of messages that a host can read. Release 0.3.0 and older have none.
+/// The newer forms of messages that a host can read. Release 0.3.0 and older have none.
 ///
 /// Every message announces them, so that a lost Hello cannot hide an upgrade or a downgrade.
 public struct Abilities: OptionSet, Hashable, Sendable {
@@ -14,6 +14,8 @@ public struct Abilities: OptionSet, Hashable, Sendable {
     public static let patches = Abilities(rawValue: 2)
     /// Fragments that the session layer acknowledges with receipts.
     public static let receipts = Abilities(rawValue: 4)
+    /// `InventoryUpdate` and its acknowledgement.
+    public static let inventories = Abilities(rawValue: 8)
 
-    public static let all: Abilities = [.tableChanges, .patches, .receipts]
+    public static let all: Abilities = [.tableChanges, .patches, .receipts, .inventories]
 }

@@ -37,6 +37,9 @@ extension Message.Body: CustomStringConvertible {
         case .refuse(let refusal): "refuse \(refusal.text)"
         case .ask(let ask): "ask \(ask.command)"
         case .answer(let answer): "answer \(answer.outcome.text)"
+        case .inventory(let update):
+            "inventory of \(update.topic):" + update.items.map { " \($0.name)" }.joined()
+        case .inventoryAck(let update): "inventory of \(update.topic) acknowledged"
         case .join(let join): "join as \(join.member.role)"
         case .joinAnswer(let answer): "join answered: \(answer.text)"
         }

@@ -49,6 +49,9 @@ public struct Message: Hashable, Sendable {
         case answer(AskAnswer)
         case join(Join)
         case joinAnswer(JoinAnswer)
+        case inventory(InventoryUpdate)
+        /// It has the topic and version of the update, and no items.
+        case inventoryAck(InventoryUpdate)
     }
 }
 
@@ -508,4 +511,18 @@ public enum JoinAnswer: Hashable, Sendable {
     case watched
     /// The sentence says why, and what to do.
     case refused(String)
+}
+
+/// Replaces one list of the sender's `Inventory`.
+public struct InventoryUpdate: Hashable, Sendable {
+    /// The sender's run, as in its Hello. Versions count within one run.
+    public var run: UInt64
+    public var topic: Inventory.Topic
+    public var version: UInt64
+    public var items: [Inventory.Item]
+
+    public init(run: UInt64, topic: Inventory.Topic, version: UInt64, items: [Inventory.Item] = [])
+    {
+        (self.run, self.topic, self.version, self.items) = (run, topic, version, items)
+    }
 }

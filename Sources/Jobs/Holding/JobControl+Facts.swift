@@ -26,6 +26,8 @@ extension JobControl {
         package var leadership = Leadership.unknown
         package var election = ElectionFacts()
         package var files = JobFiles()
+        /// The last run of each persistent timer, on any host.
+        package var timers: [Inventory.Item] = []
         /// The connection of electd-switch, which holds the leadership even if it has no units.
         package var companion: UInt64?
         /// The longest network outage that the job survives.

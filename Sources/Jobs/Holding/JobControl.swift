@@ -161,9 +161,13 @@ package struct JobControl {
     }
 
     /// An unready leader chooses its successor at once, and needs to know then whether it has the job.
+    /// The last runs of timers also leave here, before the end of the hold lets a hand-over continue.
     private mutating func announceReadiness(_ facts: Facts) -> [Effect]? {
-        let reason = readiness.cause
-        return update { ($0.unreadyReason, $0.hasJob) = (reason, facts.files.hasJob) }
+        let (reason, failures) = (readiness.cause, readiness.recent.failures)
+        return update {
+            ($0.unreadyReason, $0.hasJob) = (reason, facts.files.hasJob)
+            ($0.failures, $0.units, $0.timers) = (failures, facts.files.leaderUnits, facts.timers)
+        }
     }
 
     private mutating func followHolders(_ facts: Facts, at now: Instant) -> [Effect]? {
@@ -259,6 +263,7 @@ package struct JobControl {
         var job = JobFacts()
         if let lease = facts.lease { (job.epoch, job.report) = (lease.epoch, facts.files.report) }
         (job.hasJob, job.jobExists) = (facts.files.hasJob, facts.election.jobExists)
+        job.lacksService = facts.election.lacksService
         (job.isOff, job.handsOver) = (facts.election.isOff, wantsHandover(facts))
         (job.slowHolders, job.abortedHandover) = (slowHolders.names, abortedHandover)
         job.hasHolder = claims.contains { $0.delays && $0.connection != facts.companion }

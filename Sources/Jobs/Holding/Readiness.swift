@@ -45,6 +45,7 @@ package struct Readiness {
     package private(set) var cause: String?
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
+    private(set) var recent = RecentFailures()
 
     /// The name under which a floating address reports its interface.
     package static let addressName = ReadySettings.ownPrefix + "address"
@@ -52,11 +53,11 @@ package struct Readiness {
     package static let carrierLimit = Span.seconds(2)
 
     /// A failure within this time after the last one is a relapse.
-    private static let memory = Span.seconds(600)
+    static let memory = Span.seconds(600)
 
     /// When `update` must be called even if nothing happens.
     var deadline: Instant {
-        let expiry = statements.reduce(min(companion.deadline, carrierCountsAt)) {
+        let expiry = statements.reduce(min(companion.deadline, carrierCountsAt, recent.deadline)) {
             min($0, $1.until)
         }
         if case .recovering(let until) = phase { return min(until, expiry) }
@@ -122,6 +123,12 @@ package struct Readiness {
         if let reason = companion.update(facts, staysLeader: staysLeader, at: now) {
             reasons.append(reason)
         }
+        let checks = reasons.isEmpty ? [] : failedChecks
+        let failures = Failures(
+            checks: checks,
+            preventsJob: isBlocked || reasons.count > checks.count
+        )
+        recent.update(to: failures, staysLeader: staysLeader, at: now)
         cause = reasons.first ?? cause
         guard reasons.isEmpty else { return fail(at: now) }
         if phase == .failing { phase = .recovering(until: now + wait) }
@@ -159,6 +166,15 @@ package struct Readiness {
         let isRelapse = failedAt.map { now - $0 < Self.memory } ?? false
         wait = Backoff.recovery.delay(after: isRelapse ? wait : .zero)
         failedAt = now
+    }
+
+    /// The names under which hosts compare their failing conditions. The arguments of a command may be
+    /// secret or differ between hosts, so checks with the same program are numbered instead.
+    private var failedChecks: [String] {
+        let names = settings.conditions.map(\.description)
+        return names.indices.filter { failure(of: settings.conditions[$0]) != nil }.map { at in
+            "\(names[at]) \(names[...at].count { $0 == names[at] })"
+        }
     }
 
     /// Of several processes with one name, one that is ready is enough.

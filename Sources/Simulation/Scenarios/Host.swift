@@ -43,6 +43,8 @@ final class Host {
     var jobUntil = Instant.zero
     /// Whether it has units for the leader; nil in a story without a job, or for an older release.
     var hasJob: Bool?
+    /// The names of its units, if the story gives them.
+    var units: [Inventory.Item] = []
     /// What its replica knows about the job.
     var job = LocalJob()
     /// Whether it ignores the tag for future voters, as release 0.1.0 does.

@@ -61,6 +61,11 @@ extension Stage {
             try named(first).isRestarting = true
             step(try named(first), .asked(.restart(grace: try span(second))))
         case "ask": try ask(named(first), Array(rest.dropFirst()))
+        case "install":
+            let (host, units) = (try named(first), rest.dropFirst())
+            (host.hasJob, host.units) = (!units.isEmpty, units.map { Inventory.Item($0) })
+            note("\(host.label) has the units [\(units.joined(separator: " "))]")
+            updateJob(host) { ($0.hasJob, $0.units) = (host.hasJob, host.units) }
         case "giveup":
             for number in 0..<requests {
                 step(try named(first), .asked(.abandon(RequestID(number + 1))))

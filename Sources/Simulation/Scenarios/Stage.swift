@@ -105,7 +105,9 @@ final class Stage {
         recovered.hasAskedToLeave = host.leaving == host.member.id
         host.job = LocalJob()
         step(host, .started(recovered))
-        if let hasJob = host.hasJob { updateJob(host) { $0.hasJob = hasJob } }
+        if let hasJob = host.hasJob {
+            updateJob(host) { ($0.hasJob, $0.units) = (hasJob, host.units) }
+        }
         greetAll(host)
     }
 
@@ -147,8 +149,10 @@ final class Stage {
     /// In a story the units of a leader always run.
     private func passJobState(_ host: Host) {
         guard let hasJob = host.hasJob, let replica = host.replica else { return }
+        let lacksService = replica.electionFacts(at: host.clock(now)).lacksService
         let kind: JobState.Kind =
-            hasJob || host.isHeld ? .running : replica.jobExists ? .absent : .none
+            (hasJob && !lacksService) || host.isHeld
+            ? .running : replica.jobExists ? .absent : .none
         if kind != host.job.state?.kind { updateJob(host) { $0.state = JobState(kind) } }
     }
 

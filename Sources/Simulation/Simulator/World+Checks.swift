@@ -102,14 +102,17 @@ extension World {
     /// A message leaves only when its content is on disk (R4), and contradicts no earlier promise.
     ///
     /// After a failed sync of the only whole copy, the disk holds nothing. Then the host may still
-    /// greet, reply that a command was not executed, or release its ballots (R18, release):
-    /// the next process is a new node (R2, identity), which cannot use them.
+    /// greet, exchange inventories, reply that a command was not executed, or release its ballots
+    /// (R18, release): the next process is a new node (R2, identity), which cannot use them.
     mutating func checkSent(_ host: Int, _ envelope: Envelope) {
         let node = hosts[host].node
         failedHostsVoteNoMore(host, envelope.message)
         toldHostsVoteNoMore(host, envelope.message)
         guard let memory = hosts[host].memory else {
-            if hosts[host].hasFailed, case .hello = envelope.message.body { return }
+            switch envelope.message.body {
+            case .hello, .inventory, .inventoryAck: if hosts[host].hasFailed { return }
+            default: break
+            }
             if hosts[host].process?.hasHeardOfFailure ?? false, envelope.message.body.givesUp {
                 return
             }

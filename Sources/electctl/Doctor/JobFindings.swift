@@ -3,7 +3,7 @@
 import Control
 import ElectTypes
 
-/// The state of the job, if it does not run or cannot move, or the members that lack it.
+/// The state of the job, if it does not run or cannot move, or the members that lack all or part of it.
 struct JobFinding: Finding, Equatable {
     let word: String
     let isFault: Bool
@@ -40,13 +40,44 @@ struct JobFinding: Finding, Equatable {
             "the job is not installed on \(names.joined(separator: ", ")), so it cannot move there"
         step = "install and enable its units there, or run 'electctl set \(names[0]) priority=0'"
     }
+
+    /// A difference can be intended. It is a fault if the unit runs on this follower, as it does after a
+    /// package's script has run `systemctl reenable`, which removes a link that `add-wants` has made.
+    init(_ missing: MissingUnit, runsOnThisFollower: Bool) {
+        let repair = "run 'systemctl edit electd-leader.target'"
+        let line = "add Wants=\(missing.unit) to [Unit], which survives package upgrades"
+        if runsOnThisFollower {
+            (word, isFault) = ("job-unit-on-follower", true)
+            sentence = "\(missing.sentence), and runs here although this host does not lead"
+            step = "stop it here, then \(repair) and \(line)"
+        } else {
+            (word, isFault) = ("job-unit-missing", false)
+            sentence = "\(missing.sentence), so electd neither starts nor stops it there"
+            step = "unless that is intended, \(repair) there and \(line)"
+        }
+    }
+}
+
+func isActive(unit: String) -> Bool {
+    let state = HostProbe.program("systemctl", "show", "-P", "ActiveState", "--", unit)
+    return state?.split(whereSeparator: \.isWhitespace) == ["active"]
 }
 
 /// Returns nil if the cluster has no job, or this host knows no leader.
-func examine(jobOf status: Status, at now: Instant) -> Examination? {
-    guard let job = status.job, let host = job.host, job.kind != .none else { return nil }
+func examine(jobOf status: Status, at now: Instant, isActive: (String) -> Bool = isActive(unit:))
+    -> Examination?
+{
+    guard let job = status.job, let host = job.host,
+        job.kind != .none || !status.missingUnits.isEmpty
+    else { return nil }
     var findings = JobFinding(job, at: now).map { [$0] } ?? []
     let others = status.withoutJob.filter { $0 != host || job.kind != .absent }
     if !others.isEmpty { findings.append(JobFinding(lacking: others)) }
+    for missing in status.missingUnits {
+        let isUngated = host != status.selfName && missing.hosts.contains(status.selfName)
+        findings.append(
+            JobFinding(missing, runsOnThisFollower: isUngated && isActive(missing.unit))
+        )
+    }
     return Examination("job", saw: "\(job.state) on \(host)", findings)
 }

@@ -52,7 +52,8 @@ extension Status {
         ]
         let parts: [[String]] = [
             verdict(at: now, paint), head, outage(at: now), pause(at: now, paint), keyChange(paint),
-            readiness(paint), repairs(paint), units.page(paint), [""], memberTable(at: now, paint),
+            readiness(paint), repairs(paint), differences, units.page(paint), [""],
+            memberTable(at: now, paint),
         ]
         return Array(parts.joined())
     }
@@ -116,6 +117,8 @@ extension Status {
     private func readiness(_ paint: Paint) -> [String] {
         unreadyReasons.map { "Ready    \(paint.bad("no")): \($0)" }
     }
+
+    private var differences: [String] { missingUnits.map { "Differs  \($0.sentence)".printable } }
 
     private func repairs(_ paint: Paint) -> [String] {
         if !inOtherCluster.isEmpty {

@@ -66,6 +66,20 @@ struct JobTests {
         #expect(examine(jobOf: lacking, at: now)?.findings.map(\.word) == ["job-not-installed"])
     }
 
+    @Test("a missing unit is a remark, and a fault on a follower that runs it anyway")
+    func missingUnit() {
+        func faults(on host: String, isActive: Bool) -> [Bool]? {
+            let status = status(JobState(.running)) {
+                $0.selfName = host
+                $0.missingUnits = [MissingUnit(unit: "a.service", hosts: ["db1", "db2"])]
+            }
+            return examine(jobOf: status, at: now) { _ in isActive }?.findings.map(\.isFault)
+        }
+        #expect(faults(on: "db1", isActive: true) == [true])
+        #expect(faults(on: "db1", isActive: false) == [false])
+        for host in ["db2", "db3"] { #expect(faults(on: host, isActive: true) == [false]) }
+    }
+
     @Test("nobody is told to start a voter that runs, and only waits to be declared up")
     func returningVoter() {
         var status = status(nil) { $0.members[0].up = false }
@@ -80,6 +94,7 @@ struct JobTests {
         var job = JobState(.failed, unit: "a", reason: "b", movesAt: now)
         job.since = Instant(nanoseconds: -5)
         var status = status(job) { $0.withoutJob = ["db3"] }
+        status.missingUnits = [MissingUnit(unit: "a", hosts: ["db3"])]
         status.lastOutage = Outage(
             of: "job",
             milliseconds: 1,

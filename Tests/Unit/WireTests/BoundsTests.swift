@@ -82,13 +82,28 @@ import Wire
         // These fields are optional.
         let optional: Set<UInt8> = [
             1, 4, 30, 31, 32, 34, 35, 36, 39, 47, 48, 53, 54, 55, 56, 57, 58, 59, 60, 61, 64, 65,
-            66, 67, 71, 75, 80, 83, 84, 85, 86, 87,
+            66, 67, 71, 75, 80, 83, 84, 85, 86, 87, 92,
         ]
         for (tag, _) in row.fields where !optional.contains(tag) {
             let isAccepted = sample.name == "promise-accepted" && tag == 18
             if isAccepted || (sample.name == "heartbeat-decree" && tag == 19) { continue }
             expect(row.removing(tag), is: .fields(.missing(tag: tag)))
         }
+    }
+
+    @Test("the longest inventory fits into a message, and a longer one is refused")
+    func inventory() throws {
+        func encoded(_ count: Int, ofLength length: Int) -> [UInt8] {
+            var update = InventoryUpdate(run: 1, topic: .timers, version: 1)
+            update.items = Array(
+                repeating: .init(String(repeating: "a", count: length), time: 1),
+                count: count
+            )
+            return Message(cluster: nil, slot: 1, body: .inventory(update)).encoded
+        }
+        #expect(try body(encoded(64, ofLength: 255)) != nil)
+        expect(encoded(65, ofLength: 1), is: .fields(.length(tag: 92)))
+        expect(encoded(1, ofLength: 256), is: .fields(.length(tag: 1)))
     }
 
     @Test("a repeated field is an error")

@@ -46,7 +46,7 @@ import Wire
     @Test("every kind of message has a golden file")
     func complete() {
         let kinds = Set(MessageSample.all.map { $0.message.encoded[1] })
-        #expect(kinds == Set(1...16))
+        #expect(kinds == Set(1...16).union([22, 23]))
     }
 
     @Test("a received decree keeps its bytes, even those of a newer version")
@@ -102,7 +102,10 @@ extension Layout {
         82: Line("since", .number), 83: Line("may be proposed", .number),
         84: Line("ended pause", .number), 85: Line("table version", .number),
         86: Line("changed since", .number), 87: Line("table entry", .opaque),
+        90: Line("topic", .number), 91: Line("list version", .number), 92: Line("item", .row(item)),
     ])
+
+    private static let item = Layout([1: Line("name", .text), 2: Line("time, us", .number)])
 
     private static let job = Layout([
         1: Line("state", .text), 2: Line("since, ns", .number), 3: Line("unit", .text),
@@ -112,7 +115,8 @@ extension Layout {
     private static let kinds = [
         "hello", "canvass", "canvass reply", "prepare", "promise", "accept", "accepted",
         "heartbeat", "ack", "release", "decided", "refuse", "ask", "answer", "join", "join answer",
-        "probe", "probe answer",
+        "probe", "probe answer", "patched promise", "patched accept", "patched decided",
+        "inventory", "inventory ack",
     ]
 
     /// A whole message as text.

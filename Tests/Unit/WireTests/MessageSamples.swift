@@ -31,7 +31,17 @@ struct MessageSample: CustomTestStringConvertible {
     }
 
     static let all: [MessageSample] =
-        beforeStanding + phases + leases + asking + changing + joining + tables
+        beforeStanding + phases + leases + asking + changing + joining + tables + inventories
+
+    private static var inventories: [MessageSample] {
+        let ack = InventoryUpdate(run: 7, topic: .timers, version: 3)
+        var update = ack
+        update.items = [.init("backup.timer", time: 1_700_000_000_000_000)]
+        return [
+            MessageSample("inventory", "A timer has run.", .inventory(update)),
+            MessageSample("inventory-ack", "Version 3 has arrived.", .inventoryAck(ack)),
+        ]
+    }
 
     private static var tables: [MessageSample] {
         var heartbeat = Heartbeat(

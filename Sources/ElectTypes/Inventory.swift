@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The lists that a voter tells the other hosts about its job. They are hints, and are in no decree.
+public struct Inventory: Hashable, Sendable {
+    /// The numbers are part of the protocol.
+    public enum Topic: UInt8, CaseIterable, Comparable, Sendable {
+        /// The leader units; empty if electd-switch does not name them.
+        case units = 1
+        /// The last known run of each persistent timer.
+        case timers = 2
+        /// The conditions of `[Ready]` that fail; empty if the host could not run the job anyway.
+        case failedChecks = 3
+
+        public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
+    }
+
+    public struct Item: Hashable, Sendable {
+        public var name: String
+        /// For a timer, a wall-clock time in microseconds; otherwise 0.
+        public var time: UInt64
+
+        public init(_ name: String, time: UInt64 = 0) { (self.name, self.time) = (name, time) }
+    }
+
+    public static let itemLimit = 64
+    /// In bytes, as for the names of systemd's units.
+    public static let nameLimit = 255
+
+    private var lists = PerTopic<[Item]>([])
+
+    public init() {}
+
+    /// A list that exceeds a limit becomes empty, because a part of it would look like a difference.
+    public subscript(topic: Topic) -> [Item] {
+        get { lists[topic] }
+        set {
+            let fits = newValue.allSatisfy { $0.name.utf8.count <= Self.nameLimit }
+            lists[topic] = fits && newValue.count <= Self.itemLimit ? newValue : []
+        }
+    }
+
+    /// Whether a unit does work of its own, or starts some. Addresses and mounts only support a job.
+    package var hasService: Bool {
+        self[.units].contains { unit in
+            !unit.name.hasPrefix("electd-address@") && !unit.name.hasSuffix(".mount")
+                && !unit.name.hasSuffix(".automount")
+        }
+    }
+
+    package var hasOnlyAddressesOrMounts: Bool { !self[.units].isEmpty && !hasService }
+}
+
+/// One value for each topic of an inventory.
+package struct PerTopic<Value: Hashable & Sendable>: Hashable, Sendable {
+    private var units, timers, failedChecks: Value
+
+    package init(_ value: Value) { (units, timers, failedChecks) = (value, value, value) }
+
+    package subscript(topic: Inventory.Topic) -> Value {
+        get {
+            switch topic {
+            case .units: units
+            case .timers: timers
+            case .failedChecks: failedChecks
+            }
+        }
+        set {
+            switch topic {
+            case .units: units = newValue
+            case .timers: timers = newValue
+            case .failedChecks: failedChecks = newValue
+            }
+        }
+    }
+}

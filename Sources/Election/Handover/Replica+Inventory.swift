@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+
+// A voter sends a list of its inventory when that list changes, and to each new run of a member:
+//
+//     voter ── units, version 3: app.service, data.mount ──▶ member      until it is acknowledged
+//     voter ◀────────────────────────── has version 3 ────── member
+//
+// The leader has no part in this. So heartbeats do not grow, and a host that returns learns about the
+// runs of timers even before an election. Observers get only the units, which they report.
+
+struct OwnInventory: Hashable, Sendable {
+    private(set) var lists = Inventory()
+    /// Version 0 is the empty list, which is never sent.
+    private(set) var versions = PerTopic<UInt64>(0)
+
+    mutating func update(_ local: LocalJob) {
+        let (old, failures) = (lists, local.failures)
+        lists[.units] = local.units
+        lists[.timers] = local.timers
+        lists[.failedChecks] = failures.preventsJob ? [] : failures.checks.map { .init($0) }
+        for topic in Inventory.Topic.allCases where lists[topic] != old[topic] {
+            versions[topic] += 1
+        }
+    }
+}
+
+/// What this host and the present run of a peer have told each other.
+struct InventoryExchange: Hashable, Sendable {
+    fileprivate(set) var lists = Inventory()
+    fileprivate var received = PerTopic<UInt64>(0)
+    fileprivate var sent = PerTopic<UInt64>(0)
+    fileprivate var acknowledged = PerTopic<UInt64>(0)
+}
+
+extension Replica {
+    /// Empty for an observer, which does not keep the others up to date.
+    func inventory(of node: NodeID) -> Inventory {
+        guard learner.decided?.quorum.contains(node) == true else { return Inventory() }
+        if node == me { return job.inventory.lists }
+        return place(of: node).map { peers[$0].inventory.lists } ?? Inventory()
+    }
+
+    /// The runs of timers that the other hosts have reported. A timer may appear more than once.
+    public var heardTimerRuns: [Inventory.Item] {
+        peers.indices.flatMap { peers[$0].inventory.lists[.timers] }
+    }
+
+    mutating func sendInventory(at now: Instant) {
+        for topic in Inventory.Topic.allCases {
+            let version = job.inventory.versions[topic]
+            guard version > 0, isVoter else { continue }
+            for at in peers.indices where peers[at].inventory.acknowledged[topic] < version {
+                guard isDue(topic, toPeerAt: at, at: now) else { continue }
+                peers[at].inventory.sent[topic] = version
+                var update = InventoryUpdate(run: own.run, topic: topic, version: version)
+                update.items = job.inventory.lists[topic]
+                ask(peers[at].id, .inventory(topic), .inventory(update), at: now)
+            }
+        }
+    }
+
+    private func isDue(_ topic: Inventory.Topic, toPeerAt at: Int, at now: Instant) -> Bool {
+        let node = peers[at].id
+        guard peers[at].abilities.contains(.inventories), peers[at].copies.run != nil,
+            topic == .units ? isMember(node) : learner.decided?.quorum.contains(node) == true
+        else { return false }
+        if peers[at].inventory.sent[topic] < job.inventory.versions[topic] { return true }
+        // An update that was given up is tried again when the peer is back. Followers do not talk to
+        // each other, so they learn that from the leader.
+        let answersLeader = heardLeader(at: now) != nil && peers[at].liveness.answersLeader
+        return (answersLeader || isHeard(node, at: now)) && !isAsking(node, .inventory(topic))
+    }
+
+    mutating func handleInventory(_ update: InventoryUpdate, from node: NodeID) {
+        guard isMember(node), let at = place(of: node), peers[at].copies.run == update.run else {
+            return
+        }
+        let (topic, version) = (update.topic, update.version)
+        if version > peers[at].inventory.received[topic] {
+            peers[at].inventory.received[topic] = version
+            peers[at].inventory.lists[topic] = update.items
+        }
+        send(to: node, .inventoryAck(InventoryUpdate(run: own.run, topic: topic, version: version)))
+    }
+
+    mutating func handleInventoryAck(_ ack: InventoryUpdate, from node: NodeID) {
+        guard let at = place(of: node), peers[at].copies.run == ack.run,
+            peers[at].inventory.sent[ack.topic] == ack.version
+        else { return }
+        peers[at].inventory.acknowledged[ack.topic] = ack.version
+        stopResending(.inventory(ack.topic), to: node)
+    }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import ElectTypes
+
+// What the daemon takes from the report of electd-switch for the other hosts.
+
+extension JobFiles {
+    /// Empty without a job, because the report may be older than its removal.
+    var leaderUnits: [Inventory.Item] {
+        hasJob ? members.map(\.name).sorted().map { Inventory.Item($0) } : []
+    }
+
+    /// How far the clock of another host may be ahead, in microseconds.
+    private static var clockTolerance: UInt64 { 60_000_000 }
+
+    /// The latest run of each timer, from the report and from `known`, with the newest first. Timers that
+    /// were removed long ago are therefore the first to exceed the limit.
+    ///
+    /// - Parameter wallClock: In microseconds. A run in the future is ignored, because a single wrong
+    ///   clock would otherwise hide all later runs from every host.
+    package func timerRuns(with known: [Inventory.Item], wallClock: UInt64) -> [Inventory.Item] {
+        let runs = (known + members).filter {
+            $0.time > 0 && $0.time <= wallClock + Self.clockTolerance
+        }
+        var seen: Set<String> = []
+        let latest = runs.sorted { ($0.time, $0.name) > ($1.time, $1.name) }
+            .filter { seen.insert($0.name).inserted }
+        return Array(latest.prefix(Inventory.itemLimit))
+    }
+
+    private var members: [Inventory.Item] {
+        report.lines.compactMap { line in
+            guard case .member(let lastRun) = line.statement else { return nil }
+            return Inventory.Item(line.unit, time: lastRun ?? 0)
+        }
+    }
+}

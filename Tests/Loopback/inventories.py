@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Real daemons compare their units, timers and failing checks. The cases play the part of electd-switch."""
+
+import contextlib
+import json
+import os
+import signal
+import socket
+import threading
+import time
+
+import pytest
+from hosts import LONG_LEASE, ROOT, Cluster, eventually
+
+PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
+ADDRESS = "electd-address@192.0.2.1-24.service"
+
+
+def install(host, *members):
+    directory = host.runtime.with_name(f"{host.runtime.name}-switch")
+    directory.mkdir(exist_ok=True)
+    draft = directory / "report.new"
+    draft.write_text("target electd-leader.target\n" + "".join(f"member {member}\n" for member in members))
+    draft.rename(directory / "report")
+
+
+def set_ready(host, *statements):
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(str(host.socket))
+        for statement in statements:
+            connection.sendall(json.dumps({"method": "io.electd.SetReady", "parameters": statement}).encode() + b"\0")
+            connection.recv(4096)
+
+
+@contextlib.contextmanager
+def attended():
+    """A cluster and its leader. Each daemon gets the signs of life that it expects of electd-switch."""
+    done = threading.Event()
+    alive = {"name": "electd:companion", "ready": True}
+
+    def report():
+        while not done.wait(0.2):
+            for host in cluster.hosts:
+                with contextlib.suppress(OSError):
+                    set_ready(host, alive, alive)
+
+    with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
+        thread = threading.Thread(target=report)
+        thread.start()
+        try:
+            yield cluster, cluster.start()
+        finally:
+            done.set()
+            thread.join()
+
+
+def all_say(hosts, key, value):
+    eventually(f"{key} is {value}", lambda: all(host.status().get(key) == value for host in hosts))
+
+
+@pytest.mark.case
+def an_address_hides_no_missing_service():
+    """all hosts name a missing service, and a host with only the address is passed over"""
+    with attended() as (cluster, leader):
+        lacking, complete = cluster.others(leader)
+        epoch = leader.page().epoch
+        install(leader, ADDRESS, "app.service")
+        install(complete, ADDRESS, "app.service")
+        install(lacking, ADDRESS)
+        all_say(cluster.hosts, "missing_units", [{"unit": "app.service", "hosts": [lacking.name]}])
+        all_say(cluster.hosts, "without_job", [lacking.name])
+        sentence = f"app.service is missing from the job on {lacking.name}"
+        for host in cluster.hosts:
+            doctor = " ".join(host.electctl("doctor")[1].split())
+            assert sentence in doctor and "Wants=app.service" in doctor
+            assert sentence in host.electctl("status")[1] and sentence in host.journal
+
+        leader.kill()
+        eventually("the host with the service leads", lambda: cluster.agreed([lacking, complete], epoch) is complete)
+        eventually("a transfer", lambda: complete.electctl("transfer", "--to", lacking.name)[0] == 0)
+        eventually("the job is absent", lambda: "it has only addresses or mounts" in complete.electctl("job")[1])
+        install(lacking, ADDRESS, "app.service")
+        all_say([lacking, complete], "missing_units", None)
+
+
+@pytest.mark.case
+def runs_of_timers_spread():
+    """the last run of a timer reaches all voters, even one that returns after the host that made it has gone"""
+
+    def knows(host, run):
+        file = host.runtime / "timers"
+        eventually(f"{host.name} knows the run", lambda: file.exists() and file.read_text() == f"a.timer {run}\n")
+
+    with attended() as (cluster, leader):
+        absent, present = cluster.others(leader)
+        assert not (present.runtime / "timers").exists()
+        run = time.time_ns() // 1000
+        install(leader, f"a.timer {run}")
+        for host in cluster.hosts:
+            knows(host, run)
+        absent.send(signal.SIGTERM)
+        absent.ended()
+        install(leader, f"a.timer {run + 1}")
+        knows(present, run + 1)
+        leader.kill()
+        present.kill()
+        for host in present, absent:
+            host.start()
+        knows(absent, run + 1)
+
+
+@pytest.mark.case
+def a_common_failure_allows_a_failover():
+    """while one condition fails on all hosts, the leadership still follows the other one"""
+    with Cluster(PROGRAMS, election=f"{LONG_LEASE}\n[Ready]\nProgram=never\nProgram=app") as cluster:
+        first = cluster.start()
+        second = cluster.others(first)[-1]
+        epoch = first.page().epoch
+        for broken, healthy in (first, second), (second, first):
+            set_ready(broken, {"name": "app", "ready": False, "for_ms": 60_000})
+            set_ready(healthy, {"name": "app", "ready": True, "for_ms": 60_000})
+            assert cluster.agreed(above=epoch) is healthy
+            epoch += 1

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import Jobs
+
+@Suite("what a host tells the others about its job") struct LocalInventoryTests {
+    private let host = JobHost()
+    private var failures: Failures { host.jobs.local.failures }
+
+    /// The check `ping` fails for good, and `app` holds.
+    private func configureChecks(isStrict: Bool = false) {
+        var settings = ReadySettings()
+        settings.conditions = ["ping", "app"].map { .init(kind: .command, value: "check \($0)") }
+        settings.isStrict = isStrict
+        host.facts.files.hasJob = false
+        host.jobs = JobControl(holdLimit: .seconds(20))
+        host.jobs.configure(settings, leads: false, at: host.now)
+        host.step()
+        host.state("Command=check app")
+    }
+
+    @Test("the units come from the report while the job is installed")
+    func units() {
+        host.change { $0.facts.files.report = UnitReport(text: "member b 5\nidle c\nmember a\n") }
+        #expect(host.jobs.local.units == [.init("a"), .init("b")])
+        host.facts.election.jobExists = true
+        host.change { $0.facts.election.lacksService = true }
+        #expect(host.jobs.local.state?.kind == .absent)
+        host.change { $0.facts.files.hasJob = false }
+        #expect(host.jobs.local.units == [])
+    }
+
+    @Test("the latest run of a timer counts, unless it is in the future")
+    func timers() {
+        var files = JobFiles()
+        files.report = UnitReport(text: "member a 5\nmember b 8\nmember c\n")
+        let heard: [Inventory.Item] = [
+            .init("a", time: 7), .init("b", time: 2), .init("b", time: 1 << 40),
+        ]
+        #expect(
+            files.timerRuns(with: heard, wallClock: 9) == [
+                .init("b", time: 8), .init("a", time: 7),
+            ]
+        )
+        let many = (1...100).map { Inventory.Item("t\($0)", time: UInt64($0)) }
+        #expect(files.timerRuns(with: many, wallClock: 100) == many.suffix(64).reversed())
+    }
+
+    @Test("a second check that flaps counts as failing for ever longer times, except on the leader")
+    func flapping() {
+        configureChecks()
+        for seconds in [2, 4, 8] {
+            #expect(failures == Failures(checks: ["Command=check 1"]))
+            host.state("Command=check app", "it fails")
+            host.state("Command=check app")
+            host.pass(seconds * 1000 - 1)
+            #expect(failures.checks == ["Command=check 1", "Command=check 2"])
+            host.pass(1)
+        }
+        host.facts.leadership = .here(.init(epoch: 1, writtenAt: host.now, validUntil: .never))
+        host.state("Command=check app", "it fails")
+        host.state("Command=check app")
+        #expect(failures.checks == ["Command=check 1"])
+    }
+
+    @Test(
+        "Strict=yes and the failures that electd finds itself prevent the job",
+        arguments: [false, true]
+    )
+    func prevented(isStrict: Bool) {
+        configureChecks(isStrict: isStrict)
+        #expect(failures.preventsJob == isStrict)
+        host.state(Readiness.addressName, "no carrier")
+        #expect(failures.preventsJob)
+    }
+}
