@@ -137,9 +137,11 @@ extension Observation {
         self[set[side].target].job == "stop" || self[set[side].target].jobs.wasStopped
     }
 
+    /// Whether an administrator has stopped the target while the unit was waiting for its dependency.
     private func isStoppedWithTarget(_ unit: String, _ side: Side) -> Bool {
         let target = set[side].target
-        return unit != target && isTargetStopped(side) && files.notes[target]?.cause == nil
+        return self[unit].downAt < self[target].downAt && isTargetStopped(side)
+            && files.notes[target]?.cause == nil
             && cause(ofStopOf: target, side) == nil
     }
 
@@ -168,7 +170,8 @@ extension Observation {
             let isJustBack =
                 state.triedAt < min(state.leftAt, other.leftAt)
                 && state.leftAt < other.leftAt + Self.propagation
-            return other.active != "active" || isJustBack
+            let wasDown = other.leftAt < state.leftAt && state.leftAt < other.triedAt
+            return other.active != "active" || isJustBack || wasDown
         }
         // A task or a skipped unit never comes back, and its start can look like a stop.
         let lasting = chain.filter { !set[$0].isTask && self[$0].refusal == nil }

@@ -367,6 +367,7 @@ struct UnitWatch: ~Copyable {
             details.restarts = try bus?.value("NRestarts", in: "Service", of: unit).number ?? 0
         }
         if set.facts.values.contains(where: { $0.boundTo.contains(unit) }) {
+            details.triedAt = try bus?.value("InactiveExitTimestampMonotonic", of: unit).number ?? 0
             details.leftAt = try bus?.value("ActiveExitTimestampMonotonic", of: unit).number ?? 0
         }
         return details

@@ -254,6 +254,19 @@ struct OutageTests {
         #expect(host.starts(within: 0) == (isStoppedAgain ? [] : [.start(job)]))
     }
 
+    @Test("only a later stop of the target ends the wait for a dependency", arguments: [15, 25])
+    func stoppedTarget(time: UInt64) {
+        var host = Leader { $0[job] = UnitFacts(dependsOn: ["db.service"]) }
+        for unit in [job, "db.service", Leader.target] {
+            host.end(unit, at: unit == Leader.target ? time : 20)
+            host.seen.units[unit]?.jobs.wasStopped = true
+        }
+        host.seen.units[job]?.jobs.earlierStops = ["db.service"]
+        #expect(host.starts() == [])
+        host.seen.units["db.service"] = UnitState(active: "active", job: "")
+        #expect(host.starts(within: 0) == (time < 20 ? [.start(job)] : []))
+    }
+
     @Test("a failed unit is not restarted while that would undo the stop of its dependency")
     func stoppedRequirement() {
         var host = Leader {
