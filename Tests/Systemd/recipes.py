@@ -145,7 +145,7 @@ def probe_of_a_hung_job():
             eventually("the job moves", lambda: any(answers(m) for m in fleet.others(leader)), within=60)
             eventually("the probe has moved too", lambda: probes() == [fleet.agreed()])
         finally:
-            everywhere(f"rm {site}")
+            everywhere(f"rm {site} /etc/systemd/system/electd-leader.target.d/nginx.conf")
 
 
 @pytest.mark.case
