@@ -42,10 +42,14 @@ struct ConfigurationReader {
             guard ConfigurationKey.sections.contains(assignment.section) else { continue }
             let name = "\(assignment.section).\(assignment.key)"
             guard let key = ConfigurationKey(rawValue: name) else {
-                let known = list(ConfigurationKey.names(in: assignment.section))
+                let homes = ConfigurationKey.allCases.filter { $0.name == assignment.key }
+                let advice =
+                    homes.isEmpty
+                    ? "its keys are \(list(ConfigurationKey.names(in: assignment.section)))"
+                    : "it belongs in " + homes.map { "[\($0.section)]" }.joined(separator: " or ")
                 report(
                     assignment.place,
-                    "unknown key \(assignment.key)= in [\(assignment.section)]; its keys are \(known)"
+                    "unknown key \(assignment.key)= in [\(assignment.section)]; \(advice)"
                 )
                 continue
             }
@@ -227,12 +231,12 @@ struct ConfigurationReader {
         if !isHeartbeatGiven {
             configuration.heartbeat = configuration.lease / 5
         } else if configuration.heartbeat * 3 > configuration.lease {
-            let longest = Span.milliseconds(configuration.lease.wholeMilliseconds / 3).timeSpan
+            let longest = Span.milliseconds(configuration.lease.wholeMilliseconds / 3).exactText
             report(
                 configuration.places[.heartbeat] ?? top,
                 """
-                Heartbeat=\(configuration.heartbeat.timeSpan) is too long for a lease of \
-                \(configuration.lease.timeSpan): two heartbeats may be lost during a lease, so use at most \
+                Heartbeat=\(configuration.heartbeat.exactText) is too long for a lease of \
+                \(configuration.lease.exactText): two heartbeats may be lost during a lease, so use at most \
                 \(longest); a fifth of the lease is usual
                 """
             )

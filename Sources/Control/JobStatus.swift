@@ -95,7 +95,7 @@ extension JobStatus {
     /// The state in one line, with its times if there is a `now`.
     package func sentence(at now: Instant?) -> String {
         let (place, subject) = (host.map { " on \($0)" } ?? "", unit ?? "the job")
-        let age = now.map { ($0 - Instant(nanoseconds: since)).brief }
+        let age = now.map { ($0 - Instant(nanoseconds: since)).roundedText }
         let (lasts, length) = age.map { ("has been", " for \($0)") } ?? ("is", "")
         let ago = age.map { " \($0) ago" } ?? ""
         var line =
@@ -112,7 +112,7 @@ extension JobStatus {
         if let reason { line += " (\(reason))" }
         if let next { line += "; \(next)" }
         if let now, let due = movesAt.map(Instant.init(nanoseconds:)), now < due {
-            line += " in \((due - now).brief)"
+            line += " in \((due - now).roundedText)"
         }
         return line
     }
@@ -155,14 +155,5 @@ public struct Outage: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("ended_boottime_ns", endedBoottime)
             writer.field("text", text)
         }
-    }
-}
-
-extension Span {
-    /// In at most two units, such as `1h 5min`.
-    package var brief: String {
-        let cut: Span =
-            self < .seconds(1) ? .milliseconds(wholeMilliseconds) : .seconds(wholeSeconds)
-        return max(.zero, cut).timeSpan.split(separator: " ").prefix(2).joined(separator: " ")
     }
 }

@@ -360,7 +360,7 @@ final class Node {
     private func endForHungDisk(at now: Instant) {
         say(
             .error,
-            "a write to the state directory has hung for \(settings.diskTimeout): this host gives up "
+            "a write to the state directory has hung for \(settings.diskTimeout.exactText): this host gives up "
                 + "leadership and electd ends; check the disk"
         )
         step(.storageFailed, at: now)

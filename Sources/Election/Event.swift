@@ -79,7 +79,7 @@ extension Event: CustomStringConvertible {
                 + "\(ours.joined(separator: " ")); the cluster exists already, and a host that is "
                 + "not a member asks to join it"
         case .notBlank(let node):
-            "\(node) cannot help to found a cluster: it was not prepared by 'electctl init', or "
+            "\(node) cannot help to create a cluster: it was not prepared by 'electctl init', or "
                 + "belongs to a cluster already"
         case .olderImage(let told, let own, let node):
             "this host runs on an older image of its disk: \(node) knows of write \(told), the "
@@ -104,9 +104,9 @@ extension Event: CustomStringConvertible {
                 + "this host had; look for a state directory that was copied, or restored from a backup"
         case .contradiction(let node, let what): "refused a message from \(node): \(what)"
         case .leaseAdapted(let lease, let set) where lease > set:
-            "the lease is \(lease): no leader could hold the \(set) that were set, because the network "
-                + "or the disks are too slow; see 'electctl timing'"
-        case .leaseAdapted(let lease, _): "the lease is \(lease), as it was set"
+            "the lease is \(lease.exactText): no leader could hold the \(set.exactText) that "
+                + "were set, because the network or the disks are too slow; see 'electctl timing'"
+        case .leaseAdapted(let lease, _): "the lease is \(lease.exactText), as it was set"
         }
     }
 }

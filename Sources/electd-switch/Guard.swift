@@ -96,8 +96,10 @@ struct Guard: ~Copyable {
     private func kill(_ units: [String], due: Instant?) {
         let killed = ControlGroups(of: units, containers: files.containers).kill()
         guard !killed.isEmpty else { return }
-        let late = due.map { (.now() - $0).wholeMilliseconds } ?? 0
-        let remark = late > 50 ? ", \(late) ms late: this host is too busy for its lease" : ""
+        let late = due.map { Instant.now() - $0 } ?? .zero
+        let remark =
+            late.wholeMilliseconds > 50
+            ? ", \(late.roundedText) late: this host is too busy for its lease" : ""
         say(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
     }
 

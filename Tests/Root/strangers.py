@@ -143,7 +143,7 @@ def programs_that_misbehave():
         print(f"{more >> 10} KiB more than before")
         if more > 32 << 20:
             raise Failed(f"the daemon has {more >> 20} MiB more than before")
-        if b"was incomplete after 10 seconds" not in slow.refusal():
+        if b"was incomplete after 10s" not in slow.refusal():
             raise Failed("an incomplete call is not refused")
         connections = lambda: len(os.listdir(f"/proc/{leader.process.pid}/fd")) < 40
         eventually("the end of the connections of programs that never read", connections)

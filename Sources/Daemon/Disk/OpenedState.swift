@@ -65,8 +65,8 @@ struct OpenedState: ~Copyable {
             key.publicKey.bytes == identity.publicKey.bytes
         else {
             throw .failed(
-                "\(path)/identity: its two keys do not belong together; continue as if the disk were "
-                    + "lost, see electd(7)"
+                "\(path)/identity: its two keys do not belong together; follow the steps under 'A "
+                    + "disk is lost' in electd-troubleshooting(7)"
             )
         }
         do throws(SystemError) {

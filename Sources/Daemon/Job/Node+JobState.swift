@@ -67,14 +67,14 @@ extension Node {
 
     private func report(_ period: Downtime.Period, at now: Instant) {
         let length = Span.milliseconds((period.end - period.begin).millisecondsUp)
-        let cause = period.cause?.beginning(on: period.host) ?? "\(period.host) ceased to lead"
+        let cause = period.cause?.beginning(on: period.host) ?? "\(period.host) stopped leading"
         let lack = period.lack == .job ? "the job did not run" : "there was no leader"
         let outage = Outage(
             of: period.lack.rawValue,
             milliseconds: UInt64(length.wholeMilliseconds),
             ended: timestamp(unixSeconds: time(nil) - Int((now - period.end).wholeSeconds)),
             endedBoottime: UInt64(period.end),
-            text: "\(lack) for \(length.timeSpan), after \(cause)"
+            text: "\(lack) for \(length.roundedText), after \(cause)"
         )
         jobReporter.lastOutage = outage
         say(.notice, outage.text)

@@ -64,7 +64,8 @@ extension WatchedFile {
             "\(state)/record",
             whenGone:
                 "electd continues, but after its next start this host is like one with a new disk, "
-                + "see electd(7); restart no other host until this one is a member again",
+                + "see 'A disk is lost' in electd-troubleshooting(7); restart no other host until "
+                + "this one is a member again",
             whenReplaced:
                 "the new file lacks the promises of this run; if a disk has been mounted there since, "
                 + "restart electd, otherwise put the old file back first"

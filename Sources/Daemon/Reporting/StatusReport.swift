@@ -199,11 +199,10 @@ struct StatusReport {
         if view.abstains, let elsewhere { return ("other_cluster", "not voting: \(elsewhere)") }
         // The last leader may lead in spite of a pause, so the other voters do not matter.
         if let left = view.pauseLeft, let leader = view.decree?.leader, leader.name != name {
-            let seconds = left.wholeSeconds
             return (
                 "paused",
-                "paused for another \(seconds) s: only \(leader), which led last, may lead; next: "
-                    + "start it, or run 'electctl resume'"
+                "paused for another \(left.roundedText): only \(leader), which led last, may lead; "
+                    + "next: start it, or run 'electctl resume'"
             )
         }
         if view.reachable < view.needed {
@@ -294,7 +293,7 @@ extension Election.Role {
 }
 
 extension View {
-    /// As in `no quorum: needed 2, reachable 1: db2, db3 silent for 41 s; next: …`.
+    /// As in `no quorum: needed 2, reachable 1: db2, db3 silent for 41s; next: …`.
     func missingQuorum(at now: Instant) -> String {
         let voters = decree?.state.voters ?? []
         let silent = members.filter { voters.contains($0.id) && !$0.isReachable }
@@ -304,8 +303,7 @@ extension View {
         var parts: [String] = []
         // The shortest silence, which is true for all of them.
         if let last = heard.compactMap(\.heardAt).max() {
-            let seconds = max(0, (now - last).wholeSeconds)
-            parts.append("\(names(heard)) silent for \(seconds) s")
+            parts.append("\(names(heard)) silent for \((now - last).roundedText)")
         }
         if !deaf.isEmpty {
             parts.append(

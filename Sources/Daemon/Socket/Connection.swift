@@ -91,7 +91,7 @@ final class Connection {
         .malformed(
             splitter.endsWithLine
                 ? "the call ends with a line break: end it with a NUL byte instead"
-                : "the call was incomplete after 10 seconds: send it in one piece, with a NUL byte at the end"
+                : "the call was incomplete after 10s: send it in one piece, with a NUL byte at the end"
         )
     }
 

@@ -29,8 +29,9 @@ extension ControlServer {
         let longest = (margin.validity - (isOwnLease ? .zero : margin.interval)).wholeMilliseconds
         guard wait.minimumValidityMilliseconds >= longest else { return nil }
         let why = """
-            no answer can be valid for \(wait.minimumValidityMilliseconds) ms, because the lease is \
-            \(lease) ms; ask for less than \(longest) ms, or raise the lease with 'electctl set'
+            no answer can be valid for \(exactText(milliseconds: wait.minimumValidityMilliseconds)), \
+            because the lease is \(exactText(milliseconds: lease)); ask for less than \
+            \(exactText(milliseconds: longest)), or raise the lease with 'electctl set'
             """
         return ControlError.refused(why).reply()
     }

@@ -59,11 +59,12 @@ public struct Settings: Hashable, Sendable {
 
     public var objection: String? {
         guard Self.leaseLimits.contains(leaseMilliseconds) else {
-            return "a lease of \(leaseMilliseconds) ms is not between 20 ms and 60 s"
+            return "a lease of \(lease.exactText) is not between 20ms and 1min"
         }
         guard heartbeatMilliseconds >= 1, heartbeatMilliseconds <= leaseMilliseconds / 3 else {
-            return "a heartbeat every \(heartbeatMilliseconds) ms is not between 1 ms and a third "
-                + "of the lease, \(leaseMilliseconds / 3) ms: the lease must outlast two lost heartbeats"
+            return "a heartbeat every \(heartbeat.exactText) is not between 1ms and a third of the "
+                + "lease, \(exactText(milliseconds: leaseMilliseconds / 3)): the lease must outlast "
+                + "two lost heartbeats"
         }
         guard driftPPM <= 100_000 else {
             return "a drift bound of \(driftPPM) ppm is more than a tenth"
@@ -72,7 +73,7 @@ public struct Settings: Hashable, Sendable {
             return "max-voters must be from 1 to 31, not \(maxVoters)"
         }
         for wait in [Setting.downAfter, .preemptAfter] where self[wait] > Self.longestMilliseconds {
-            return "\(wait.name) must be at most a day, not \(self[wait]) ms"
+            return "\(wait.name) must be at most a day, not \(exactText(milliseconds: self[wait]))"
         }
         return protocolVersion >= 1 ? nil : "there is no protocol version 0; the first one is 1"
     }

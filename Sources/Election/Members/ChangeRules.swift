@@ -291,8 +291,8 @@ struct ChangeRules {
         let lease = (new.withConfiguredLease ?? new).leaseMilliseconds
         if let wait = change[.downAfter], wait > 0, wait < lease {
             throw Refused(
-                "down-after is \(wait) ms, "
-                    + "and must be at least the lease, \(lease) ms"
+                "down-after is \(exactText(milliseconds: wait)), and must be at least the lease, "
+                    + "\(exactText(milliseconds: lease))"
             )
         }
         // A change that gives a lease more time is allowed, even if that is still too little.
@@ -431,11 +431,13 @@ struct ChangeRules {
         guard needed > new.lease else { return }
         let forClocks = needs.total - needs.trip - needs.syncs
         throw Refused(
-            "a lease of \(new.leaseMilliseconds) ms is too short for what was measured: use at least "
-                + "\(needed.millisecondsUp) ms (\(new.heartbeatMilliseconds * 2) ms for 2 heartbeats, "
-                + "\(needs.trip.millisecondsUp) ms for the longest round trip, "
-                + "\(needs.syncs.millisecondsUp) ms for 2 syncs, \(forClocks.millisecondsUp) ms for "
-                + "slewed clocks); after a stall, try again in 20 s; see 'electctl timing'"
+            "a lease of \(new.lease.exactText) is too short for what was measured: use at "
+                + "least \(exactText(milliseconds: needed.millisecondsUp)) "
+                + "(\((new.heartbeat * 2).exactText) for 2 heartbeats, "
+                + "\(exactText(milliseconds: needs.trip.millisecondsUp)) for the longest round trip, "
+                + "\(exactText(milliseconds: needs.syncs.millisecondsUp)) for 2 syncs, "
+                + "\(exactText(milliseconds: forClocks.millisecondsUp)) for slewed clocks); after a "
+                + "stall, try again in 20s; see 'electctl timing'"
         )
     }
 

@@ -235,7 +235,9 @@ package struct JobControl {
         for index in claims.indices {
             if wantsHandover(facts), claims[index].until ?? .never <= now {
                 let late = "\(facts.program(claims[index].connection)) did not let go of leadership"
-                effects.append(.warn("\(late) within \(holdLimit): continuing the hand-over"))
+                effects.append(
+                    .warn("\(late) within \(holdLimit.exactText): continuing the hand-over")
+                )
             }
             claims[index].follow(terms, at: now, &effects)
             invariant(local.isHeld || !claims[index].delays, "the replica does not know of a hold")
@@ -253,7 +255,9 @@ package struct JobControl {
         let more = slow.count > 1 ? " and \(slow.count - 1) more" : ""
         slowHolders = (slow, slow.first.map { facts.program($0) + more })
         guard let names = slowHolders.names, slow.first != known.first else { return nil }
-        return [.log("waiting for \(names) to let go of leadership, for up to \(holdLimit)")]
+        return [
+            .log("waiting for \(names) to let go of leadership, for up to \(holdLimit.exactText)")
+        ]
     }
 
     /// This comes last, so that the other hosts never see a state from the middle of a turn.

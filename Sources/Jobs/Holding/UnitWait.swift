@@ -77,7 +77,7 @@ struct UnitWait {
         let first = culprits.first ?? Side.leader.target
         let names = culprits.count > 1 ? "\(first) and \(culprits.count - 1) more" : first
         return state.undemoted.isEmpty
-            ? "\(names) did not stop on \(host) in \(holdLimit), so \(host) continues to lead: "
+            ? "\(names) did not stop on \(host) in \(holdLimit.exactText), so \(host) continues to lead: "
                 + "run 'systemctl status \(first)' there, or raise HoldLimit="
             : "the stop command of \(names) failed on \(host), so \(host) continues to lead: run "
                 + "'journalctl -u \(first)' there, or set Fence="

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// How sentences write a duration: `0.48ms`, `920ms`, `2.1s`, `3min 20s`. An operator can copy it into
+// an option or into electd.conf. Tables and values that programs read have their released formats.
+
+extension Span {
+    /// For a setting or a limit, which the reader must be able to recognize or to copy.
+    package var exactText: String {
+        if self <= .zero { return "0s" }
+        if self >= .seconds(60) { return timeSpan }
+        let (unit, name): (Int64, _) = self < .seconds(1) ? (1_000_000, "ms") : (1_000_000_000, "s")
+        // Adding the unit keeps the leading zeros of the fraction.
+        var fraction = String(unit + nanoseconds % unit).dropFirst()
+        while fraction.last == "0" { fraction.removeLast() }
+        return "\(nanoseconds / unit)\(fraction.isEmpty ? "" : ".")\(fraction)\(name)"
+    }
+
+    /// For a measurement, whose last digits would only distract.
+    package var roundedText: String {
+        if self >= .seconds(60) {
+            let units = Span.seconds(wholeSeconds).timeSpan.split(separator: " ")
+            return units.prefix(2).joined(separator: " ")
+        }
+        let step = precision.nanoseconds
+        return Span(nanoseconds: (nanoseconds + step / 2) / step * step).exactText
+    }
+
+    private var precision: Span {
+        if self < .milliseconds(1) { return .microseconds(10) }
+        if self < .milliseconds(10) { return .microseconds(100) }
+        if self < .seconds(1) { return .milliseconds(1) }
+        return self < .seconds(10) ? .milliseconds(100) : .seconds(1)
+    }
+}
+
+/// Writes a setting that is stored as a number of milliseconds.
+package func exactText(milliseconds: some BinaryInteger) -> String {
+    Span.milliseconds(milliseconds).exactText
+}
