@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// `electctl init` prepares a host to found a cluster (R20, who may found).
+// `electctl init` prepares a host to create a cluster (R20, who may found).
 //
 // Running it again with the same list changes nothing. A directory that holds more than an unused
 // record is never touched, because the command was probably meant for another host.
@@ -39,7 +39,7 @@ public enum FoundingError: Error, Equatable, Sendable, CustomStringConvertible {
             "\(path) was prepared before, for \(name) among \(members.joined(separator: ", ")); to "
                 + "prepare it again, stop electd and remove the directory first"
         case .isJoining(let path):
-            "\(path): electd was started before init, and waits to join a cluster; to found one "
+            "\(path): electd was started before init, and waits to join a cluster; to create one "
                 + "instead, stop electd, run init again, and start electd"
         case .wasRemoved(let sentence): sentence
         case .unusable(let path, let reason): "\(path): \(reason)"

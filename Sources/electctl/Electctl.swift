@@ -10,59 +10,17 @@ import Linux
 struct Electctl: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "electctl",
-        abstract: "Set up a cluster, ask who leads, and move the leader's job.",
-        discussion: """
-            Set up three hosts, as root:
-                electctl create prod-db      # on the first host; prints a token
-                electctl join                # on each other host; paste the token
-
-            Use the cluster:
-                electctl status              # whether the job runs, who leads, which hosts are up
-                electctl wait-leader         # wait for a leader, and print its name
-                electctl run -- the-one-job  # run a command only while this host leads
-                electctl transfer            # move the leader and its job to another host
-                electctl doctor              # find what is wrong, and what to do
-
-            'man 7 electd' has the steps for each task, 'man electctl' the exit statuses.
-            """,
+        abstract: "Query and control an electd cluster.",
         version: Release.version,
-        groupedSubcommands: [
-            CommandGroup(
-                name: "Set-up",
-                subcommands: [
-                    CreateCommand.self, JoinCommand.self, TokenCommand.self, LeaveCommand.self,
-                ]
-            ),
-            CommandGroup(
-                name: "Information",
-                subcommands: [
-                    StatusCommand.self, JobCommand.self, LeaderCommand.self, IsLeaderCommand.self,
-                    WaitLeaderCommand.self, WatchCommand.self, MembersCommand.self,
-                    SettingsCommand.self, HistoryCommand.self, TimingCommand.self,
-                    MetricsCommand.self,
-                    DoctorCommand.self,
-                ]
-            ),
-            CommandGroup(
-                name: "Leadership",
-                subcommands: [
-                    RunCommand.self, TransferCommand.self, DrainCommand.self, UndrainCommand.self,
-                    PauseCommand.self, ResumeCommand.self, HoldAddressCommand.self,
-                    CheckCommand.self,
-                ]
-            ),
-            CommandGroup(
-                name: "Membership",
-                subcommands: [
-                    AddCommand.self, RemoveCommand.self, ReplaceCommand.self, SetCommand.self,
-                ]
-            ),
-            CommandGroup(
-                name: "Host",
-                subcommands: [
-                    InitCommand.self, KeyCommand.self, RecoverCommand.self, CompletionCommand.self,
-                ]
-            ),
+        subcommands: [
+            CreateCommand.self, JoinCommand.self, TokenCommand.self, LeaveCommand.self,
+            StatusCommand.self, JobCommand.self, LeaderCommand.self, IsLeaderCommand.self,
+            WaitLeaderCommand.self, WatchCommand.self, MembersCommand.self, SettingsCommand.self,
+            HistoryCommand.self, TimingCommand.self, MetricsCommand.self, DoctorCommand.self,
+            RunCommand.self, TransferCommand.self, DrainCommand.self, UndrainCommand.self,
+            PauseCommand.self, ResumeCommand.self, HoldAddressCommand.self, CheckCommand.self,
+            AddCommand.self, RemoveCommand.self, ReplaceCommand.self, SetCommand.self,
+            InitCommand.self, KeyCommand.self, RecoverCommand.self, CompletionCommand.self,
         ]
     )
 
@@ -81,7 +39,7 @@ struct Electctl: ParsableCommand {
             var command = try parseAsRoot()
             // In a script, an empty variable can lead to this. Status 0 would mean "yes".
             if command is Electctl || command is KeyCommand {
-                standardError(helpMessage(for: type(of: command)))
+                standardError(command is Electctl ? overview : helpMessage(for: KeyCommand.self))
                 throw Failure(.usage)
             }
             try command.run()
@@ -91,7 +49,7 @@ struct Electctl: ParsableCommand {
         } catch {
             let message = fullMessage(for: error)
             if exitCode(for: error) == .success {
-                standardOutput(message)
+                standardOutput(message == helpMessage() ? overview : message)
             } else {
                 var lines = message.trimming(prefix: "Error: ").split(
                     separator: "\n",
@@ -119,9 +77,7 @@ extension Electctl {
         var path = "electctl"
         var command: any ParsableCommand.Type = Electctl.self
         for word in words {
-            let configuration = command.configuration
-            let groups = configuration.groupedSubcommands.flatMap { $0.subcommands }
-            let known = configuration.subcommands + groups
+            let known = command.configuration.subcommands
             if known.isEmpty || word.hasPrefix("-") { return nil }
             if let next = known.first(where: { $0.configuration.commandName == word }) {
                 command = next

@@ -84,7 +84,7 @@ public struct Pause: Hashable, Sendable {
 
     static func objection(to milliseconds: UInt64) -> String? {
         (1...Settings.longestMilliseconds).contains(milliseconds)
-            ? nil : "a pause of \(milliseconds) ms is not between 1 ms and a day"
+            ? nil : "a pause must last between 1ms and a day"
     }
 }
 

@@ -42,7 +42,7 @@ struct RemoveCommand: ParsableCommand {
         abstract: "Remove a member, or a host that was added and has not joined.",
         discussion: """
             The same decree gives its vote to a member that waits, and names a successor if it leads. \
-            electd on the removed host exits with status 77. A passing host that does not run now \
+            electd on the removed host exits with status 77. An ephemeral member that does not run now \
             joins again at its next start.
             """
     )
@@ -64,7 +64,7 @@ struct RemoveCommand: ParsableCommand {
 struct ReplaceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace",
-        abstract: "Replace one member by another, in one decree.",
+        abstract: "Replace one member by another, in a single step.",
         discussion:
             "The new member gets the role and the priority of the old one, which is removed."
     )
@@ -93,7 +93,7 @@ struct DrainCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain",
         abstract: "Prevent a member from leading, for example before maintenance.",
-        discussion: "If it leads, the same decree names another leader. The member still votes."
+        discussion: "If the member leads, it hands over. A drained member still votes."
     )
 
     @Argument(
@@ -136,7 +136,7 @@ struct UndrainCommand: ParsableCommand {
 struct PauseCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause",
-        abstract: "Prevent automatic changes of the leader for a while.",
+        abstract: "Turn automatic failover off for a while.",
         discussion: """
             If the leader fails meanwhile, there is no leader until it is back, the time is over, or \
             you run 'electctl resume'. \
@@ -154,7 +154,7 @@ struct PauseCommand: ParsableCommand {
 
     func run() throws {
         let milliseconds = UInt64(clamping: duration.wholeMilliseconds)
-        let done = "automatic changes of the leader are paused for \(duration.timeSpan)"
+        let done = "automatic changes of the leader are paused for \(duration.exactText)"
         try options.make(.pause(milliseconds: milliseconds), done: done)
     }
 }

@@ -198,7 +198,8 @@ extension MemberSettings {
 private let settingNames = Setting.allCases.map(\.name)
 
 private let settingsHelp: String = {
-    let texts = Setting.allCases.map { setting in
+    // drift= is accepted only for compatibility.
+    let texts = Setting.allCases.filter { $0 != .drift }.map { setting in
         let value =
             switch setting.unit {
             case .milliseconds: "TIME"
@@ -228,13 +229,19 @@ extension ClusterSettings {
     }
 
     private static func objection(to key: String, _ value: String) -> String {
-        if MemberSettings.keys.contains(key) {
+        if MemberSettings.keys.contains(key.lowercased()) {
             return
                 "the cluster has no setting \(key)=; for a member, write its name first, as in: "
-                + "set db2 \(key)=\(value)"
+                + "set db2 \(key.lowercased())=\(value)"
         }
         if let meant = nearest(to: key, among: settingNames) {
             return "the cluster has no setting \(key)=; did you mean \(meant)=\(value)?"
+        }
+        let letters = key.lowercased().filter(\.isLetter)
+        let keys = ConfigurationKey.allCases.filter { $0.name.lowercased() == letters }
+        if keys.count == 1, let meant = keys.first {
+            return "the cluster has no setting \(key)=; write \(meant.name)=\(value) in "
+                + "[\(meant.section)] of electd.conf, on each host that needs it"
         }
         return "the cluster has no setting \(key)=; run 'electctl set --help' for a list"
     }

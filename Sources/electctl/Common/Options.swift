@@ -144,7 +144,7 @@ struct ChangeOptions: ParsableArguments {
         var electd = try socket.connect()
         let path = socket.path
         electd.replyGrace = electd.timeout
-        electd.delayNotice = (silence, { reportWait(for: "the decree", at: path) })
+        electd.delayNotice = (silence, { reportWait(for: "the cluster to agree", at: path) })
         let reply: ChangeReply
         do {
             reply = try electd.make(change, force: force, timeout: timeoutOption.limit(at: path))

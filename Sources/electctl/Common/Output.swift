@@ -87,7 +87,7 @@ private func write(_ bytes: [UInt8], to descriptor: Int32) {
 /// Breaks a line at spaces. A word that is longer than `width` stays whole.
 ///
 ///      Since    2026-11-21T21:15:48Z (4s): needed 2, reachable 1: db2,
-///               db3 silent for 41 s; next: start them, …
+///               db3 silent for 41s; next: start them, …
 func folded(_ line: String, width: Int) -> [String] {
     guard shownCount(line) > width else { return [line] }
     let indent = hangingIndent(of: shown(line))

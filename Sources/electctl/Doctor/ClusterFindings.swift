@@ -24,7 +24,8 @@ enum ClusterFinding: Finding, Equatable {
         case .split(let names):
             "\(names.joined(separator: ", ")) \(names.count == 1 ? "is" : "are") in another cluster, "
                 + "as after a recovery; if both clusters have a leader, the job runs twice"
-        case .otherKey(let address): "the host at \(address) sends here with another cluster key"
+        case .otherKey(let address):
+            "the host at \(address) contacts this host, but uses another cluster key"
         case .noFailover(let voters):
             "the cluster cannot fail over: "
                 + (voters < 3 ? "it has \(counted(voters, "voter"))" : "only one host may lead")
@@ -37,12 +38,13 @@ enum ClusterFinding: Finding, Equatable {
             "run 'electctl token' on the recovered host, and 'electctl join' on the others; if the "
                 + "recovery was a mistake, run 'electctl leave --force' and 'electctl join' there"
         case .otherKey:
-            "run 'electctl status' there: if that is the cluster of this host, run 'electctl leave' "
-                + "and 'electctl join' here"
+            "run 'electctl status' on that host; if this host should belong to that cluster, "
+                + "run 'electctl leave' and 'electctl join' here"
         case .noFailover(let voters):
             voters < 3
                 ? "run 'electctl token' here, and 'electctl join' on more hosts, until there are 3"
-                : "undrain another voter, or give it a priority above 0"
+                : "let another voter lead, with 'electctl undrain NAME' or 'electctl set NAME "
+                    + "priority=100'"
         }
     }
 }

@@ -11,7 +11,7 @@ import Linux
 struct DoctorCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
-        abstract: "Check this host and its cluster for faults, and show how to correct them.",
+        abstract: "Look for problems on this host and in its cluster, and explain how to fix them.",
         discussion: """
             Exit status: 0 no fault; 1 a fault; 5 this user may not query electd; 69 electd cannot be \
             reached, so only this host was checked. Run it as root to check more.

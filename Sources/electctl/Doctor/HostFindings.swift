@@ -40,10 +40,15 @@ enum ClockFinding: Finding, Equatable {
 
     var step: String {
         switch self {
-        case .apart: "configure the time daemons of both hosts to slew more slowly"
-        case .turned: "configure the time daemon to slew more slowly (chrony: maxslewrate)"
+        case .apart:
+            "a lease is safe only if clocks run at similar rates, so make the time daemons of "
+                + "both hosts slew more slowly (chrony: maxslewrate)"
+        case .turned:
+            "a lease is safe only if clocks run at similar rates, so make the time daemon slew "
+                + "more slowly (chrony: maxslewrate)"
         case .stoppable:
-            "use the epoch as a fencing token; see FENCING in electd(7)"
+            "use the epoch as a fencing token, so that your storage rejects a former leader; "
+                + "see FENCING in electd(7)"
         }
     }
 }
@@ -85,7 +90,8 @@ struct ClockFigures {
         let beside =
             others == 0
             ? "no other clock to compare with"
-            : "within \(worst.ppm) ppm of \(counted(others, "other")), ±\(worst.error) ppm"
+            : "rate within \(worst.ppm) ppm of \(counted(others, "other host")), ±\(worst.error) "
+                + "ppm"
         let slew = "slewed by \(rate / 1000) ppm"
         return Examination(
             "clocks",
@@ -147,11 +153,13 @@ enum TimingFinding: Finding, Equatable {
     var sentence: String {
         switch self {
         case .slowDisk(let worst, let lease):
-            "a sync of the state directory took \(milliseconds(worst)), more than a quarter of the "
-                + "lease of \(lease) ms; an election takes four of them"
+            "a disk sync in the state directory took \(roundedText(nanoseconds: worst)), more "
+                + "than a quarter of the lease of \(exactText(milliseconds: lease)); this delays a "
+                + "failover, because an election needs four syncs"
         case .late(let worst, let heartbeat):
-            "electd got the processor \(milliseconds(worst)) late, more than the \(heartbeat) ms between "
-                + "two heartbeats"
+            "electd had to wait \(roundedText(nanoseconds: worst)) for the CPU, more than the "
+                + "\(exactText(milliseconds: heartbeat)) between two heartbeats; such stalls can "
+                + "cause a needless failover"
         }
     }
 
@@ -172,6 +180,8 @@ struct TimingFigures {
     var heartbeat: UInt64
     var measured: [Measured]
 
+    private static let labels = ["sync": "disk syncs", "lateness": "scheduling delays"]
+
     func examined() -> Examination {
         func worst(_ name: String) -> UInt64? { measured.first { $0.name == name }?.worst }
         var findings: [TimingFinding] = []
@@ -182,7 +192,9 @@ struct TimingFigures {
             findings.append(.late(worst: late, heartbeat: heartbeat))
         }
         let saw = measured.filter { $0.name != "round_trip" }.compactMap { one in
-            one.worst.map { "\(one.name) \(milliseconds($0)) at worst" }
+            one.worst.map {
+                "\(Self.labels[one.name] ?? one.name) up to \(roundedText(nanoseconds: $0))"
+            }
         }
         let all = saw.isEmpty ? "nothing measured yet" : saw.joined(separator: ", ")
         return Examination("timing", saw: all, findings)
@@ -249,16 +261,20 @@ enum ProcessFinding: Finding, Equatable {
             "electd may open only \(count) files, but needs \(SocketLimit.openFiles) to serve "
                 + "\(SocketLimit.connections) programs at once"
         case .swappable:
-            "electd has a real-time priority, but its memory is not locked: if it is swapped out, it "
-                + "is late anyway"
-        case .expendable: "when memory runs out, the kernel ends electd before other processes"
+            "electd has a real-time priority, but its memory is not locked, so swapping can "
+                + "still delay its heartbeats"
+        case .expendable:
+            "when memory runs out, the kernel's OOM killer prefers electd to other processes"
         }
     }
 
     var step: String {
         switch self {
-        case .isRoot, .mayGain, .expendable: "start it with 'systemctl enable --now electd'"
-        case .fewFiles: "set LimitNOFILE=8192 in a drop-in of electd.service"
+        case .isRoot, .mayGain, .expendable:
+            "in production, use the packaged service, which prevents this: 'systemctl enable "
+                + "--now electd'"
+        case .fewFiles:
+            "run 'systemctl edit electd', add LimitNOFILE=8192 to [Service], and restart electd"
         case .swappable: "set LimitMEMLOCK=infinity beside CPUSchedulingPolicy= in the same drop-in"
         }
     }
@@ -282,7 +298,7 @@ struct ProcessFigures {
         let locked = HostProbe.value("VmLck", in: status)?.split(separator: " ").first
         if policy == 1 || policy == 2, locked == "0" { findings.append(.swappable) }
         if expendability > 0 { findings.append(.expendable) }
-        let user = users.first.map { "user \($0)" } ?? "unknown user"
+        let user = users.first.map { "electd runs as user \($0)" } ?? "unknown user"
         return Examination("process", saw: user, findings)
     }
 

@@ -11,8 +11,8 @@ struct UnlockedProcess: Finding, Equatable {
     var isFault: Bool { false }
 
     var sentence: String {
-        "\(name) (process \(process)) has not locked its memory: if the root disk hangs, the job may "
-            + "outlast the lease"
+        "\(name) (process \(process)) has not locked its memory, so it can freeze if the "
+            + "root disk hangs; the job may then still run when another host takes over"
     }
 
     var step: String {
@@ -31,9 +31,12 @@ struct MemoryFigures {
         let unlocked = processes.filter {
             HostProbe.value("VmLck", in: $0.status)?.split(separator: " ").first == "0"
         }
+        let subject = processes.count == 1 ? "\(processes[0].name) is" : "electd's processes are"
         return Examination(
             "memory",
-            saw: "locked by \(processes.count - unlocked.count) of \(processes.count)",
+            saw: unlocked.isEmpty
+                ? "\(subject) locked in RAM, in case the disk hangs"
+                : "not locked in RAM: \(unlocked.map(\.name).joined(separator: ", "))",
             unlocked.map { UnlockedProcess(name: $0.name, process: $0.process) }
         )
     }

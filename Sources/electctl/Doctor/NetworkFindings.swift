@@ -42,7 +42,7 @@ enum AddressFinding: Finding, Equatable {
             "this host cannot resolve \(address), the address of \(member)"
         case .loopback(let member, let address):
             "\(member) has the loopback address \(address), which no other host can reach"
-        case .none(let member): "\(member) has no address"
+        case .none(let member): "\(member) has no address, so other hosts cannot contact it"
         case .different(_, let file, let agreed):
             "Address= is \(file.joined(separator: " ")), but the cluster uses "
                 + "\(agreed.joined(separator: " "))"
@@ -53,7 +53,8 @@ enum AddressFinding: Finding, Equatable {
         case .absent(_, let host):
             "the cluster has the address \(host) for this host, but no interface has it"
         case .floating(let host, let interface):
-            "the floating address \(host) is on \(interface), but this host does not lead"
+            "the virtual IP \(host) is on \(interface) although this host does not lead, so "
+                + "clients may reach the wrong host"
         }
     }
 
@@ -116,7 +117,7 @@ struct AddressFigures {
         }
         let saw =
             listen.isEmpty
-            ? "of \(members.count) members, in the newest decree"
+            ? "checked for \(counted(members.count, "member"))"
             : "listening on \(listen.joined(separator: " "))"
         return Examination("addresses", saw: saw, findings)
     }
@@ -226,14 +227,17 @@ enum WayFinding: Finding, Equatable {
     var sentence: String {
         switch self {
         case .noQuorum(let reachable, let needed):
-            "voters that answer: \(reachable); needed: \(needed); no host can lead"
+            "no host can lead, because a quorum needs \(counted(needed, "voter")) and this "
+                + "host reaches \(reachable)"
         case .silent(let name): "\(name) does not answer this host"
         case .parted(let from, let to): "\(to) does not answer \(from)"
         case .long(let from, let to, let trip, let lease):
-            "the round trip from \(from) to \(to) takes \(milliseconds(trip)), more than a fifth of the "
-                + "lease of \(lease) ms"
+            "the round trip from \(from) to \(to) takes \(roundedText(nanoseconds: trip)), "
+                + "more than a fifth of the lease of \(exactText(milliseconds: lease)), so renewals "
+                + "may come too late"
         case .deaf(let address):
-            "this host does not receive datagrams to its address \(address), not even its own"
+            "this host does not receive packets sent to its address \(address), not even its "
+                + "own"
         case .firewall(let port, let members, let rule):
             "the firewall of this host drops what \(members.joined(separator: ", ")) sends to UDP port "
                 + "\(port): \(rule)"
@@ -241,22 +245,23 @@ enum WayFinding: Finding, Equatable {
             "\(member) \(hasAnswered ? "no longer answers" : "does not answer") this host at "
                 + "\(address), only at another address"
         case .narrow(let member, let address):
-            "short datagrams of this host reach \(member) at \(address), but long ones do not; a "
-                + "decree of more than 1 kB cannot pass this way"
+            "the network path to \(member) at \(address) drops large packets, so changes to "
+                + "the cluster may not arrive; often a tunnel has a smaller MTU than its interface "
+                + "claims"
         case .behind(let member, let decree):
-            "\(member) answers, but has not received and stored decree \(decree); it cannot vote "
-                + "without it"
+            "\(member) answers, but cannot vote until it has received and stored the latest "
+                + "cluster state (decree \(decree))"
         }
     }
 
     var step: String {
         switch self {
         case .noQuorum:
-            "start electd on the others, or repair the network to them; if they are lost forever, run "
-                + "'electctl recover --help'"
+            "start electd on the other voters, or repair the network to them; if they are lost "
+                + "for good, see 'A majority is lost' in electd-troubleshooting(7)"
         case .silent(let name):
-            "run 'electctl doctor' on \(name); if electd runs there, check the firewalls in between, and "
-                + "'journalctl -u electd' for another cluster key"
+            "run 'electctl doctor' on \(name); if electd runs there, check that the firewalls "
+                + "in between allow UDP, and search 'journalctl -u electd' for another cluster key"
         case .parted(let from, let to):
             "allow UDP between \(from) and \(to), in both directions; run 'electctl doctor' on \(to)"
         case .long(_, _, let trip, _):
@@ -268,9 +273,11 @@ enum WayFinding: Finding, Equatable {
         case .deadAddress(let member, _, _):
             "repair that network, or remove the address with 'electctl set \(member) address=…'"
         case .narrow:
-            "give that way an MTU of at least 1280, or let ICMP report its MTU; 'tracepath' shows it"
+            "give that path an MTU of at least 1280, or allow the ICMP messages that report "
+                + "its MTU; 'tracepath' shows the MTU"
         case .behind(let member, _):
-            "check the link to \(member) and its disk; fewer labels make the decree shorter"
+            "check the network path to \(member), and its disk; on a slow network, fewer "
+                + "labels help, because they are part of the cluster state"
         }
     }
 }
@@ -328,8 +335,9 @@ struct WayFigures {
             return "no other member answers"
         }
         return
-            "\(counted(trips.count, "way")) measured, round trips of \(milliseconds(shortest)) to "
-            + milliseconds(longest)
+            "\(counted(trips.count, "network path")), with round trips of "
+            + "\(roundedText(nanoseconds: shortest)) to "
+            + roundedText(nanoseconds: longest)
     }
 
     /// Returns the reasons why members are silent. This host may be the one that receives nothing.

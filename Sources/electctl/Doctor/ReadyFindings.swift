@@ -33,7 +33,8 @@ enum ReadyFinding: Finding, Equatable {
         switch self {
         case .host(let reason), .recovering(let reason): "this host is not ready: \(reason)"
         case .user(let sentence): sentence
-        case .members(let names): "not ready: \(names.joined(separator: ", "))"
+        case .members(let names):
+            "these members are not ready to run the job: \(names.joined(separator: ", "))"
         case .leaderUnit(let unit):
             "Unit= in [Ready] names \(unit), which runs only on the leader, so no follower is ready"
         }
@@ -42,11 +43,15 @@ enum ReadyFinding: Finding, Equatable {
     var step: String {
         switch self {
         case .host(let reason) where reason.hasSuffix("no result from 'electctl check'"):
-            "run 'systemctl reload electd', which starts it; see 'journalctl -u electd-check'"
+            "run 'systemctl reload electd', which starts the health checks; see 'journalctl -u "
+                + "electd-check'"
         case .host(let reason) where reason.hasPrefix("Command="):
             "run 'electctl check --once' as root to see the user and the output of the command"
-        case .host: "correct that; for its history run 'journalctl -u electd -u electd-check'"
-        case .recovering: "wait; 'journalctl -u electd' says what had failed"
+        case .host:
+            "repair what has failed; 'journalctl -u electd -u electd-check' shows when it began"
+        case .recovering:
+            "wait, because the host becomes ready by itself; 'journalctl -u electd' says what "
+                + "had failed"
         case .user: "correct it, then run 'systemctl reload electd'"
         case .members: "run 'electctl status' there to see why"
         case .leaderUnit: "remove it from Unit=; electd-recipes(7) has a probe for such a job"
@@ -73,5 +78,5 @@ func examine(readinessOf status: Status, _ configuration: Configuration?) -> Exa
         }
     }
     if findings.isEmpty, settings.conditions.isEmpty { return nil }
-    return Examination("ready", saw: counted(settings.conditions.count, "condition"), findings)
+    return Examination("ready", saw: counted(settings.conditions.count, "health check"), findings)
 }

@@ -5,7 +5,7 @@ import Control
 import ElectTypes
 import Election
 
-/// A renewal of the lease has used more than half of the silence that the job survives.
+/// A renewal of the lease has used more than half of the outage tolerance.
 struct LateRenewal: Finding, Equatable {
     let delay: UInt64
     let limit: UInt64
@@ -36,13 +36,15 @@ struct LateRenewal: Finding, Equatable {
     var isFault: Bool { false }
 
     var sentence: String {
-        "within the last day a renewal of the lease was \(milliseconds(delay)) late; the job is "
-            + "ended after \(milliseconds(limit))"
+        "within the last day, a lease renewal was \(roundedText(nanoseconds: delay)) late; "
+            + "the job is stopped whenever a delay exceeds the outage tolerance of "
+            + "\(roundedText(nanoseconds: limit))"
     }
 
     var step: String {
         lease.map { "run 'electctl set lease=\($0.timeSpan)'; a failover then takes about as long" }
-            ?? "find out why this host or its network stands still: no lease is long enough"
+            ?? "find out why this host or its network stalls, because no lease is long enough to "
+            + "cover that"
     }
 }
 
@@ -52,8 +54,8 @@ extension TimingReply {
         guard let job, let delay = job.delay else { return nil }
         return Examination(
             "lease",
-            saw: "renewed \(milliseconds(delay)) late at worst; the job survives "
-                + milliseconds(job.silence),
+            saw: "renewed up to \(roundedText(nanoseconds: delay)) late; the outage tolerance is "
+                + roundedText(nanoseconds: job.silence),
             LateRenewal(self, stopGuard: stopGuard).map { [$0] } ?? []
         )
     }

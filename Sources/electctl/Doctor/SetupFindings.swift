@@ -119,7 +119,9 @@ enum KeyFinding: Finding, Equatable {
         case .unusable(let sentence): sentence
         case .foreign(let path, let user):
             "\(path) belongs to user \(user), which is neither root nor the user of electd"
-        case .hidden(let path): "this user cannot read \(path), which is correct"
+        case .hidden(let path):
+            "the key was not checked, because this user cannot read \(path); that is as it "
+                + "should be"
         case .changed(let path):
             "electd was started with another cluster key than the one in \(path)"
         }
@@ -206,12 +208,15 @@ struct LeaderFinding: Finding, Equatable {
         if let known { return known }
         return switch cause {
         case "genesis":
-            "run 'electctl init' with the same members there, and start electd; if it runs, see "
-                + "'journalctl -u electd' on both hosts, for example for another cluster key"
+            "on the missing hosts, run 'electctl init' with the same members, and start "
+                + "electd; if it already runs, search 'journalctl -u electd' on both sides, for "
+                + "example for another cluster key"
         case "no_decree":
             "run 'electctl join' with the current token of a member; its replies are in "
                 + "'journalctl -u electd'"
-        case "not_member": "do what the answer says; 'journalctl -u electd' has the earlier ones"
+        case "not_member":
+            "follow the advice in the leader's answer above; 'journalctl -u electd' has its "
+                + "earlier answers"
         case "paused": "start that host, or run 'electctl resume'"
         default:
             "run 'electctl doctor' again in a moment, then on the other voters: at least one must be "

@@ -63,11 +63,13 @@ enum StateFinding: Finding, Equatable {
         case .copied: "follow the advice above: electd does not start until then"
         case .removed: "keep electd stopped, or follow the advice above"
         case .unreadable:
-            "run 'electctl doctor' as root; if the files are lost, see electd(7) for the loss of a disk"
+            "run 'electctl doctor' as root; if the files are lost, see 'A disk is lost' in "
+                + "electd-troubleshooting(7)"
         case .unwritable: "check the disk, its mount, and the owner of the directory"
         case .gone: "run 'journalctl -u electd' before you restart electd: it says what is lost"
         case .open(let path, _):
-            "run 'chmod 700 \(path)'; if another user may have read the key, replace the identity of this host"
+            "run 'chmod 700 \(path)'; if another user may have read the key, see 'A key has "
+                + "leaked' in electd-troubleshooting(7)"
         }
     }
 }
@@ -119,7 +121,7 @@ func examine(filesOf setup: Setup) -> Examination {
     }
     return Examination(
         "files",
-        saw: gone.isEmpty ? "the record and the lease page are there" : "removed",
+        saw: gone.isEmpty ? "the state file and the lease page are in place" : "removed",
         findings
     )
 }

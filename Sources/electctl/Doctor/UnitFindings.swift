@@ -81,19 +81,26 @@ struct ReportedUnit: Finding {
             "\(unit) may carry the network of this host, so it runs on every host (\(detail))"
         case .trigger:
             "\(unit) is active on every host, and fails where \(words.first ?? "") may not start"
-        case .ungated: "\(unit) has no gate, so it can start on any host"
+        case .ungated:
+            "\(unit) lacks the start condition that electd adds to leader units, so it can "
+                + "start on any host"
         case .escapes:
             EscapingCommand.warning(unit, way: detail)
         case .bothTargets: "\(unit) belongs to the leader and to the followers, so it never starts"
         case .badFence: "Fence= has no effect on \(unit), which \(detail)"
-        case .idleFence: "Fence= never kills \(unit), because no unit of the leader is a promotion"
+        case .idleFence:
+            "Fence= never kills \(unit), because it applies only after a failed demotion, and "
+                + "no leader unit promotes a service"
         case .unordered:
-            "\(words.joined(separator: ", ")) can start without \(unit), and may then write below it"
+            "\(words.joined(separator: ", ")) can start without \(unit), and may then write to "
+                + "the local disk under the mount point"
         case .outside:
-            "\(detail) needs \(unit), which does not belong to the leader and can be active on every host"
+            "\(detail) needs \(unit), which is not a leader unit and can be active on every "
+                + "host"
         case .repeats: "\(unit) has \(detail), so each new leader can repeat its last run"
         case .unfenced:
-            "only its stop command undoes \(unit), and that can fail or be late when a lease is lost"
+            "only its stop command undoes \(unit); if that command fails or is late in a "
+                + "failover, two hosts can act as the primary"
         case .mount:
             "if \(unit) is a shared disk, it can be corrupted: after a lost lease this host may still write "
                 + "to it while the next leader has mounted it"
@@ -125,7 +132,8 @@ struct ReportedUnit: Finding {
         case .bothTargets:
             "run 'systemctl list-dependencies --reverse \(unit)', and remove it from one target"
         case .badFence:
-            "name the service that has the processes, and run 'systemctl restart electd-switch'"
+            "in Fence=, name the service that runs the primary's processes, then run "
+                + "'systemctl restart electd-switch'"
         case .idleFence:
             "give the unit that promotes it Type=oneshot, RemainAfterExit=yes and ExecStop="
         case .unordered:
@@ -134,9 +142,10 @@ struct ReportedUnit: Finding {
         case .outside:
             "if only the leader needs it, \(addition(to: Side.leader.target))"
         case .repeats:
-            "make the job safe to repeat, or run the timer on every host; see Timers in electd-switch(8)"
+            "make the job safe to repeat; see Timers in electd-switch(8) and SCHEDULED JOBS in "
+                + "electd-limits(7)"
         case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
-        case .mount: "use storage that shuts the old leader out; see LIMITS in electd-switch(8)"
+        case .mount: "use storage that can lock the old leader out; see DATA in electd-limits(7)"
         case .alsoEnabled:
             "remove \(words.first ?? "") from its WantedBy=, and run 'systemctl reenable \(unit)'"
         case .linkOnly, .trigger: addition(to: words.last)
@@ -220,10 +229,10 @@ enum UnitFinding: Finding, Equatable {
     var sentence: String {
         switch self {
         case .noCompanion(let state):
-            "electd-switch.service is \(state), so the units of the leader do not start here"
+            "electd-switch.service is \(state), so leader units cannot start on this host"
         case .slowToStop(let unit, let timeout, let stopGuard):
             "electd-guard.service does not run, so \(unit) may still run when another host leads: it may "
-                + "take \(timeout) to stop, but the lease ends \(stopGuard.timeSpan) after that begins"
+                + "take \(timeout) to stop, but the lease ends \(stopGuard.exactText) after that begins"
         }
     }
 
@@ -258,7 +267,7 @@ struct UnitFigures {
             }
         }
         let reported: [any Finding] = report.lines.compactMap { ReportedUnit($0) }
-        let saw = units.isEmpty ? "none belongs to the leader" : units.joined(separator: " ")
+        let saw = units.isEmpty ? "this host has no leader units" : units.joined(separator: " ")
         return Examination("units", saw: saw, reported + findings)
     }
 

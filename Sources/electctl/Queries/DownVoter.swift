@@ -16,7 +16,9 @@ struct DownVoter: Finding, Equatable {
     var isFault: Bool { false }
 
     var sentence: String {
-        "the voter \(name) is down" + (isCritical ? ", and one more stop can end the cluster" : "")
+        "the voter \(name) is down"
+            + (isCritical
+                ? "; if another voter fails, the cluster may be left without a leader" : "")
     }
 
     var step: String {

@@ -215,7 +215,7 @@ struct WaitLeaderCommand: ParsableCommand {
         if wantsThisHost { words = "this host to lead" }
         if wantsAnotherHost { words = "another host to lead" }
         if let after { words += " under an epoch above \(after)" }
-        if minValidity > .zero { words += " for another \(minValidity.timeSpan)" }
+        if minValidity > .zero { words += " for another \(minValidity.exactText)" }
         return words
     }
 }

@@ -108,7 +108,7 @@ extension MembersReply {
         }
         let lines = table(rows, isNumber: [3, 4])
         let pause = pauseLeft.map { left in
-            let time = Span.milliseconds(left).timeSpan
+            let time = Span.milliseconds(left).roundedText
             return ["", "Paused for another \(time): \(Status.ofPause)"]
         }
         return [paint.head(lines[0])]

@@ -72,11 +72,18 @@ func milliseconds(_ nanoseconds: UInt64) -> String {
     return "\(micro / 1000).\(String(repeating: "0", count: 3 - fraction.count))\(fraction) ms"
 }
 
+/// Writes a measurement of electd for a sentence.
+func roundedText(nanoseconds: UInt64) -> String {
+    Span(nanoseconds: Int64(clamping: nanoseconds)).roundedText
+}
+
 struct HistoryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
-        abstract: "Print the latest decrees, one per line.",
-        discussion: "The oldest is first. electd keeps the last 1,024."
+        abstract: "Show what has changed in the cluster, and why.",
+        discussion:
+            "Each line is one decree, a numbered revision of the cluster state; the journal "
+            + "calls its number 'slot'. The oldest is first, and electd keeps the last 1,024."
     )
 
     @OptionGroup var socket: SocketOption
@@ -118,7 +125,7 @@ func page(of entries: [HistoryEntry], _ paint: Paint) -> [String] {
 struct TimingCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "timing",
-        abstract: "Show the longest times to expect, from the settings and as measured.",
+        abstract: "Show how long a failover can take, and how much margin the lease leaves.",
         discussion: """
             Run it on the leader, because only the leader measures round trips. The sums use the \
             longest delays of the last hour.
@@ -159,12 +166,15 @@ extension TimingReply {
             ["THE JOB", "TIME", "MEANING"],
             [
                 "silence", milliseconds(job.silence),
-                "the longest that it survives, if no carrier is lost",
+                "outage tolerance: the longest network outage it survives",
             ],
-            ["stop", milliseconds(job.timeToStop), "from SIGTERM to SIGKILL after a longer one"],
+            [
+                "stop", milliseconds(job.timeToStop),
+                "time from SIGTERM to SIGKILL if an outage lasts longer",
+            ],
             [
                 "delay", job.delay.map(milliseconds) ?? "-",
-                "the longest of a renewal in the last day",
+                "worst delay of a lease renewal in the last day",
             ],
         ]
         let last = table(rows, isNumber: [1])

@@ -31,9 +31,17 @@ struct StatusCommand: ParsableCommand {
             standardOutput(status.json)
         } else {
             let units = UnitReport(besideSocket: socket.path)
-            standardOutput(page: status.page(at: now, Paint(isOn: wantsColour()), units: units))
+            let paint = Paint(isOn: wantsColour())
+            standardOutput(page: status.page(at: now, paint, units: units, newest: newestDecree()))
         }
         if status.answer.role(at: now) == .unsure { throw Failure(.unknown) }
+    }
+
+    /// The page is useful without the history, so a failure is not reported.
+    private func newestDecree() -> HistoryEntry? {
+        guard var electd = try? Electd(socket: socket.path) else { return nil }
+        electd.timeout = .seconds(1)
+        return try? electd.history(limit: 1).last
     }
 }
 
@@ -41,14 +49,15 @@ extension Status {
     func page(
         at now: UInt64,
         _ paint: Paint,
-        units: UnitReport = UnitReport([])
+        units: UnitReport = UnitReport([]),
+        newest: HistoryEntry? = nil
     ) -> [String] {
         let head = [
             "Cluster  \(cluster)",
             "Host     \(selfName), \(standing(at: now, paint))",
             "Leader   \(leadership(at: now, paint))",
             "Quorum   \(majority(paint))",
-            "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(text)",
+            "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(lastChange(newest))",
         ]
         let parts: [[String]] = [
             verdict(at: now, paint), head, outage(at: now), pause(at: now, paint), keyChange(paint),
@@ -65,9 +74,25 @@ extension Status {
         return "\(leader); \(quorum.reachable) of \(quorum.voters) voters reachable\(work)"
     }
 
+    /// Without a leader, the daemon's own text says why. It also serves if the history is not at the
+    /// same decree as the status.
+    private func lastChange(_ newest: HistoryEntry?) -> String {
+        guard answer.role != .unsure, let newest, newest.decree == answer.decree else {
+            return text
+        }
+        // Only the daemon's text names the hosts that wait for admission.
+        let requests = text.split(separator: "; ").filter { $0.contains(" asks to join: ") }
+        return ([newest.sentence] + requests.map(String.init)).joined(separator: "; ").printable
+    }
+
     /// It has no label, because scripts take the label `Job` for a fault.
     private func verdict(at now: UInt64, _ paint: Paint) -> [String] {
         guard let job else { return [] }
+        // Many clusters only answer who leads, so the lack of a job is no sign of trouble.
+        if job.kind == .none, answer.role(at: now) != .unsure, let leader = answer.leader {
+            let line = "the leader is \(leader), and \(reachableVoters) (electd runs no job)"
+            return [quorum.reachable == quorum.voters ? paint.good(line) : line]
+        }
         let line = job.sentence(at: Instant(now)).printable
         return [
             job.kind == .running && !job.cannotMove
@@ -75,8 +100,18 @@ extension Status {
         ]
     }
 
+    private var reachableVoters: String {
+        if quorum.reachable < quorum.voters {
+            let verb = quorum.reachable == 1 ? "is" : "are"
+            return "\(quorum.reachable) of \(quorum.voters) voters \(verb) reachable"
+        }
+        return quorum.voters == 1
+            ? "it is the only voter" : "all \(quorum.voters) voters are reachable"
+    }
+
+    /// Without a leader, a reader would mistake the previous outage for the present one.
     private func outage(at now: UInt64) -> [String] {
-        guard let last = lastOutage else { return [] }
+        guard answer.role(at: now) != .unsure, let last = lastOutage else { return [] }
         return ["Outage   \(last.ended) (\(brief(now, minus: last.endedBoottime))): \(last.text)"]
     }
 
@@ -171,12 +206,20 @@ extension Status {
         guard let lastHeard = member.lastHeard else { return "\(agreed), never heard" }
         // A host that was heard this lately is deaf, or has stopped cleanly.
         if !member.up, Instant(now) - Instant(lastHeard) < .seconds(2) {
-            return "\(agreed), heard \(brief(now, minus: lastHeard)) ago, does not answer"
+            return "\(agreed), heard \(ageInTable(now, minus: lastHeard)) ago, does not answer"
         }
-        return "\(agreed), silent for \(brief(now, minus: lastHeard))"
+        return "\(agreed), silent for \(ageInTable(now, minus: lastHeard))"
     }
 }
 
 private func brief(_ later: UInt64, minus earlier: UInt64) -> String {
-    (Instant(later) - Instant(earlier)).brief
+    (Instant(later) - Instant(earlier)).roundedText
+}
+
+/// Scripts read the table, so its times have no fractions.
+private func ageInTable(_ later: UInt64, minus earlier: UInt64) -> String {
+    let age = max(.zero, Instant(later) - Instant(earlier))
+    return age < .seconds(1)
+        ? Span.milliseconds(age.wholeMilliseconds).timeSpan
+        : Span.seconds(age.wholeSeconds).roundedText
 }

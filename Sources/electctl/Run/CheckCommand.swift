@@ -120,7 +120,7 @@ extension SingleCheck {
         return [
             condition.name.printable,
             "  user    \(user ?? ownUser)",
-            "  time    \(time.wholeMilliseconds) ms; the limit is \(settings.interval.timeSpan)",
+            "  time    \(time.roundedText); the limit is \(settings.interval.exactText)",
             "  status  \(failure.map { "failed: \($0)" } ?? "passed")",
         ]
             + text.enumerated().map {

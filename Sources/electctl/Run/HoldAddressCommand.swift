@@ -6,7 +6,7 @@ import Services
 struct HoldAddressCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "hold-address",
-        abstract: "Keep an IP address on a network interface while this host leads.",
+        abstract: "Keep a virtual IP on a network interface while this host leads.",
         discussion: """
             Runs until SIGTERM or SIGINT. electd-address@.service runs this command; see \
             electd-address(8).

@@ -111,7 +111,7 @@ struct JoinCommand: ParsableCommand {
         if host.state?.founders != nil {
             throw Failure(
                 .refused,
-                "this host is prepared to found a cluster; to join one instead, run 'electctl leave' first"
+                "this host is prepared to create a cluster; to join one instead, run 'electctl leave' first"
             )
         }
         let (own, wanted) = (host.state?.clusterID, token.clusterID)
@@ -123,7 +123,7 @@ struct JoinCommand: ParsableCommand {
         } else if host.lacks(token.keys) || (own != nil && wanted != nil && own != wanted) {
             try host.contradict(
                 "this host has another cluster key or id than the token; run 'electctl leave' here if "
-                    + "the token is right, or on its host if that has founded a cluster by mistake"
+                    + "the token is right, or on its host if that has created a cluster by mistake"
             )
         }
         if let role, let member = host.state?.member, member.asked ?? member.role != role {

@@ -214,7 +214,7 @@ extension Record {
         }
         guard case .bootstrap = origin else { return nil }
         return
-            "\(node) will not take part in founding its cluster, and gives up its vote there. \(advice)"
+            "\(node) will not take part in creating its cluster, and gives up its vote there. \(advice)"
     }
 }
 

@@ -18,7 +18,7 @@ struct SetupOptions: ParsableArguments {
     var address: [Endpoint]?
     @Option(
         help: ArgumentHelp(
-            "This host is passing: the cluster forgets it when it has been down for this time.",
+            "Make this host an ephemeral member, removed when it has been down this long.",
             valueName: "time"
         ),
         transform: timeToForget
@@ -38,7 +38,7 @@ struct SetupOptions: ParsableArguments {
 struct CreateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "create",
-        abstract: "Found a cluster on this host, and print the token for the others.",
+        abstract: "Create a cluster on this host, and print the join token for the others.",
         discussion: """
             It writes the configuration and the cluster key, starts electd, and waits until this host \
             leads. Only the token goes to standard output. It contains the key: keep it secret.
@@ -46,7 +46,7 @@ struct CreateCommand: ParsableCommand {
     )
 
     @Argument(help: "The name of the cluster.", transform: valid) var cluster: String
-    @Flag(help: "Found the cluster even if members of another one send to this host.")
+    @Flag(help: "Create the cluster even if members of another one contact this host.")
     var force = false
     @OptionGroup var options: SetupOptions
 
@@ -72,7 +72,7 @@ struct CreateCommand: ParsableCommand {
                 .refused,
                 """
                 this host has the key of a cluster that may still run: to enter that one, run 'electctl \
-                join'; to found another, run 'electctl leave' first
+                join'; to create another, run 'electctl leave' first
                 """
             )
         }
@@ -107,7 +107,7 @@ struct CreateCommand: ParsableCommand {
             .refused,
             """
             the electd at \(caller) sends to this host, so its cluster still runs: to enter it, run \
-            'electctl token' there and 'electctl join' here; to found a second cluster, use --force
+            'electctl token' there and 'electctl join' here; to create a second cluster, use --force
             """
         )
     }

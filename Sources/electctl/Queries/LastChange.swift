@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+
+extension HistoryEntry {
+    /// This decree in plain words, for `electctl status`. The history itself is terse, and cannot be
+    /// reworded because programs read it.
+    var sentence: String {
+        if cause == "elected" { return "\(leader) became the first leader" }
+        if let why = reasonForNewLeader { return "\(leader) took over because \(why)" }
+        return memberEvent ?? "\(topic): \(changeWithReason)"
+    }
+
+    private var reasonForNewLeader: String? {
+        switch cause {
+        case "expired": "the previous leader's lease expired"
+        case "stop": "electd was stopped on the previous leader"
+        case "unhealthy": "the previous leader's disk failed or was too slow"
+        case "recovered": "the cluster was recovered without a quorum"
+        case "transfer": reasonForTransfer
+        default: nil
+        }
+    }
+
+    private var reasonForTransfer: String {
+        guard let reason else {
+            return askedBy.isEmpty
+                ? "the previous leader was not ready, or had a lower priority"
+                : "a transfer was requested on \(askedBy)"
+        }
+        let word = reason.prefix { $0 != ":" }
+        let detail = reason.dropFirst(word.count)
+        return switch word {
+        case "priority": "it has a higher priority"
+        case "no job": "the previous leader lacked the job"
+        case "unready": "the previous leader was not ready\(detail)"
+        case "abdicated": "the previous leader stepped down\(detail)"
+        default: "the previous leader handed over: \(reason)"
+        }
+    }
+
+    /// Nil unless the whole change is one event of one member, such as `db3 down`.
+    private var memberEvent: String? {
+        let words = change.split(separator: " ", maxSplits: 1)
+        guard words.count == 2, cause != "settings" else { return nil }
+        let (name, event) = (words[0], words[1])
+        return switch event {
+        case "down": "\(name) stopped answering"
+        case "stopped": "electd was stopped on \(name)"
+        case "up": "\(name) is up again"
+        case "removed" where cause == "left": "\(name) left the cluster"
+        case "removed", "drained", "undrained": "\(name) was \(event)"
+        case "forgotten": "the ephemeral member \(name) was removed"
+        case "observer to voter": "\(name) became a voter"
+        case "joined as observer", "joined as voter", "joined as witness": change
+        default: nil
+        }
+    }
+
+    private var topic: String {
+        switch cause {
+        case "settings": "the settings changed"
+        case "address": "an address changed"
+        default: "the cluster changed"
+        }
+    }
+}
