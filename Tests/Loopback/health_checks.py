@@ -69,8 +69,8 @@ def once_shows_each_check():
     with prepared("Link=lo\nCommand=pwd; seq 100000; echo sick >&2; exit 7\nCommand=pwd\nInterval=30s") as cluster:
         host = cluster.hosts[0]
         code, text = once(host)
-        head = f"\n  user    {USER}\n  time    N ms; the limit is 30s\n  status  "
-        text = re.sub(r"\d+ ms", "N ms", text)
+        head = f"\n  user    {USER}\n  time    N; the limit is 30s\n  status  "
+        text = re.sub(r"[\d.]+m?s;", "N;", text)
         assert code == 3 and text.startswith(f"Link=lo{head}passed\nCommand=pwd; seq"), text[:500]
         assert f"exit 7{head}failed: exit status 7\n" in text and len(text) < 20_000, text[:500]
         assert text.endswith(f"100000\n          sick\nCommand=pwd{head}passed\n  output  /"), text[-500:]

@@ -80,9 +80,10 @@ def an_impossible_validity_is_refused():
     """a wait for more validity than the lease can have fails at once, and the limit that it names can be reached"""
     for host in (leader, cluster.others(leader)[0]):
         code, said = host.electctl("wait-leader", "--min-validity", "10s")
-        limit = re.search(r"ask for less than (\d+) ms", said)
+        limit = re.search(r"ask for less than ([\d.]+)(m?s),", said)
         expect(code == 5 and limit, f"{host.name} exits with {code}: {said}")
-        code, said = host.electctl("wait-leader", "--min-validity", f"{int(limit[1]) - 30}ms")
+        milliseconds = round(float(limit[1]) * (1000 if limit[2] == "s" else 1))
+        code, said = host.electctl("wait-leader", "--min-validity", f"{milliseconds - 30}ms")
         # After a long wait, a line about it comes first.
         expect(code == 0 and said.split("\n")[-1] == leader.name, f"near its limit, {host.name} exits with {code}: {said}")
 

@@ -176,7 +176,7 @@ def nothing_is_overwritten():
         refused(first, "join --witness", token, "electctl set n1 role=witness")
         refused(first, "create prod --name n9", "", "is called n1")
         refused(first, "create prod --address 127.0.0.9", "", "another address")
-        refused(second, "join", namesake, "prepared to found a cluster")
+        refused(second, "join", namesake, "prepared to create a cluster")
         refused(third, "create prod", "", "has Name=test, not prod")
         shutil.rmtree(third.state)
         refused(third, "create test", "", "has the key of a cluster that may still run")

@@ -409,7 +409,7 @@ def doctor():
     noise = {"slow-disk", "late-loop", "way-long", "memory-not-locked"}
     for machine in fleet.machines:
         done = machine.run("electctl", "doctor")
-        expect("6 ways measured" in done.stdout, f"{machine.name}: {done.stdout}")
+        expect("6 network paths" in done.stdout, f"{machine.name}: {done.stdout}")
         text = machine.run("electctl", "doctor", "--json").stdout
         parts = json.loads(text)["examinations"]
         words = {one["word"] for part in parts for one in part["findings"]} - noise

@@ -23,8 +23,8 @@ extension ProcessTests {
             _ = try cluster.startAll()
             for host in cluster.hosts {
                 let (status, text) = try doctor(host)
-                #expect(text.contains("ways           6 ways measured, round trips of "), "\(text)")
-                #expect(text.contains(" ppm of 2 others, ±"), "\(text)")
+                #expect(text.contains("ways           6 network paths, with round trips of "), "\(text)")
+                #expect(text.contains(" ppm of 2 other hosts, ±"), "\(text)")
                 #expect(text.contains("\nno fault, "), "\(text)")
                 #expect(status == 0, "\(text)")
             }
@@ -83,7 +83,7 @@ extension ProcessTests {
             let (status, text) = try doctor(host)
             #expect(status == 69, "\(text)")
             #expect(text.contains("daemon         stopped; the state of n1"), "\(text)")
-            #expect(text.contains("sync "), "\(text)")
+            #expect(text.contains("disk syncs "), "\(text)")
             #expect(text.hasSuffix("1 fault, no remark\n"), "\(text)")
             try host.start()
             #expect(try host.waitForLeader().leader == "n1", "the doctor did no harm")

@@ -147,7 +147,7 @@ extension ProcessTests {
                 case .lost(let reply)? = try hold.next(timeout: patience)
             else { throw Failure("the program does not learn that the hold is lost") }
             #expect(reply.epoch == old.epoch && reply.validUntil == 0)
-            let said = "did not let go of leadership within 300 ms"
+            let said = "did not let go of leadership within 300ms"
             #expect(try host.program?.says(said) == true)
         }
 

@@ -40,7 +40,7 @@ extension ProcessTests {
             #expect(status.text.hasPrefix(start), "\(status.text)")
             #expect(
                 status.text.hasSuffix(
-                    " s; next: start them, or repair the network to them; if they stay down, "
+                    "s; next: start them, or repair the network to them; if they stay down, "
                         + "see 'electctl recover --help'"
                 ),
                 "\(status.text)"

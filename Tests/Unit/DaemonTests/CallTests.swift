@@ -97,7 +97,7 @@ struct ChangeTests {
     func pausedWithoutLeader() throws {
         let server = try SocketUnderTest()
         let text =
-            "paused for another 56 s: only db1, which led last, may lead; next: start it, or run 'electctl resume'"
+            "paused for another 56s: only db1, which led last, may lead; next: start it, or run 'electctl resume'"
         (server.answer, server.reason) = (FakeElectd.Samples.answer(.unsure), ("paused", text))
         let caller = try server.connect()
         try caller.send(Call(.transfer(Transfer(to: "db3"))))

@@ -8,17 +8,37 @@ import Testing
 
 @testable import electctl
 
-@Suite("electctl completion")
-struct CompletionTests {
-    /// Returns the commands that the help lists: two spaces, the command, and its description.
-    private func verbs() throws -> [String] {
-        let help = try electctl("--help")
-        // Each group has such a list.
-        let list = help.components(separatedBy: "SUBCOMMANDS:").dropFirst().joined()
-        return list.split(separator: "\n").filter { $0.hasPrefix("  ") && !$0.hasPrefix("   ") }
-            .map { String($0.split(separator: " ")[0]) }.filter { $0 != "See" }
+/// The commands that have a line of their own in the help, then those in its lists.
+func commandsInHelp() throws -> [String] {
+    try electctl("--help").components(separatedBy: "\n").flatMap { line -> [String] in
+        let words = line.split { $0 == " " || $0 == "," }.map(String.init)
+        if line.hasPrefix("  ") { return [words[0]] }
+        return line.contains(":  ") ? Array(words.dropFirst()) : []
+    }
+}
+
+@Suite("electctl --help")
+struct OverviewTests {
+    @Test("it fits one screen, together with the prompt", arguments: ["--help", "-h", "help"])
+    func size(arguments: String) throws {
+        let lines = try electctl(arguments).components(separatedBy: "\n").dropLast()
+        #expect(lines.last == "exit 0")
+        #expect(lines.count <= 24)
+        #expect(lines.allSatisfy { $0.count < 80 })
     }
 
+    @Test("it names each command once, and the everyday ones first")
+    func commands() throws {
+        let listed = try commandsInHelp()
+        let all = Electctl.configuration.subcommands.compactMap { $0.configuration.commandName }
+        #expect(listed.sorted() == all.sorted())
+        #expect(listed.starts(with: ["status", "members", "transfer", "set", "doctor"]))
+        #expect(try electctl("help drain").contains("USAGE: electctl drain"))
+    }
+}
+
+@Suite("electctl completion")
+struct CompletionTests {
     @Test(
         "the completion of each shell contains every command",
         arguments: ["bash", "zsh", "fish"]
@@ -26,7 +46,7 @@ struct CompletionTests {
     func verbs(shell: String) throws {
         let text = try electctl("completion \(shell)")
         #expect(text.hasSuffix("\nexit 0\n"))
-        let verbs = try verbs()
+        let verbs = try commandsInHelp()
         #expect(verbs.count > 20)
         for verb in verbs {
             #expect(text.contains(verb), "\(shell) does not know '\(verb)'")

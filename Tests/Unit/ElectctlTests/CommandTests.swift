@@ -303,7 +303,7 @@ struct CommandTests {
     func usage(arguments: String) throws {
         #expect(try electctl("\(arguments) 2>/dev/null") == "exit 2\n", "and nothing for a pipe")
         let said = try electctl(arguments)
-        #expect(said.hasPrefix("electctl: ") || said.hasPrefix("OVERVIEW: "), "\(said)")
+        #expect(["electctl: ", "OVERVIEW: ", "Usage: "].contains { said.hasPrefix($0) }, "\(said)")
     }
 
     @Test("watch ends with its reader, even without events")
@@ -350,15 +350,17 @@ struct CommandTests {
         #expect(try electctl("wait-leader --help").hasSuffix("\nexit 0\n"))
     }
 
-    @Test("--help begins with examples, and electctl accepts each of them")
-    func examplesOfTheHelp() throws {
-        let beginning = try electctl("--help").split(separator: "\n").prefix(12)
-        let examples = beginning.filter { $0.hasPrefix("    electctl ") }
-        #expect(examples.count >= 5)
-        for example in examples {
-            let words = example.prefix { $0 != "#" }.split(separator: " ").dropFirst()
-            _ = try Electctl.parseAsRoot(words.map(String.init))
-        }
+    @Test("a key of electd.conf is told where it belongs")
+    func misplacedKey() throws {
+        #expect(
+            try electctl("set MoveAfter=10s").contains("MoveAfter=10s in [Switch] of electd.conf")
+        )
+        let file = "\(directory.path)/electd.conf"
+        let said = try electctl(
+            "token --config \(file)",
+            environment: "printf '[Cluster]\\nName=x\\nLease=2s\\n' >\(file);"
+        )
+        #expect(said.contains("Lease= in [Cluster]; it belongs in [Election]"), "\(said)")
     }
 
     @Test("a recovery names the members that it drops")

@@ -51,7 +51,7 @@ struct DoctorHereTests {
         hosts[1].clockErrorPPM = 700
         var figures = ClockFigures(hosts: hosts, drift: 1000, rate: -40_000, source: "tsc")
         #expect(figures.examined().findings.isEmpty, "it may be 1900, and 2000 is allowed")
-        let saw = "tsc, slewed by -40 ppm, within 2600 ppm of 1 other, ±700 ppm"
+        let saw = "tsc, slewed by -40 ppm, rate within 2600 ppm of 1 other host, ±700 ppm"
         #expect(figures.examined().saw == saw)
         figures.hosts[1].clockPPM = -2800
         #expect(words(figures.examined()) == ["clock-apart"])
@@ -91,7 +91,7 @@ struct DoctorHereTests {
         #expect(words(figures(sync: 0, late: 101_000_000)) == ["late-loop"])
         #expect(
             figures(sync: 4_000_000, late: 50_000).saw
-                == "sync 4.000 ms at worst, lateness 0.050 ms at worst"
+                == "disk syncs up to 4ms, scheduling delays up to 0.05ms"
         )
     }
 
@@ -162,7 +162,7 @@ struct DoctorHereTests {
     func ownProcess() throws {
         let figures = try #require(ProcessFigures(of: getpid()))
         #expect(figures.policy == Int(sched_getscheduler(0)))
-        #expect(figures.examined().saw == "user \(geteuid())")
+        #expect(figures.examined().saw == "electd runs as user \(geteuid())")
         #expect(ProcessFigures(of: -1) == nil)
     }
 
@@ -307,7 +307,7 @@ struct DoctorHereTests {
             Examination("key", saw: "/etc/electd/cluster.key"),
             Examination(
                 "ways",
-                saw: "2 ways measured",
+                saw: "2 network paths",
                 [
                     WayFinding.silent("db3"),
                     WayFinding.firewall(port: 7377, members: ["db2"], rule: "udp dport 7377 drop"),
@@ -316,10 +316,10 @@ struct DoctorHereTests {
         ])
         #expect(
             diagnosis.page(Paint(isOn: false)) == [
-                "key   /etc/electd/cluster.key", "ways  2 ways measured",
+                "key   /etc/electd/cluster.key", "ways  2 network paths",
                 "      fault: db3 does not answer this host",
-                "        run 'electctl doctor' on db3; if electd runs there, check the firewalls in between, "
-                    + "and 'journalctl -u electd' for another cluster key",
+                "        run 'electctl doctor' on db3; if electd runs there, check that the firewalls in between "
+                    + "allow UDP, and search 'journalctl -u electd' for another cluster key",
                 "      fault: the firewall of this host drops what db2 sends to UDP port 7377: "
                     + "udp dport 7377 drop",
                 "        allow UDP port 7377 from the other members", "", "2 faults, no remark",
@@ -328,7 +328,7 @@ struct DoctorHereTests {
         #expect(
             String(decoding: diagnosis.json, as: UTF8.self).hasPrefix(
                 #"{"faults":2,"examinations":[{"group":"key","saw":"/etc/electd/cluster.key","findings":[]},"#
-                    + #"{"group":"ways","saw":"2 ways measured","findings":[{"word":"way-silent","fault":true,"#
+                    + #"{"group":"ways","saw":"2 network paths","findings":[{"word":"way-silent","fault":true,"#
             )
         )
     }

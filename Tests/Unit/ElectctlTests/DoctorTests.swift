@@ -192,7 +192,7 @@ struct DoctorTests {
         )
         #expect(all.examined().findings.isEmpty)
         #expect(
-            all.examined().saw == "6 ways measured, round trips of 0.300 ms to 0.300 ms"
+            all.examined().saw == "6 network paths, with round trips of 0.3ms to 0.3ms"
         )
         let silent = ways(
             host("db1", to: "db2"),
@@ -202,7 +202,8 @@ struct DoctorTests {
         ).examined()
         #expect(words(silent) == ["no-quorum", "way-silent"])
         #expect(
-            silent.findings[0].sentence == "voters that answer: 1; needed: 2; no host can lead"
+            silent.findings[0].sentence
+                == "no host can lead, because a quorum needs 2 voters and this host reaches 1"
         )
         #expect(silent.findings[1].sentence == "db3 does not answer this host")
         #expect(silent.findings[1].step.contains("for another cluster key"))
@@ -217,7 +218,7 @@ struct DoctorTests {
         far.hosts[1].ways[1].roundTrip = 120_000_000
         let long = far.examined()
         #expect(words(long) == ["way-long"])
-        #expect(long.findings[0].sentence.contains("from db2 to db3 takes 120.000 ms"))
+        #expect(long.findings[0].sentence.contains("from db2 to db3 takes 120ms"))
         #expect(long.findings[0].step.contains("'electctl set lease=1200ms'"))
     }
 
@@ -265,7 +266,7 @@ struct DoctorTests {
         let good = examine(leaderOf: status, hasQuorum: true)
         #expect(
             good.findings.map(\.sentence) == [
-                "the voter db3 is down, and one more stop can end the cluster"
+                "the voter db3 is down; if another voter fails, the cluster may be left without a leader"
             ]
         )
         #expect(good.saw == "db2, epoch 418")

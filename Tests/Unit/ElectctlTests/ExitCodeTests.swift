@@ -45,18 +45,12 @@ struct ExitCodeTests {
 
     @Test("every command is tested here")
     func verbs() throws {
-        let help = try electctl("--help").split(separator: "\n", omittingEmptySubsequences: false)
         let known = Set(
             (Self.asking + Self.local).compactMap {
                 $0.split(separator: " ").first.map(String.init)
             }
         )
-        var listed: Set<String> = []
-        for line in help where line.hasPrefix("  ") && !line.hasPrefix("   ") {
-            let word = String(line.split(separator: " ")[0])
-            if word.first?.isLowercase == true { listed.insert(word) }
-        }
-        #expect(listed == known)
+        #expect(try Set(commandsInHelp()) == known)
     }
 
     @Test("an unknown option exits with 2", arguments: asking + local)

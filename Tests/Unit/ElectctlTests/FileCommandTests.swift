@@ -116,7 +116,7 @@ struct FileCommandTests {
         let alone = try electctl("recover --follow \(host) </dev/null")
         #expect(alone.hasSuffix("add --yes\nexit 2\n"), "\(alone)")
         let refused = try electctl("recover --follow \(host)", typing: "no")
-        #expect(refused.contains(" will not take part in founding its cluster"), "\(refused)")
+        #expect(refused.contains(" will not take part in creating its cluster"), "\(refused)")
         #expect(refused.hasSuffix("nothing was changed\nexit 5\n"), "\(refused)")
         #expect(try Data(contentsOf: URL(filePath: "\(state)/identity")) == identity)
         let done = try electctl("recover --follow \(host)", typing: "yes")

@@ -48,6 +48,17 @@ struct JobTests {
         #expect(line(JobState(.running)) == "the job runs on db2")
     }
 
+    @Test("a cluster without a job reads as healthy, but only while it is")
+    func withoutJob() {
+        var status = status(JobState(.none)) { $0.quorum.reachable = 3 }
+        let paint = Paint(isOn: true)
+        let healthy = "the leader is db2, and all 3 voters are reachable (electd runs no job)"
+        #expect(status.page(at: UInt64(now), paint)[0] == paint.good(healthy))
+        #expect(!status.page(at: status.answer.validUntil, paint)[0].contains("the leader is"))
+        status.quorum.reachable = 2
+        #expect(status.page(at: UInt64(now), paint)[0].hasPrefix("the leader is db2, and 2 of 3 "))
+    }
+
     @Test("the doctor's faults are a job that is down unasked, and a silent companion")
     func findings() {
         func faults(_ job: JobState?, after time: Span = .zero) -> [Bool]? {

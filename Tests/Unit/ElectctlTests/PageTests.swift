@@ -81,6 +81,48 @@ struct StatusPageTests {
         #expect(page(status, at: now).contains("run 'electctl replace db3 --by db6'"))
     }
 
+    @Test(
+        "the last change is one plain line",
+        arguments: [
+            ("down", "db3 down", "", "db3 stopped answering"),
+            ("settings", "lease 2s to 10s", "", "the settings changed: lease 2s to 10s"),
+            ("transfer", "", "", "db2 took over because a transfer was requested on db3"),
+            (
+                "transfer", "", "unready: a",
+                "db2 took over because the previous leader was not ready: a"
+            ),
+            ("of_a_later_release", "db3 up, db1 up", "", "the cluster changed: db3 up, db1 up"),
+        ]
+    )
+    func lastChange(cause: String, change: String, reason: String, sentence: String) {
+        var (status, now) = status()
+        var entry = Samples.history[1]
+        (entry.decree, entry.cause, entry.change) = (status.answer.decree, cause, change)
+        entry.reason = reason.isEmpty ? nil : reason
+        func line() -> String { status.page(at: now, Paint(isOn: false), newest: entry)[4] }
+        #expect(line() == "Since    2026-11-21T01:20:01Z (3min): \(sentence)")
+        let request = "; db4 asks to join: run 'electctl add db4' on a member to admit it"
+        status.text += request
+        #expect(line().hasSuffix(sentence + request))
+        entry.decree += 1
+        #expect(line().hasSuffix(status.text), "the history is ahead of the status")
+    }
+
+    @Test("the previous outage is left out while there is no leader")
+    func previousOutage() {
+        var (status, now) = status()
+        status.lastOutage = Outage(
+            of: "job",
+            milliseconds: 1,
+            ended: "",
+            endedBoottime: 2,
+            text: ""
+        )
+        #expect(page(status, at: now).contains("\nOutage "))
+        status.answer = Samples.answer(.unsure)
+        #expect(!page(status, at: now).contains("\nOutage "))
+    }
+
     @Test("a pause and a drained member are shown")
     func paused() {
         var (status, now) = status()
@@ -226,7 +268,7 @@ struct LookingTests {
         paused.pauseLeft = 61_500
         #expect(
             try run("members", paused).hasSuffix(
-                "\n\nPaused for another 1min 1s 500ms: no other member becomes leader automatically; see 'electctl resume --help'\nexit 0\n"
+                "\n\nPaused for another 1min 1s: no other member becomes leader automatically; see 'electctl resume --help'\nexit 0\n"
             )
         )
         let none = MembersReply(decree: 0, members: [], announced: [])

@@ -175,11 +175,11 @@ import Testing
         let commands: [(Command, String)] = [
             (
                 .pause(milliseconds: .max),
-                "a pause of \(UInt64.max) ms is not between 1 ms and a day"
+                "a pause must last between 1ms and a day"
             ),
             (
                 .pause(milliseconds: 1 << 62),
-                "a pause of \(1 << 62) ms is not between 1 ms and a day"
+                "a pause must last between 1ms and a day"
             ),
             (.drain(name: name), tooLong),
             (.transfer(to: name), tooLong),

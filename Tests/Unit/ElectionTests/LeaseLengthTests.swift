@@ -23,7 +23,7 @@ struct LeaseLengthTests {
         #expect(stage.commonLeader != nil)
         #expect(try settings(stage).lease >= .milliseconds(2000))
         #expect(try settings(stage).configuredLeaseMilliseconds == 1000)
-        #expect(stage.tells("no leader could hold the 1000 ms"))
+        #expect(stage.tells("no leader could hold the 1s"))
 
         stage.run("trip 1ms", "advance 595s")
         #expect(

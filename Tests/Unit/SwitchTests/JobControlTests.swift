@@ -53,7 +53,7 @@ import Testing
         let waiting = "waiting for process 7 and 1 more to let go"
         #expect(host.change { $0.pass(999) } == [])
         #expect(
-            host.change { $0.pass(1) }.first == .log("\(waiting) of leadership, for up to 20000 ms")
+            host.change { $0.pass(1) }.first == .log("\(waiting) of leadership, for up to 20s")
         )
         #expect(host.jobs.local.state == JobState(.stopping, reason: "hand-over; \(waiting)"))
         #expect(host.change { $0.jobs.close(9) } == [.ask(.update(host.jobs.local))])

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@Suite("durations in sentences")
+struct SpanTextTests {
+    @Test(
+        "a measurement is rounded, also across the boundary of a unit",
+        arguments: [
+            ("0", "0s"), ("52us", "0.05ms"), ("479us", "0.48ms"), ("6180us", "6.2ms"),
+            ("920086us", "920ms"), ("999600us", "1s"), ("2s 40ms", "2s"), ("2s 93ms", "2.1s"),
+            ("10092606us", "10s"), ("59.7s", "1min"), ("61.5s", "1min 1s"), ("3907s", "1h 5min"),
+        ]
+    )
+    func rounded(time: String, text: String) throws {
+        #expect(try Span(timeSpan: time).roundedText == text)
+    }
+
+    @Test(
+        "a setting is exact, and an option reads it back",
+        arguments: ["0s", "0.001ms", "666ms", "1.005s", "1.25s", "20s", "1min 30s", "2d"]
+    )
+    func exact(text: String) throws {
+        #expect(try Span(timeSpan: text).exactText == text)
+    }
+
+    @Test("the extremes do not overflow")
+    func extremes() {
+        #expect(Span(nanoseconds: .min).roundedText == "0s")
+        #expect(Span(nanoseconds: .max).roundedText == "106751d 23h")
+    }
+}
