@@ -19,6 +19,8 @@ struct StatusCommand: ParsableCommand {
     @Flag(help: "Print the status as JSON, the same as in status.json.") var json = false
 
     func run() throws {
+        // This comes first, so that the status is fresh when it is printed.
+        let newest = json ? nil : newestDecree()
         let status: Status
         do throws(ClientError) {
             var electd = try Electd(socket: socket.path)
@@ -32,7 +34,7 @@ struct StatusCommand: ParsableCommand {
         } else {
             let units = UnitReport(besideSocket: socket.path)
             let paint = Paint(isOn: wantsColour())
-            standardOutput(page: status.page(at: now, paint, units: units, newest: newestDecree()))
+            standardOutput(page: status.page(at: now, paint, units: units, newest: newest))
         }
         if status.answer.role(at: now) == .unsure { throw Failure(.unknown) }
     }
