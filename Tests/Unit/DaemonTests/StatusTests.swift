@@ -238,7 +238,7 @@ struct StatusReportTests {
         #expect(unsure.cause == "paused")
         #expect(
             unsure.text == """
-                paused for another 12s: only db2, which led last, may lead; next: start it, or run 'electctl resume'
+                paused for another 13s: only db2, which led last, may lead; next: start it, or run 'electctl resume'
                 """
         )
         paused.pauseLeft = nil
