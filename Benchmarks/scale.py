@@ -23,7 +23,8 @@ from machine import command
 from membership import ask, configure, found
 
 ELECTION = "Lease=2s\nHeartbeat=200ms"
-STARTED_TOGETHER = 25
+# Every join makes all daemons work, and they share one machine.
+STARTED_TOGETHER = 5
 RESTARTS_MAX = 5
 
 
@@ -54,6 +55,12 @@ def await_up(hosts: list[Host]) -> None:
     eventually(f"{len(hosts)} members are up", are_up, within=60)
 
 
+def start_observer(host: Host) -> None:
+    """Real members do not share a processor. With an equal share of it, the leader could not answer all the others."""
+    host.start()
+    os.setpriority(os.PRIO_PROCESS, host.process.pid, 19)
+
+
 def start(hosts: list[Host]) -> None:
     for index, host in enumerate(hosts):
         joining = f"Role=observer\n[Cluster]\nJoin={hosts[0].endpoint}" if index > 2 else ""
@@ -62,7 +69,7 @@ def start(hosts: list[Host]) -> None:
     await_up(hosts[:3])
     for first in range(3, len(hosts), STARTED_TOGETHER):
         for host in hosts[first : first + STARTED_TOGETHER]:
-            host.start()
+            start_observer(host)
         await_up(hosts[: first + STARTED_TOGETHER])
 
 
@@ -91,7 +98,7 @@ def restart(cluster: Cluster, hosts: list[Host]) -> None:
         host.send(signal.SIGTERM)
         host.ended()
         await_up(cluster.others(host))
-        host.start()
+        start_observer(host)
         await_up(cluster.hosts)
 
 
