@@ -82,6 +82,7 @@ import Testing
         let effects = host.change { $0.state("electd:switch", "broken") }
         var job = LocalJob()
         (job.unreadyReason, job.hasJob) = ("broken", true)
+        job.failures.preventsJob = true
         #expect(effects.prefix(2) == [.write(nil, nil), .ask(.update(job))])
         host.change { $0.jobs.close(1) }
         #expect(host.jobs.local.unreadyReason == nil)
