@@ -71,7 +71,7 @@ import Wire
 
     @Test("an unknown kind is returned, so that it can be counted")
     func unknownKind() throws {
-        for kind in UInt8(22)...255 {
+        for kind in UInt8(24)...255 {
             let bytes = [1, kind, 0, 4, 9, 0, 1, 7]
             let arrival = try Message.decode(bytes, digest: ToyDigest.self)
             #expect(arrival == .unknownKind(kind))
