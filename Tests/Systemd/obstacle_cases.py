@@ -145,7 +145,7 @@ def address_hides_no_missing_service():
             everywhere(f"systemctl enable {address}")
             host.run("systemctl", "disable", "app", "job", check=True)
             for machine in fleet.machines:
-                prints(machine, f"electctl doctor | grep app.service | grep {host.name}", "fault")
+                prints(machine, f"electctl doctor | grep app.service | grep {host.name}", "job-unit-missing")
             is_passed_over(host, leader)
         finally:
             everywhere(f"systemctl disable --now {address}; systemctl enable job")

@@ -8,7 +8,7 @@ extension UnitSet {
         "-", "usr", "var", "tmp", "var-tmp", "var-lib", "var-log", "var-cache", "run", "home",
     ]
 
-    /// The faults of the set-up, and the limits that apply to it; see LIMITS in electd-switch(8).
+    /// The faults of the set-up, and the limits that apply to it; see electd-limits(7).
     package func limits(runtime: String = SwitchFile.defaultRuntime) -> [UnitReport.Line] {
         var lines = fenceFaults
         if !leader.units.contains(where: { self[$0].isPromotion }) {

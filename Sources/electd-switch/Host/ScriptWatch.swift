@@ -28,14 +28,17 @@ struct ScriptWatch {
 
     /// Returns the units whose daemon has died.
     mutating func update(_ seen: Observation, at now: Instant) -> [String] {
+        // A daemon is remembered during a reload, because its orphans would prevent another guess. With
+        // the administrator's `GuessMainPID=`, a unit that has lost its daemon is `exited`.
+        daemons = daemons.filter { unit, _ in
+            ["running", "exited"].contains(seen[unit].sub) || seen[unit].active == "reloading"
+        }
         let scripts = seen.set.leader.expected.filter { unit in
             let (facts, state) = (seen.set[unit], seen[unit])
-            return facts.isScript && !facts.hasPIDFile && facts.restart != "no"
-                && state.sub == "running" && state.job.isEmpty
-        }
-        // After a reload, the orphans of the old daemon would prevent another guess.
-        daemons = daemons.filter {
-            seen[$0.key].sub == "running" || seen[$0.key].active == "reloading"
+            let mayHaveDaemon =
+                state.sub == "running" || (state.sub == "exited" && daemons[unit] != nil)
+            return facts.isScript && !facts.hasPIDFile && facts.restart != "no" && mayHaveDaemon
+                && state.job.isEmpty
         }
         lines.removeAll { !scripts.contains($0.unit) }
         let isDue = pollAt <= now
@@ -59,6 +62,9 @@ struct ScriptWatch {
                     file: daemon.file,
                     reloads: seen[unit].reloads
                 )
+            } else if groups.processes.isEmpty {
+                // systemd sees this by itself.
+                continue
             } else if daemon.reloads != seen[unit].reloads {
                 // A reload has replaced it, and the successor may take any time to write the file.
                 replaced.insert(unit)
@@ -77,14 +83,24 @@ struct ScriptWatch {
     private static func daemon(in groups: ControlGroups, reloads: Int) -> Daemon? {
         let top = groups.topProcesses
         guard top.count == 1, let guess = top.first?.process else { return nil }
-        // Any user can write to /run/lock.
-        let below = entries(of: "/run", onlyDirectories: true).filter { $0 != "lock" }
-        let files = (["/run"] + below.map { "/run/\($0)" }).flatMap { directory in
+        // Another user's file could later name a wrong process, and so end the service.
+        let trusted = [0, owner(of: "/proc/\(guess)") ?? 0]
+        let below = entries(of: "/run", onlyDirectories: true).map { "/run/\($0)" }
+        let directories = (["/run"] + below).filter { owner(of: $0).map(trusted.contains) == true }
+        let files = directories.flatMap { directory in
             entries(of: directory).filter { $0.hasSuffix("pid") }.map { "\(directory)/\($0)" }
         }
+        .filter { owner(of: $0).map(trusted.contains) == true }
         return files.first { process(in: $0) == guess }.map {
             Daemon(process: guess, file: $0, reloads: reloads)
         }
+    }
+
+    /// Nil if the file is missing, or if every user can write to it.
+    private static func owner(of path: String) -> uid_t? {
+        var status = stat()
+        guard unsafe lstat(path, &status) == 0, status.st_mode & S_IWOTH == 0 else { return nil }
+        return status.st_uid
     }
 
     private static func process(in file: String) -> pid_t? {

@@ -14,7 +14,7 @@ import Paxos
 struct JobProgress {
     /// Since when the job has been up, and where.
     var up: (host: Int, since: Moment)?
-    /// How long the job has been down since the last fault, without the waits that electd(7) allows.
+    /// How long the job has been down since the last fault, without the waits that the manual allows.
     var outage: Moment = 0
     /// How long those waits have stopped the clock of all outages.
     var waited: Moment = 0
@@ -143,7 +143,7 @@ extension World {
         }
     }
 
-    /// The time that electd(7) states. After the faults, units need less than a second for a step.
+    /// The time that electd-performance(7) states. After the faults, units need less than a second for a step.
     private var jobBound: Moment {
         let progress = jobWatch.progress
         var time = Span.seconds(5)
