@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The formats of the files between the daemon, electd-switch and the guard. During an upgrade,
-// processes of two releases share these files while the job runs, so no format may change.
+// The formats of the files through which the daemon, electd-switch and the guard communicate.
+// During an upgrade, processes of two releases share these files while the job runs, so no format
+// may change.
 
-/// A value that is stored in one of those files. Reading never fails, because the existence of a file
-/// must count even if its text is damaged.
+/// A value that is stored in one of the shared files. Parsing never fails, because the mere
+/// existence of a file has a meaning, which must not be lost if its text is damaged.
 package protocol FileContents {
     init(text: String)
     var text: String { get }
 }
 
-/// The variables for units, which only systemd parses.
+/// Plain text, for the environment files of the units, which only systemd parses.
 extension String: FileContents {
     package init(text: String) { self = text }
     package var text: String { self }
@@ -24,7 +25,7 @@ extension [String]: FileContents {
     package var text: String { map { "\($0)\n" }.joined() }
 }
 
-/// The process of electd-switch.
+/// The contents of the file `pid`: the process ID of electd-switch.
 package struct CompanionProcess: FileContents {
     package let id: Int32?
 
@@ -43,7 +44,8 @@ extension OpenGate: FileContents {
 }
 
 extension Marker: FileContents {
-    /// The first name is written. Release 0.2.0 wrote both, and either may be left.
+    /// The file names that a unit's marker can have. Only the first is written today, but release
+    /// 0.2.0 wrote both, and either may be left after an upgrade.
     package static func fileNames(of unit: String) -> [String] { ["\(unit).stop", "\(unit).post"] }
 
     package init(text: String) {

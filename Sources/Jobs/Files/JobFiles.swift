@@ -2,12 +2,14 @@
 
 package import ElectTypes
 
-/// What the guard promises while it stops the units in place of electd-switch. It writes the file
-/// again five times a second, because the promise is worth nothing once the guard is dead or stopped.
+/// What the guard tells the daemon while it stops the leader units in place of electd-switch. Each
+/// verdict includes a promise to kill processes later, which a dead or suspended guard cannot keep.
+/// The guard therefore rewrites the file five times a second, and the daemon ignores a stale one.
 package enum GuardVerdict: Sendable {
-    /// systemd has stopped the units. The guard kills what they have left when the lease ends.
+    /// systemd has stopped the units. The guard will kill any leftover processes before the lease
+    /// expires.
     case ended
-    /// The units still run, but killing them when the lease ends is enough.
+    /// The units may still be running, but SIGKILL is enough to end them before the lease expires.
     case killable
 
     package var file: SwitchFile { self == .ended ? .ended : .killable }
@@ -17,17 +19,19 @@ package enum GuardVerdict: Sendable {
 /// and they stay when those processes die.
 package struct JobFiles {
     package enum Units: Equatable {
+        /// The file `units` does not exist, so a hand-over has no units to wait for.
         case none
-        /// These units are listed, and their gate is open.
+        /// The file `units` lists these units, and their gate is open, so systemd may start them.
         case running([String])
-        /// The gate is closed or not open yet, and these units may run. When all have ended, `undemoted`
-        /// names those whose stop command has failed to undo a promotion. A verdict that is too old is left out.
+        /// The gate is closed or not open yet, but the listed units may be running. Once they have
+        /// all stopped, `undemoted` names those whose stop command has failed to undo a promotion.
+        /// `verdict` is nil unless the guard has written one recently.
         case stopping([String], undemoted: [String] = [], verdict: GuardVerdict? = nil)
 
         var isGateOpen: Bool { if case .running = self { true } else { false } }
     }
 
-    /// Whether the leader's target has units on this host, which then needs electd-switch.
+    /// Whether leader units are installed on this host. If so, the host needs electd-switch.
     package var hasJob = false
     package var units = Units.none
     package var report = UnitReport([])
@@ -35,9 +39,11 @@ package struct JobFiles {
 
     package init() {}
 
+    /// Updates `units` from a new reading of the files. Nil means that a file does not exist.
+    ///
     /// - Parameters:
-    ///   - version: A number that changes with each write of a verdict; nil without that file.
-    ///   - now: The time before any of the files was read.
+    ///   - version: Returns a number that changes whenever the verdict's file is rewritten.
+    ///   - now: A time taken before any of the files was read.
     package mutating func noteUnits(
         listed: [String]?,
         isGateOpen: @autoclosure () -> Bool,
@@ -50,16 +56,22 @@ package struct JobFiles {
         let isKillable = ages.killable.isRecent(version: version(.killable), at: now)
         guard !isGateOpen() else { return units = .running(listed) }
         let verdict: GuardVerdict? = hasEnded ? .ended : isKillable ? .killable : nil
-        // The file counts even if its names cannot be read.
+        // An empty or unreadable file still means that a demotion has failed. The unit is unknown
+        // then, so blame the target.
         let failed = undemoted().map { $0.isEmpty ? [Side.leader.target] : $0 }
         units = .stopping(listed, undemoted: failed ?? [], verdict: verdict)
     }
 
-    /// Decides whether the job is installed. A connected electd-switch knows best; one of release 0.2.0
-    /// names no target, so no reports are expected of it. Without a connection the report may be old,
-    /// so the generator decides, unless the report is about another target or units still run.
+    /// Stores the report, and decides whether leader units are installed (`hasJob`).
     ///
-    /// - Parameter generatorFoundJob: Nil for a second daemon, which the generator does not serve.
+    /// While electd-switch is connected, they are installed if its report names a target. Release
+    /// 0.2.0 never names one, so the daemon does not expect regular reports from it. Without a
+    /// connection the report may be stale, so the result of electd's systemd generator is used
+    /// instead, unless the report names a custom target, or names the standard one while units are
+    /// still listed.
+    ///
+    /// - Parameter generatorFoundJob: Whether the generator has found leader units. Nil for a
+    ///   daemon with a non-default runtime directory, which the generator does not serve.
     package mutating func noteReport(
         _ report: UnitReport,
         isCompanionConnected: Bool,
@@ -72,8 +84,9 @@ package struct JobFiles {
     }
 }
 
-/// Bounds the age of a file on the boot clock. The file's own time is of no use for that, because the
-/// wall clock can be set back. However, a file that has changed was written after the previous reading.
+/// Tells whether a file was written recently, by the boot clock. The modification time cannot show
+/// this, because the wall clock can be set back. However, a file that has changed must have been
+/// written after the previous reading, which gives an upper bound for its age.
 private struct FileAge {
     private var last: (version: Int?, readAt: Instant)?
     private var writtenAfter: Instant?

@@ -3,7 +3,8 @@
 // What the daemon tells electd-switch and the guard. These are files and not messages, so that a
 // process that starts in the middle of a hand-over finds them.
 
-/// The daemon waits for the leader's units to end.
+/// The daemon's request to stop the leader units. The cases differ in who stops them, and in what
+/// happens if that takes too long.
 package enum StopRequest: CaseIterable, Sendable {
     /// electd-switch should stop the units. If they do not stop in time, the hand-over is aborted.
     case revocable
@@ -13,9 +14,10 @@ package enum StopRequest: CaseIterable, Sendable {
     case unattended
 }
 
-/// `Strict=yes` or `jobs=off` forbids the job on this host, although the host may lead.
+/// The contents of the file `blocked`, which exists while `Strict=yes` or `jobs=off` forbids the
+/// job on this host. The host may still be the leader.
 package enum JobBlock: Sendable {
-    /// Programs are still ending, so a restarted daemon must wait for them.
+    /// The job has not finished stopping, so a restarted daemon must still wait for its programs.
     case stopping
     case stopped
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The contents of a gate: the file without which systemd refuses to start a unit.
+/// The contents of a gate file. The units that electd manages have a `ConditionPathExists=` on this
+/// file, so systemd starts them only while it exists. The gate is then said to be open.
 package struct OpenGate: Equatable {
     package var epoch: UInt64
     /// When the gate opened, in microseconds of `CLOCK_MONOTONIC`.
@@ -9,27 +10,30 @@ package struct OpenGate: Equatable {
     package init(epoch: UInt64, since: UInt64) { (self.epoch, self.since) = (epoch, since) }
 }
 
-/// The containers that provably belong to units of the leader, and so are ended with them.
+/// The containers that are known to have been started by leader units. They run outside the control
+/// groups of those units, but must be ended with them.
 package struct Containers: Equatable {
-    /// The unit that has started each scope.
+    /// Maps the scope unit of each container to the leader unit that started it.
     package var owners: [String: String] = [:]
 
     package init() {}
 }
 
-/// The contents of the companion's directory; see `SwitchFile`.
+/// The state that electd-switch keeps in its runtime directory. `SwitchFile` describes each file.
 package struct SwitchState: Equatable {
-    /// The stage of the leader's units. It follows from the files alone, so electd-switch can crash
-    /// after any action, and its next run continues.
+    /// Where the leader units are in their life cycle. The phase is derived from the files alone,
+    /// so electd-switch can crash after any action and resume from there when it restarts.
     ///
     ///     down ── held ──▶ opening ── lease checked ──▶ up ── reason to stop ──▶ stopping ──▶ down
     ///                         ▲                                                     │   all ended
     ///                         └──────────────── hand-over aborted ──────────────────┘
     enum Phase {
-        /// No unit is listed, so none runs, and a hand-over need not wait.
+        /// The file `units` does not exist, so the job is not running, and a hand-over need not
+        /// wait.
         case down
-        /// The units are listed, and the gate is prepared. Another check of the lease opens it, or
-        /// leads to `stopping`. If no electd-switch returns to make that check, the host becomes unready.
+        /// The units are listed, and the gate file exists under the temporary name `opening`.
+        /// electd-switch checks the lease once more, and then either opens the gate or moves to
+        /// `stopping`. If it dies before that and does not restart, the host becomes unready.
         case opening(OpenGate)
         /// systemd may start the units, and keeps them running even if electd-switch dies.
         case up(OpenGate)
@@ -41,12 +45,15 @@ package struct SwitchState: Equatable {
     package var opening: OpenGate?
     package var notes: [String: UnitNote] = [:]
     package var environments: [Side: String] = [:]
+    /// The leader units that may be running, from the file `units`; nil if it does not exist.
     package var listed: [String]?
     package var containers = Containers()
     package var markers: [String: Marker] = [:]
-    /// The ID of the present start of each unit that has a marker.
+    /// systemd's current invocation ID for each unit that has a marker.
     package var invocations: [String: String] = [:]
+    /// Whether the units of `Fence=` have been killed since the last promotion.
     package var isFenced = false
+    /// Whether the file `undemoted` exists, which tells the daemon that a demotion has failed.
     package var hasObjected = false
     package var isUpgraded = false
     package var inherited: [String] = []
@@ -67,8 +74,9 @@ package struct SwitchState: Equatable {
         .sorted()
     }
 
-    /// The listed units that are killed at the end of the lease. A unit that runs its demotion is
-    /// spared. If it has started again since its marker was written, its process is a promotion instead.
+    /// The listed units to kill when the lease ends. A promotion that has finished starting is
+    /// spared, because any process in it belongs to the demotion. However, if its invocation ID
+    /// differs from the marker's, the unit has started again and may be promoting, so it is killed.
     package var unitsToKill: [String] {
         (listed ?? []).filter { unit in
             invocations[unit].map { markers[unit] != .finished($0) } ?? true

@@ -96,7 +96,8 @@ extension UnitReport.Statement {
         }
     }
 
-    /// Returns nil for a time that no heartbeat could carry.
+    /// Parses a time in nanoseconds. Returns nil if it is negative, or too large to be sent to
+    /// other hosts in a heartbeat.
     private static func instant(_ text: String) -> Instant? {
         Int64(text).flatMap { $0 >> 61 == 0 ? Instant(nanoseconds: $0) : nil }
     }

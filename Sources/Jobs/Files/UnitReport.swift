@@ -15,13 +15,13 @@ package struct UnitReport: Equatable, Sendable {
     }
 
     package enum Statement: Equatable, Sendable {
-        /// The unit is the leader's target, and has units on this host.
+        /// The unit is the leader target. This line appears only if the host has leader units.
         case target(Gate)
         /// The unit is a leader unit on this host, and is not masked. For a persistent timer, `lastRun`
         /// is the wall-clock time of its last known run, in microseconds.
         case member(lastRun: UInt64?)
         case running
-        /// An init script has succeeded, and has never left a process.
+        /// An init script has succeeded without ever leaving a process, as a firewall script does.
         case runningWithoutProcess
         case starting
         /// The unit need not run now.
@@ -30,15 +30,17 @@ package struct UnitReport: Equatable, Sendable {
         /// One of the unit's own conditions has prevented its start.
         case skipped
         case stoppedByHand
-        /// An administrator has stopped this dependency of the unit.
+        /// The unit is down because an administrator has stopped the named dependency.
         case stoppedWith(String)
-        /// It ended while electd-switch was away, perhaps by an administrator's stop.
+        /// The unit stopped while electd-switch was not watching, so it is unknown whether it
+        /// failed or an administrator stopped it.
         case unobserved
         case frozen
-        /// The unit should run, but systemd has not tried to start it. `state` is systemd's word.
+        /// The unit should run, but systemd has not tried to start it. `state` is its
+        /// `ActiveState`.
         case notStarted(state: String)
         case failed(state: String, reason: String)
-        /// A hand-over waits for the unit.
+        /// The unit has to stop, for example for a hand-over, but has not finished stopping.
         case stopping(Remnant)
         /// The unit's failures are being counted for `MoveAfter=`.
         case failing(since: Instant, movesAt: Instant?)
@@ -53,9 +55,9 @@ package struct UnitReport: Equatable, Sendable {
         case ending
     }
 
-    /// What is left of a unit that should end.
+    /// Why a unit that has to stop does not count as stopped yet.
     package enum Remnant: Equatable, Sendable {
-        /// The unit is in this state of systemd, for example `deactivating`.
+        /// The unit still has this `ActiveState`, for example `deactivating`.
         case state(String)
         /// Its stop waits for the units that are ordered after it.
         case awaitsOtherUnit
@@ -68,18 +70,22 @@ package struct UnitReport: Equatable, Sendable {
         case target, member, running, starting, idle, missing, stopping, failing
 
         // Further states of a unit.
-        /// It runs and should not. The detail is the chain of units from the target.
+        /// The unit runs although its gate is closed. An `inherited` unit was already running
+        /// before an upgrade, and is left alone. The detail is the dependency chain from the
+        /// target.
         case stray, inherited
         case undemoted
         /// A timer has started it, and that run has failed.
         case failedRun = "failed-run"
-        /// It cannot end. The detail names its process that waits in the kernel.
+        /// The unit cannot be killed. The detail names the process that is blocked in the kernel.
         case stuck
 
-        // electd cannot keep the unit to one host.
-        /// The host needs the unit. The detail is the chain of units from the target.
+        // Reasons why electd cannot restrict a unit to one host.
+        /// The host itself needs the unit, so electd never stops it (`VitalUnits`). The detail is
+        /// the dependency chain from the target.
         case vital
-        /// The same for a tunnel or an early service, which is spared only until it is a member.
+        /// Like `vital`, but for a tunnel or an early-boot service. electd does manage such a unit
+        /// if the administrator adds it to the target directly.
         case link
         case ungated, escapes
         case bothTargets = "both-targets"
@@ -87,13 +93,13 @@ package struct UnitReport: Equatable, Sendable {
         /// `Fence=` names the unit, but the leader has no promotion.
         case idleFence = "idle-fence"
 
-        // The job can lose data, or fail.
+        // Mistakes in the setup that can make the job fail or lose data.
         /// The services in the detail can start without this mount.
         case unordered
         /// This socket or path is active on every host, and starts the unit in the detail.
         case trigger
 
-        // A limit applies.
+        // Known limitations that apply to a unit; see electd-limits(7).
         case outside, repeats, unfenced, mount
         /// The main process of this init script is unknown.
         case unwatched
@@ -119,8 +125,8 @@ package struct UnitReport: Equatable, Sendable {
 
     static let dependencyFailure = "dependency"
 
-    /// The unit to blame if the job does not run. Units that lack a dependency or were never started
-    /// come last, because they probably wait for one that has failed.
+    /// The unit to blame if the job does not run. Units whose dependency has failed, or that were
+    /// never started, come last, because they are probably victims of another unit's failure.
     var firstFailure: Line? {
         let failed = lines.filter { $0.failure != nil }
         return failed.first { $0.failure != Self.dependencyFailure } ?? failed.first
@@ -134,7 +140,8 @@ package struct UnitReport: Equatable, Sendable {
         return nil
     }
 
-    /// The unit that delays a stop. One that is still active only waits for its turn.
+    /// The unit that is holding up a stop. Units that are still `active` come last, because they
+    /// are only waiting for others to stop first.
     var awaitedUnit: String? {
         let queued: [Statement] = [.stopping(.state("active")), .stopping(.awaitsOtherUnit)]
         let stopping = all(.stopping)
