@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Hold and KeepHold have the same phases:
+// A program holds the leadership by calling Hold or KeepHold (electd-socket(7)), so that a
+// hand-over waits until it has finished its work. Both calls go through the same phases:
 //
 //      waiting ──▶ held ──▶ lettingGo ──▶ overdue        each of these three ──▶ lost
 //                   ◀─── aborted ───┴────────┘
 //
-// Hold gets a reply for each change. KeepHold fetches each reply with a call:
+// One call of Hold gets a stream of replies as the state changes. KeepHold gets one reply per call,
+// which says for how long the program may work:
 //
 //      program   sent ─────────────────────────── read ───────────── sent + work_for_ms
 //      electd      └─ received ── renewal ── reply ┘
 //                     '──────────────────── work_for_ms ─────────────────'
 //
-// The call is received after it was sent, so the program's deadline is never later than ours.
+// The program counts that time from sending the call, and electd from receiving it, so the
+// program's deadline is never later than electd's.
 
 package import ElectTypes
 
@@ -21,25 +24,28 @@ package struct HoldNews: Equatable {
 
     package var state: State
     package var epoch: UInt64
-    /// Only for Hold.
+    /// The deadline for letting go of the leadership. Only replies to Hold have it.
     package var letGoBy: Instant?
-    /// Only for KeepHold. Both count from the call.
+    /// How long the program may keep working, and how soon it must have stopped. Only replies to
+    /// KeepHold have these durations, and both are measured from the call.
     package var workFor = Span.zero
     package var endWithin = Span.zero
 }
 
-/// The claim of one program on the leadership of this host.
+/// Tracks one program that has called Hold or KeepHold, and decides which replies it gets.
 struct Claim {
     struct Terms {
         var lease: JobControl.Lease?
-        /// The limit for a program that is asked to stop now; nil if programs may work.
+        /// The deadline for a program that is asked to stop now; nil if programs may keep working.
         var letGoBy: Instant?
-        /// Whether a late program gets `lost`. electd-switch kills the units then.
+        /// Whether a program that misses its deadline is sent `lost`, which makes electd-switch
+        /// kill the units.
         var killsLate: Bool
     }
 
     private enum Phase: Equatable {
-        /// This host does not lead, or hands leadership over.
+        /// The hold has not been granted yet, because this host does not lead, is handing over, or
+        /// is not allowed to run the job.
         case waiting
         case held
         case lettingGo(until: Instant)
@@ -49,14 +55,16 @@ struct Claim {
     }
 
     let connection: UInt64
+    /// Whether the program uses KeepHold rather than Hold.
     private let isKept: Bool
     private var phase = Phase.waiting
     private var epoch: UInt64 = 0
-    /// Whether the program has got `lost`.
+    /// Whether the program has been sent `lost`, which is the last reply.
     private(set) var isOver = false
     private var awaitsReply = true
-    /// When the present call of KeepHold was received. It is nil for the first call, which may wait
-    /// for days: the program's clock may not count a suspend in that time.
+    /// When the pending call of KeepHold was received. This is nil for the first call, whose
+    /// durations are measured from the reply instead. That call may wait for days, and if the
+    /// machine is suspended meanwhile, the program's clock may fall behind the daemon's.
     private var askedAt: Instant?
     /// The content of the last reply to KeepHold.
     private var told: (state: HoldNews.State, end: JobEnd)?
@@ -102,7 +110,8 @@ struct Claim {
         return terms.killsLate ? .lost : .overdue
     }
 
-    /// Returns false if the call of KeepHold must continue to wait.
+    /// Fills in the durations of a reply to KeepHold. Returns false if the reply must wait, because
+    /// nothing has changed since the last one or the lease is about to expire.
     private mutating func addTimes(
         to news: inout HoldNews,
         _ lease: JobControl.Lease,
@@ -113,7 +122,8 @@ struct Claim {
         if let told, told == (news.state, end) { return false }
         let start = askedAt ?? now
         if phase == .held {
-            // The renewals are late. A program must not start work that it would stop at once.
+            // If the lease renewal is overdue, do not let the program start work that it would have
+            // to stop at once.
             guard now < end.stopAt else { return false }
             news.workFor = max(end.stopAt, start) - start
         }
@@ -122,7 +132,8 @@ struct Claim {
             news.endWithin = max(last, start) - start
             effects.append(.promise(until: last))
         }
-        // The first reply counts from now, so it may be nearly used up. The next one follows at once.
+        // The program measures from its call, so the time in the first reply may be used up on
+        // arrival. Leaving `told` unset makes sure that the second call is answered at once.
         if askedAt != nil { told = (news.state, end) }
         return true
     }

@@ -1,30 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A host with units is ready only while its companion says so, once a second:
+// A host with leader units is ready only while electd-switch (the companion) reports to the daemon,
+// which it does once a second:
 //
 //      last report ──── 4 s ────▶ missing ──── MoveAfter=, if the gate is open ────▶ not ready
 //
-// systemd keeps started units running without a companion, so their leader is in no hurry.
+// systemd keeps started units running without electd-switch, so a leader whose job is up waits
+// longer before it becomes unready. Without `MoveAfter=`, it stays ready until a hand-over begins.
 
 package import ElectTypes
 
-/// Decides from the reports of the companion whether it can start and stop units.
+/// The daemon's liveness check of electd-switch: decides whether it can still start and stop units.
 package struct CompanionWatch {
-    /// The name of the report in SetReady. Its time is `MoveAfter=`, if that is set.
+    /// The name under which electd-switch calls SetReady. In these calls, the duration carries
+    /// `MoveAfter=`, if that is set, rather than the validity of the report.
     package static let name = ReadySettings.ownPrefix + "companion"
 
     private var connection: UInt64?
-    /// Nil before the first update. The companion then has the usual time to find a new daemon.
+    /// When the last report expires. The first update sets this even without a report, to give
+    /// electd-switch time to connect to a daemon that has just started.
     private var validUntil: Instant?
-    /// When the daemon noticed it, which is later than `validUntil` after a stall of the host.
+    /// When the daemon noticed that the report had expired. If the whole host has stalled, this is
+    /// later than `validUntil`.
     private var missingSince: Instant?
-    /// From the last report, because the companion may have read a newer file than the daemon.
+    /// `MoveAfter=` from the last report. It overrides the daemon's own value, because
+    /// electd-switch may have read a newer configuration.
     private var moveAfter: Span?
-    /// Why a companion that still reports cannot work.
+    /// The problem that electd-switch has reported, for example that it cannot reach systemd.
     package private(set) var failure: String?
-    /// Whether its connection has ended, and no other companion has reported since.
+    /// Whether electd-switch has disconnected, and has not reported again since.
     private(set) var hasLeft = false
-    /// Whether the last report has expired. Units may still run although the job was removed.
+    /// Whether the last report has expired. Unlike `isMissing`, this also applies on a host without
+    /// a job, because units may still be running after they were uninstalled.
     private(set) var isSilent = false
     private(set) var deadline = Instant.never
 
@@ -34,7 +41,8 @@ package struct CompanionWatch {
     /// Why electd-switch cannot be relied on now; nil if it can.
     var trouble: String? { failure ?? (isMissing ? "electd-switch does not report" : nil) }
 
-    /// The first report on a connection proves nothing, because a companion may crash at each start.
+    /// Records a report. The first one on a connection does not extend `validUntil`, because an
+    /// electd-switch in a crash loop would otherwise look healthy.
     mutating func take(failure: String?, moveAfter: Span?, from sender: UInt64, at now: Instant) {
         self.moveAfter = moveAfter
         if failure == nil, sender == connection { validUntil = now + JobTimeout.companionReport }
@@ -62,7 +70,8 @@ package struct CompanionWatch {
     }
 }
 
-/// The companion's half: decides when its report says that systemd hangs.
+/// Runs in electd-switch, and decides when systemd has been unresponsive for long enough to report
+/// that to the daemon.
 package struct SystemdWatch {
     private var silentSince: Instant?
 

@@ -2,10 +2,11 @@
 
 package import ElectTypes
 
-/// How the daemon's last run has ended, if it was the leader. Its connections are closed, but its
-/// programs may still work, so a hand-over must wait for them.
+/// What a restarted daemon finds of its previous run, if this host was the leader. The restart has
+/// closed all connections, but the programs that held the leadership may still be working, so a
+/// hand-over must wait for them.
 package enum FormerRun {
-    /// This run continues the lease that it has found in the lease page.
+    /// The lease page still has a valid lease, which the new daemon takes over.
     case leftLease(until: Instant, promisedUntil: Instant)
     /// The page has no valid lease, but it still says until when programs were allowed to work.
     case leftPage(promisedUntil: Instant)
@@ -23,12 +24,13 @@ package enum FormerRun {
     }
 }
 
-/// The two waits for the programs of a `FormerRun`.
+/// How long a restarted daemon waits for the programs that held the leadership before the restart.
 struct FormerPrograms {
-    /// Programs that call Hold connect again until then. No hand-over begins earlier, because they
-    /// would not learn of it.
+    /// The deadline for programs that use Hold to reconnect. No program is asked to let go before
+    /// then, because a disconnected program would miss the request.
     var reconnectBy: Instant?
-    /// Other programs return only after their work has ended, which is by then.
+    /// When to stop waiting for programs that work on without reconnecting: those that use
+    /// KeepHold, and those that still read a deleted lease page.
     var workEndsBy: Instant?
 
     var mayWork: Bool { reconnectBy != nil || workEndsBy != nil }

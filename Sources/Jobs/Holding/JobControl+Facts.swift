@@ -42,9 +42,11 @@ extension JobControl {
     }
 
     package enum Effect: Equatable {
-        /// Writes or removes the files for both. After a failure the caller calls `retryWrite`.
+        /// Writes the files of the block and of the stop request, or removes them for nil. If that
+        /// fails, the caller must call `retryWrite`.
         case write(JobBlock?, StopRequest?)
-        /// Stores in the lease page, for the next run, until when programs may work at least.
+        /// Records in the lease page that programs may be working until this time, so that a
+        /// restarted daemon waits for them. The recorded time never decreases.
         case promise(until: Instant)
         case reply(HoldNews, to: UInt64)
         case log(String)

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Before a hand-over, the programs of this host that act as the leader must end (electd(7), HOLDING
-// LEADERSHIP):
+// Before this host hands over leadership, the local programs that act as the leader must stop; see
+// HOLDING LEADERSHIP in electd(7). Only then does the daemon withdraw its answer `leader` and
+// release the voters from their grants:
 //
 //      transfer ──▶ let_go ──▶ they stop, and close ──▶ withdrawn ──▶ released ──▶ next host leads
 //
@@ -12,24 +13,26 @@
 package import ElectTypes
 import Paxos
 
-/// All rules of the daemon about the job. The daemon and the simulator only gather the `Facts`, and
-/// perform the effects.
+/// The daemon's state machine for the job. It decides when local programs and units may work, and
+/// when a hand-over may proceed. It does no I/O: the daemon and the simulator gather the `Facts`,
+/// call `step`, and perform the effects.
 package struct JobControl {
     private enum Shutdown {
         /// The daemon has got SIGTERM, and waits for the job to end.
         case endingJob
-        /// The replica was told to stop.
+        /// The wait for the job is over, and the replica has been told to hand over and stop.
         case handingOver
     }
 
     package var holdLimit: Span
     package var readiness = Readiness()
-    /// What the replica has been told.
+    /// The description of the job that was last passed to the replica, which runs the election.
     package private(set) var local = LocalJob()
-    /// What the files for electd-switch say.
+    /// The block and the stop request as they were last written for electd-switch.
     private(set) var block: JobBlock?
     package private(set) var stopRequest: StopRequest?
-    /// When to write those files even if they have not changed. The last run may have left some.
+    /// When to write those files even if nothing has changed: after a failed write, and at startup,
+    /// because the previous run may have left stale files.
     private var writeAt = Instant.zero
 
     private let host: String
@@ -43,7 +46,7 @@ package struct JobControl {
     /// Why the last hand-over was aborted, as long as this host will try another one.
     private var abortedHandover: String?
 
-    /// - Parameter block: as the last run has left it.
+    /// - Parameter block: The contents of the file `blocked`, if the previous run has left one.
     package init(host: String = "this host", holdLimit: Span, block: JobBlock? = nil) {
         (self.host, self.holdLimit, self.block) = (host, holdLimit, block)
     }
@@ -65,9 +68,11 @@ package struct JobControl {
         readiness.configure(ready, isWorking: leads && block == nil, at: now)
     }
 
-    /// Called at the start if the newest decree names this host.
+    /// Makes hand-overs wait for programs that may still be working from before the daemon's
+    /// restart. Call this at startup if the newest decree names this host as the leader.
     ///
-    /// - Parameter longestLease: the longest lease that this host has ever granted or agreed to.
+    /// - Parameter longestLease: An upper bound for the length of any lease that may still be
+    ///   valid.
     package mutating func follow(
         _ run: FormerRun,
         longestLease: Span,
@@ -79,13 +84,14 @@ package struct JobControl {
         switch run {
         case .leftLease(let end, let promised):
             former.reconnectBy = now + reconnectTimeout
-            // The promise may be that of an earlier page, with a longer lease than this one.
+            // `end` alone is not a safe bound: programs may still be reading an earlier, deleted
+            // page whose lease lasts longer than the inherited one.
             former.workEndsBy = min(promised, max(end, leaseEnd), holdEnd)
         case .leftPage(let promised):
             former.workEndsBy = min(promised, leaseEnd, holdEnd)
         case .leftNothing:
             former.workEndsBy = min(leaseEnd, holdEnd)
-            // A hand-over must also wait after another restart.
+            // Record the wait in the new page, so that it survives another restart.
             return [.promise(until: leaseEnd)]
         }
         return []
@@ -110,21 +116,21 @@ package struct JobControl {
         readiness.close(connection)
     }
 
-    /// The lease page no longer says `leader`. The holds end even if it does so again at the next
-    /// step.
+    /// Ends all granted holds, because the lease page no longer says `leader`. They stay lost even
+    /// if this host leads again by the next step.
     package mutating func withdraw() {
         for index in claims.indices { claims[index].lose() }
     }
 
     package mutating func retryWrite(at now: Instant) { writeAt = now + JobTimeout.writeRetry }
 
-    /// SIGTERM.
+    /// Begins the daemon's shutdown after SIGTERM: the job stops first, and the hand-over follows.
     package mutating func stop() { shutdown = shutdown ?? .endingJob }
 
     // Steps.
 
-    /// If there are effects, the caller must perform them, gather the facts again, and take the next
-    /// step. Each rule gets its turn only when all rules before it have nothing left to do.
+    /// Applies the rules in order, and returns the effects of the first one that has any. The
+    /// caller must perform them, gather the facts again, and repeat until the result is empty.
     package mutating func step(_ facts: Facts, at now: Instant) -> [Effect] {
         former.expire(facts.leadership, at: now)
         readiness.update(facts, staysLeader: facts.lease != nil && !wantsHandover(facts), at: now)
@@ -133,9 +139,11 @@ package struct JobControl {
             ?? announceState(facts, at: now) ?? []
     }
 
-    /// The replica must know about a hold before the program does, or it could release the voters
-    /// while the program starts its work. Likewise it must know about listed units before it learns
-    /// of a reason to hand over. During a stop, `UnitWait` alone decides whether they hold.
+    /// Tells the replica that the leadership is held. It must know before a program is granted a
+    /// hold, or it could release the voters while the program starts its work. Likewise, it must
+    /// know about listed units before it learns of a reason to hand over, such as a failed check.
+    /// While the daemon is stopping, `followHolders` alone decides whether the units hold the
+    /// leadership.
     private mutating func announceHold(_ facts: Facts) -> [Effect]? {
         let grantsHold = facts.lease != nil && !mustEnd(facts) && claims.contains { !$0.isLost }
         let unitsHold = facts.files.units != .none && !isStopping
@@ -152,16 +160,19 @@ package struct JobControl {
 
     private func dueStopRequest(_ facts: Facts) -> StopRequest? {
         guard facts.lease != nil, facts.files.units != .none, mustEnd(facts) else { return nil }
-        // In a pause an unattended transfer is aborted, so the guard must leave the units running.
+        // While elections are paused, a transfer without electd-switch is aborted (`UnitWait`), so
+        // the guard must not be asked to stop the units for it.
         let isFinal = isStopping || isBlocked(facts)
         if isUnattended, isFinal || !facts.election.isPaused { return .unattended }
-        // electd-switch learns of a block from the block's own file.
+        // A block needs no stop request, because electd-switch reads the file `blocked` itself.
         guard handsOver(facts) else { return nil }
         return isStopping ? .final : .revocable
     }
 
-    /// An unready leader chooses its successor at once, and needs to know then whether it has the job.
-    /// The last runs of timers also leave here, before the end of the hold lets a hand-over continue.
+    /// Passes this host's readiness, units and timer runs to the replica. They go in one update,
+    /// because a leader that becomes unready chooses its successor at once, and that choice depends
+    /// on whether it has the job. This rule precedes `followHolders`, so that the latest timer runs
+    /// are passed on before the hand-over can proceed.
     private mutating func announceReadiness(_ facts: Facts) -> [Effect]? {
         let (reason, failures) = (readiness.cause, readiness.recent.failures)
         return update {
@@ -260,7 +271,8 @@ package struct JobControl {
         ]
     }
 
-    /// This comes last, so that the other hosts never see a state from the middle of a turn.
+    /// Passes the `JobState` to the replica. This rule comes last, so that other hosts never see an
+    /// intermediate state.
     private mutating func announceState(_ facts: Facts, at now: Instant) -> [Effect]? {
         let triesAgain = !readiness.reasons.isEmpty || facts.election.isInTransition
         if facts.lease == nil || !triesAgain { abortedHandover = nil }
@@ -277,7 +289,7 @@ package struct JobControl {
         return update { $0.state = JobState(job, at: now) }
     }
 
-    /// Returns nil if the replica knows the result already.
+    /// Changes `local`, and returns the effect that tells the replica; nil if nothing has changed.
     private mutating func update(_ change: (inout LocalJob) -> Void) -> [Effect]? {
         let old = local
         change(&local)
@@ -298,11 +310,13 @@ package struct JobControl {
         (wantsHandover(facts) || isBlocked(facts)) && former.reconnectBy == nil
     }
 
-    /// Whether no electd-switch will end the units. One that has died gets the time of a report to
-    /// return, except while the daemon stops, because systemd does not restart it then.
+    /// Whether electd-switch cannot be expected to stop the units. If it has died, it has until its
+    /// last report expires to come back. A stopping daemon does not wait for that, because systemd
+    /// does not restart electd-switch then.
     private var isUnattended: Bool {
         let companion = readiness.companion
-        // Without a job no reports are due, but an electd-switch that runs keeps its claim.
+        // On a host without a job, electd-switch need not report, so silence alone proves nothing.
+        // However, it keeps a call of Hold open while it runs, so it is gone if no claim is left.
         let isAway = companion.isSilent && (isStopping || claims.isEmpty)
         return companion.trouble != nil || isAway || (isStopping && companion.hasLeft)
     }

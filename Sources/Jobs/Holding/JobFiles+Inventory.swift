@@ -2,10 +2,12 @@
 
 package import ElectTypes
 
-// What the daemon takes from the report of electd-switch for the other hosts.
+// Extracts from the report of electd-switch what the daemon shares with other hosts: the names of
+// the leader units, and the last runs of timers.
 
 extension JobFiles {
-    /// Empty without a job, because the report may be older than its removal.
+    /// The leader units of this host. Empty if no job is installed, because a stale report may
+    /// still name units that have been removed.
     var leaderUnits: [Inventory.Item] {
         hasJob ? members.map(\.name).sorted().map { Inventory.Item($0) } : []
     }
@@ -13,8 +15,9 @@ extension JobFiles {
     /// How far the clock of another host may be ahead, in microseconds.
     private static var clockTolerance: UInt64 { 60_000_000 }
 
-    /// The latest run of each timer, from the report and from `known`, with the newest first. Timers that
-    /// were removed long ago are therefore the first to exceed the limit.
+    /// Merges the report with `known`, and returns the latest run of each timer. The newest runs
+    /// come first, so if the list exceeds `Inventory.itemLimit`, timers that were removed long ago
+    /// are dropped first.
     ///
     /// - Parameter wallClock: In microseconds. A run in the future is ignored, because a single wrong
     ///   clock would otherwise hide all later runs from every host.

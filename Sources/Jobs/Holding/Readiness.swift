@@ -2,24 +2,28 @@
 
 package import ElectTypes
 
-/// Decides from the statements of local programs whether this host is ready.
+/// Decides whether this host is ready to run the job, from what local programs report through
+/// SetReady.
 ///
 ///     ready ── a condition fails ──▶ failing ── all hold ──▶ recovering ── after a wait ──▶ ready
 ///
 /// The wait doubles with each relapse, so a check that flaps cannot make leadership flap.
 ///
-/// A leader's job survives a silence of the network, so it must also survive a stall or a lost
-/// carrier of that length. Both count only after `Facts.survivableOutage`; on a follower they
-/// count at once.
+/// A leader's job survives a short network outage, so an equally short stall or loss of carrier
+/// must not cause a failover either. A leader therefore tolerates an overdue report for
+/// `Facts.survivableOutage`, and a lost carrier for the same time, up to `carrierLimit`. On a
+/// follower, both count at once.
 package struct Readiness {
+    /// What a program has last reported about one condition.
     private struct Statement {
         let name: String
-        /// Nil if the statement lasts for a time instead.
+        /// The connection whose closing ends the statement; nil if it expires at `until` instead.
         var connection: UInt64?
         var until = Instant.never
         /// Nil means ready.
         var failure: String?
-        /// Whether its time has passed, and `until` is the end of the leader's tolerance.
+        /// Whether the statement has expired, and `until` has been extended because this host
+        /// leads.
         var isLate = false
     }
 
@@ -35,21 +39,24 @@ package struct Readiness {
     private var phase = Phase.failing
     private var wait = Span.zero
     private var failedAt: Instant?
-    /// The time without a carrier minus the time with one, so that a flapping link counts too.
+    /// The link state of the virtual IP's interface. `debt` grows while the carrier is lost and
+    /// shrinks while it is present, so a link that flaps can use up the tolerance too.
     private var carrier = (isLost: false, debt: Span.zero, seenAt: Instant.zero)
     private var carrierCountsAt = Instant.never
     package private(set) var companion = CompanionWatch()
     /// Why this host is not ready; empty if it is ready.
     package private(set) var reasons: [String] = []
-    /// The first of those reasons. During the wait after a recovery, it is the failure before.
+    /// The first of `reasons`. While the host waits after a recovery, this still names the failure
+    /// from which it has recovered.
     package private(set) var cause: String?
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
     private(set) var recent = RecentFailures()
 
-    /// The name under which a floating address reports its interface.
+    /// The name under which electd-address reports the state of a virtual IP's interface.
     package static let addressName = ReadySettings.ownPrefix + "address"
-    /// Clients cannot reach the address in this time, however long the lease is.
+    /// The longest loss of carrier that a leader tolerates. It does not grow with the lease,
+    /// because clients cannot reach the virtual IP in the meantime.
     package static let carrierLimit = Span.seconds(2)
 
     /// A failure within this time after the last one is a relapse.
@@ -64,8 +71,9 @@ package struct Readiness {
         return expiry
     }
 
-    /// - Parameter isWorking: whether the leader's jobs may be running. Then each new condition
-    ///   holds until its program has had time to report.
+    /// - Parameter isWorking: Whether the job may be running here. If so, each new condition is
+    ///   assumed to pass until its program has had time to report, so that a reload or restart does
+    ///   not cause a failover.
     mutating func configure(_ new: ReadySettings, isWorking: Bool, at now: Instant) {
         for condition in new.conditions where isWorking && !settings.conditions.contains(condition)
         {
@@ -80,7 +88,7 @@ package struct Readiness {
         name.hasPrefix(ReadySettings.ownPrefix) || settings.conditions.contains { $0.name == name }
     }
 
-    /// Whether a program without the right to change anything may use this name.
+    /// Whether a program without administrator rights may report under this name.
     package func isOpen(_ name: String) -> Bool {
         !counts(name) || settings.values(of: .program).contains(name)
     }
@@ -110,8 +118,10 @@ package struct Readiness {
         companion.close(connection)
     }
 
-    /// - Parameter staysLeader: whether this host leads, and no hand-over has begun. It does not
-    ///   wait then, because the wait could only cause a needless hand-over.
+    /// Recomputes whether this host is ready.
+    ///
+    /// - Parameter staysLeader: Whether this host leads, and no hand-over has begun. Such a host
+    ///   skips the wait after a recovery, which could only cause a needless hand-over.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) {
         expire(tolerance: staysLeader ? facts.survivableOutage : nil, at: now)
         reasons = settings.conditions.compactMap(failure)
@@ -141,7 +151,9 @@ package struct Readiness {
         }
     }
 
-    /// The tolerance begins now, and not at the end of a statement: the daemon may have stalled too.
+    /// Removes expired statements. With a `tolerance`, a passing statement is first extended once.
+    /// The extension starts now rather than at the expiry, because the whole host may have stalled,
+    /// and the program then needs time to report again.
     private mutating func expire(tolerance: Span?, at now: Instant) {
         for (index, old) in statements.enumerated() where old.until <= now && !old.isLate {
             guard let tolerance, old.failure == nil else { continue }
@@ -177,7 +189,8 @@ package struct Readiness {
         }
     }
 
-    /// Of several processes with one name, one that is ready is enough.
+    /// Why the condition fails; nil if it passes. If several processes report under the same name,
+    /// it passes as long as one of them is ready.
     private func failure(of condition: ReadySettings.Condition) -> String? {
         let name = condition.name
         if statements.contains(where: { $0.name == name && $0.failure == nil }) { return nil }

@@ -2,10 +2,12 @@
 
 import ElectTypes
 
-/// The failures that this host compares with those of other hosts.
+/// The checks that fail on this host, or have failed recently. Hosts compare these sets to choose
+/// the least broken leader when none of them is ready.
 ///
-/// A host that fails one check for good never becomes ready, so the wait after a recovery would not
-/// damp a second check that flaps. Therefore a failure stays in this set for the same kind of wait.
+/// The back-off in `Readiness` starts only when all checks pass. If one check fails permanently, a
+/// second one that flaps could therefore move the leadership back and forth. To prevent that, a
+/// failure stays in this set for a similar back-off after it has ended.
 struct RecentFailures {
     private(set) var failures = Failures()
     /// When the failures that have ended are dropped.
@@ -14,9 +16,11 @@ struct RecentFailures {
     private var wait = Span.zero
     private var grewAt: Instant?
 
-    /// - Parameter staysLeader: Such a host drops a failure at once, to avoid a needless hand-over.
+    /// - Parameter staysLeader: Whether this host leads, and no hand-over has begun. Such a host
+    ///   forgets a failure as soon as it ends, to avoid a needless hand-over.
     mutating func update(to new: Failures, staysLeader: Bool, at now: Instant) {
-        // All checks fail before their first result, which is no relapse.
+        // At startup, every check fails until its first result arrives. That must not start the
+        // back-off.
         if present != nil, !new.isSubset(of: failures) {
             let isRelapse = grewAt.map { now - $0 < Readiness.memory } ?? false
             (wait, grewAt) = (Backoff.recovery.delay(after: isRelapse ? wait : .zero), now)

@@ -3,8 +3,12 @@
 import ElectTypes
 import Paxos
 
-/// Decides what a hand-over does about units that are still listed. Unlike a program, a unit is never
-/// simply left behind after `HoldLimit=`, because only root can list one.
+/// Decides how a hand-over proceeds while leader units may still be running. A hand-over ignores a
+/// program after `HoldLimit=`, because anyone who can open the socket may hold the leadership. It
+/// never ignores units, because only root can list them.
+///
+/// In this table, "late" means that `HoldLimit=` has passed, and "unattended" that electd-switch
+/// cannot stop the units. The columns are the reasons for the hand-over.
 ///
 ///                            transfer, or a better host          the daemon is stopping
 ///     still running, late    abort                               killed; then let the lease expire
@@ -15,14 +19,18 @@ import Paxos
 ///       no recent verdict    abort when late                     let the lease expire when late
 ///       elections paused     abort                               as without a pause
 ///
-/// Pause and verdict take precedence over a failed demotion in the left column. After an abort, only
-/// electd-switch can start the units again, so without it the job stays down until it or the guard returns.
+/// In the left column, a pause or a verdict of the guard takes precedence over a failed demotion.
+/// Only electd-switch can restart the units after an abort. If it is missing, a stopped job stays
+/// down until it returns, or until a verdict of the guard lets this host step down.
 struct UnitWait {
     enum Decision: Equatable {
         /// No unit runs any longer, so the voters may be released.
         case release
         case wait
+        /// Give up the hand-over, and remain the leader.
         case abort
+        /// Give up the leadership without releasing the voters, so that they elect the next leader
+        /// only after the lease has expired.
         case stepDown
         /// The daemon may stop, but without releasing the voters. The guard kills the units before
         /// the lease ends.
@@ -33,17 +41,19 @@ struct UnitWait {
     let isDaemonStopping: Bool
     /// Whether electd-switch has not reported for `JobTimeout.companionReport`, or cannot reach systemd.
     let isUnattended: Bool
-    /// Whether elections are paused. No other host could follow a leader that steps down then.
+    /// Whether elections are paused. If the leader stepped down then, no successor could be
+    /// elected.
     let isPaused: Bool
-    /// Whether `HoldLimit=` has passed. If the units are killed then, `JobTimeout.killedUnits` is added.
+    /// Whether `HoldLimit=` has passed. If the units are killed at that limit, this becomes true
+    /// `JobTimeout.killedUnits` later.
     let isLate: Bool
-    /// Whether other programs still use their time to end.
+    /// Whether the hand-over is also still waiting for programs that hold the leadership.
     let awaitsPrograms: Bool
 
     var decision: Decision {
         let (undemoted, verdict) = (state.undemoted, state.verdict)
         if isDaemonStopping {
-            // Waiting does not help a failed demotion, and a stop cannot be aborted.
+            // Waiting cannot repair a failed demotion, and the daemon's shutdown cannot be aborted.
             if !undemoted.isEmpty { return isUnattended ? .letLeaseExpire : .release }
             return verdict == .ended || isLate ? .letLeaseExpire : .wait
         }
