@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Why a unit does not run behind its open gate, and whether electd-switch starts it.
+// Works out why a unit is down although its gate is open, and whether electd-switch should start
+// it. The aim is to recover from failures without overriding an administrator's `systemctl stop`.
 //
 //      how it has ended                       started again by                 counts for MoveAfter=
 //      a stop of this unit or of its target   an administrator                 no
@@ -13,12 +14,14 @@
 import ElectTypes
 
 enum DownReason: Equatable {
-    /// It was enabled later, was skipped before the gate opened, or waits for a failed unit.
+    /// systemd has not tried to start the unit since the gate opened. For example, it was enabled
+    /// later, was skipped while the gate was closed, or is waiting for a unit that has failed.
     case notStarted
     case stopped, unobserved, skipped
     case awaits(dependency: String)
     case failed, interrupted
-    /// systemd calls it active, because it has `RemainAfterExit=yes`, as SysV scripts do.
+    /// The service's daemon has died, but systemd still shows the unit as active because it has
+    /// `RemainAfterExit=yes`, as SysV scripts do.
     case noProcess
 
     var needsAdministrator: Bool { self == .stopped || self == .unobserved }
@@ -28,13 +31,15 @@ extension Observation {
     /// The notes of the units that only an administrator may start again.
     var stoppedByHand: [String: UnitNote] {
         dueNotes.filter { unit, note in
-            // Without `hasRun`, the job may be left from the last closing of the gate.
+            // If the unit has not run since the gate opened, its stop job may be left over from the
+            // last time that the gate closed, rather than come from an administrator.
             if self[unit].job == "stop" { return note.hasRun && note.cause == nil }
             return isStoppedOnPurpose(unit, .leader)
         }
     }
 
-    /// Nil if the unit runs, need not run, or is in the hands of systemd.
+    /// Why the unit is down. Nil if it runs or need not run, or if systemd is still starting,
+    /// stopping or restarting it.
     func downReason(of unit: String, _ side: Side) -> DownReason? {
         guard unit == set[side].target || set[side].expected.contains(unit),
             let reason = recordedReason(of: unit, side)
@@ -49,7 +54,8 @@ extension Observation {
             ? .failed : reason
     }
 
-    /// How long electd-switch waits before it starts the unit; nil if it does not.
+    /// How long electd-switch waits before it starts the unit; nil if it should leave the unit
+    /// alone.
     func delayBeforeStart(of unit: String, _ side: Side) -> Span? {
         let (state, facts) = (self[unit], set[unit])
         if state.hasLostRestart { return .zero }
@@ -66,7 +72,8 @@ extension Observation {
         case .failed:
             if state.refusal != nil || isRestartAbandoned(unit) { return delay }
             if state.isRestartPrevented || facts.restart == "no" { return nil }
-            // A `Restart=` never sees the failures that systemd calls a success, such as SIGTERM.
+            // Leave the restart to the unit's `Restart=`, unless it has none, or systemd regards
+            // the exit as a success, as it does after SIGTERM.
             return facts.restart == nil || state.result == "success" ? delay : nil
         }
     }
@@ -75,13 +82,15 @@ extension Observation {
         !set[unit].isTask && recordedReason(of: unit, side)?.needsAdministrator == true
     }
 
-    /// A dependency may also end because its work is done, or because nothing needs it any more.
+    /// Whether an administrator has stopped this dependency. One that has merely finished its work,
+    /// or that has `StopWhenUnneeded=yes`, may be started again.
     private func mustStayDown(_ dependency: String, _ side: Side) -> Bool {
         let isDone = self[dependency].hasEndedItself && self[dependency].mainExit == .clean
         return !isDone && !set[dependency].stopsWhenUnneeded && isStoppedOnPurpose(dependency, side)
     }
 
-    /// The reason that follows from the unit's own note.
+    /// Why the unit is down according to its own `UnitNote`, without checking the units it
+    /// requires.
     private func recordedReason(of unit: String, _ side: Side) -> DownReason? {
         let state = self[unit]
         guard let gate = files.gates[side], state.job.isEmpty, set[side].observed.contains(unit)
@@ -99,9 +108,10 @@ extension Observation {
         }
     }
 
-    /// Whether nothing else could do the work of the job. Another service that is down has its own
-    /// verdict, so it counts too. A socket that only starts the skipped unit does not, nor does a
-    /// task beside a skipped daemon.
+    /// Whether no other leader unit can do the job's work when a condition has skipped this one.
+    /// The skip is then treated as a failure. Another service counts as able to work even while it
+    /// is down, because its failure is handled separately. A socket or path that triggers the
+    /// skipped unit does not count, and a oneshot task cannot stand in for a skipped daemon.
     private func isJobMissing(without skipped: String) -> Bool {
         guard !isStoppedOnPurpose(set.leader.target, .leader) else { return false }
         return !set.leader.expected.contains { unit in

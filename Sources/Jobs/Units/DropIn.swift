@@ -2,14 +2,16 @@
 
 import ElectTypes
 
-/// Lines that electd adds to a unit.
+/// A systemd drop-in file that electd adds to a unit.
 package struct DropIn: Equatable {
     package var name: String
     package var text: String
 
     package init(name: String, text: String) { (self.name, self.text) = (name, text) }
 
-    /// Its start fails while the units of the leader must end; see its file.
+    /// A target that the leader's services require, and that fails to start while they must stop.
+    /// This blocks automatic restarts, for which systemd checks no conditions. Its unit file has
+    /// the details.
     package static let gateTarget = "electd-gate.target"
 
     package static func isGenerated(_ name: String) -> Bool {
@@ -18,17 +20,21 @@ package struct DropIn: Equatable {
 
     package static func memberName(_ side: Side) -> String { "10-electd-\(side).conf" }
 
-    /// For a unit that only the job needs. `systemctl isolate` would stop it, and so perhaps the
-    /// job. With these lines it stops only if the units that are enabled for the boot do.
+    /// The drop-in for a dependency that only the job needs. `systemctl isolate` would stop such a
+    /// unit, which could take the job down. With this drop-in, it stops only when the ordinary
+    /// services do, for example on the way to rescue mode.
     package static func needed(_ unit: String) -> DropIn {
-        // A target would be ordered after the unit of its PartOf=.
+        // A target gets `Conflicts=` instead, because `PartOf=` would also order it after
+        // multi-user.target.
         let end =
             unit.isTarget ? "Conflicts=rescue.target emergency.target" : "PartOf=multi-user.target"
         return DropIn(name: "10-electd-needed.conf", text: "[Unit]\nIgnoreOnIsolate=yes\n\(end)\n")
     }
 
-    /// A calendar timer needs its stamp, through which electd-switch passes on the last run. With a
-    /// stamp, any other timer takes `OnBootSec=` as done, and may never fire on a new leader.
+    /// Sets `Persistent=` for a timer. A calendar timer needs it, because electd-switch uses the
+    /// timer's stamp file to tell systemd about the last run on another host. Other timers must not
+    /// have it: with a stamp file, systemd treats `OnBootSec=` as already elapsed, so the timer
+    /// might never fire on a new leader.
     package static func timer(hasCalendar: Bool) -> DropIn {
         DropIn(
             name: "zz-electd-timer.conf",
@@ -36,15 +42,18 @@ package struct DropIn: Equatable {
         )
     }
 
-    /// The name sorts last, so that no other drop-in resets the conditions. A gate has no command,
-    /// because that would run with the unit's files and environment, which its user may control.
+    /// The drop-in that lets a unit start only while the gate file of its side exists. Its name
+    /// sorts last, so that no other drop-in resets the condition. It uses no command such as
+    /// `ExecCondition=`, because that would run with the unit's files and environment, which the
+    /// unit's user may control.
     package static func gate(_ side: Side, of unit: String) -> DropIn {
         var text = "[Unit]\nConditionPathExists=\(side.gate.path())\nIgnoreOnIsolate=yes\n"
-        // An address follows the lease by itself.
+        // electd-address watches the lease itself, so it needs only the condition.
         if unit.isService, unit.floatingAddress == nil {
             if side == .leader {
                 text += "Requires=\(gateTarget)\nAfter=\(gateTarget)\n"
-                // Even with DefaultDependencies=no, it must end before the last signals end the guard.
+                // At shutdown, even a service with `DefaultDependencies=no` must stop before
+                // systemd's final signals kill the guard.
                 text += "Conflicts=shutdown.target\nBefore=shutdown.target\n"
             }
             text += "[Service]\nEnvironmentFile=-\(side.environment.path())\n"
@@ -54,12 +63,13 @@ package struct DropIn: Equatable {
 }
 
 extension UnitSet {
-    /// Whether the unit needs a gate, and has not got it from the generator.
+    /// Whether the unit needs the gate drop-in, but has not received it from electd's generator.
     func lacksGate(_ unit: String, _ side: Side) -> Bool {
         self[unit].hasFile && !self[unit].dropIns.contains(DropIn.gate(side, of: unit).name)
     }
 
-    /// For each unit that lacks a gate, its lines. The gate of a template covers the instances.
+    /// The text of the gate drop-in for each unit that lacks it. An instance is left out if its
+    /// template is in the group, because the template's drop-in covers it.
     package var missingGates: [String: String] {
         var texts: [String: String] = [:]
         for side in Side.allCases {

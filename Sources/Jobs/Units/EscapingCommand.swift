@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Recognises commands that start work outside the control group of their unit. This warns before
-/// the unit has ever run, and on followers. Where the processes really run shows only on the leader.
+/// Recognises commands that start processes outside their unit's control group, where killing the
+/// unit does not reach them. Only the leader can observe where the processes really run. Inspecting
+/// the command lets electd also warn on followers, and before the unit has ever run.
 package enum EscapingCommand {
     package static let engines = [
         "docker", "podman", "nerdctl", "docker-compose", "podman-compose",

@@ -2,46 +2,53 @@
 
 package import ElectTypes
 
-/// Decides when the guard ends the units of the leader. It needs only files and the lease page, so
-/// it works even if the daemon, the companion and the service manager hang.
+/// The rules of the guard, a separate process that kills the leader units before the lease expires.
+/// That decision needs only files and the lease page, so it works even if the daemon, electd-switch
+/// and systemd all hang. The guard also stops the units for a hand-over if electd-switch cannot.
 package struct GuardRules {
     package enum Action: Equatable {
-        /// Removes `opening`, and then `permitted`.
+        /// Closes the gate. `opening` is removed before `permitted`, so that electd-switch cannot
+        /// reopen the gate by renaming it in between.
         case close
-        /// Reads all files, and continues with the actions of `end`.
+        /// Reads the `SwitchState`, passes it to `end`, and performs the resulting actions.
         case readFiles
-        /// `due` is the time that the lease allowed for the first kill.
+        /// Kills the units. `due` is when the lease required the kill; nil if that is unknown, or
+        /// the kill is a repetition.
         case kill([String], due: Instant?)
         case removeAddresses(of: [String])
         case fence
         /// Asks systemd to stop the units, and calls `noteStop` if it has replied. Only systemd can
         /// run a demotion, close a socket, or cancel a restart that has passed the gate.
         case stop([String])
-        /// Asks systemd to stop the listed units, and writes its `progress` for electd.
-        /// With `sparesPromotion`, it does nothing while a unit with a marker `isStarting`.
+        /// Stops the listed units through systemd in place of electd-switch, and writes the result
+        /// of `progress` for the daemon. With `sparesPromotion`, it does nothing while a promotion
+        /// is still starting, because interrupting the start would skip the demotion.
         case stopForCompanion(sparesPromotion: Bool)
-        /// Removes the files `ended` and `killable`.
+        /// Withdraws the guard's verdict by removing the files `ended` and `killable`.
         case retract
     }
 
-    /// How far the guard has come with units that no companion ends.
+    /// What the guard reports to the daemon while it stops the units in place of electd-switch.
     package enum Progress: Equatable {
         case verdict(GuardVerdict)
         case undemoted([String])
     }
 
-    /// How often the lease is polled if nothing wakes the guard when it ends early.
+    /// How often the guard polls if inotify is unavailable, or while it stands in for
+    /// electd-switch.
     private static let interval = Span.milliseconds(20)
-    /// The same while no unit may run.
+    /// The polling interval while no units are listed.
     private static let idleInterval = Span.milliseconds(100)
 
-    /// How long a silent systemd can block the guard. A stop must not delay the kill.
+    /// How long a call to an unresponsive systemd can block the guard. No stop is requested this
+    /// close to the kill deadline, because it could delay the kill.
     private static let busLimit = Span.milliseconds(200)
 
     private var killAt: Instant?
     private var killAgainAt = Instant.zero
     private var hasStopped = false
-    /// When to ask systemd again for the companion; nil if no verdict can exist.
+    /// When `stopForCompanion` is due again; nil if there is no verdict to retract. It is not nil
+    /// at startup, because a previous guard may have left one.
     private var askAt: Instant? = .zero
     private var unattendedSince: Instant?
     /// The latest time for the next step.
@@ -49,11 +56,14 @@ package struct GuardRules {
 
     package init() {}
 
+    /// Returns the actions that are due now, and sets `deadline`.
+    ///
     /// - Parameters:
-    ///   - hasListedUnits: whether the file `units` exists. It must be read before the lease,
-    ///     because the companion writes it after a lease has begun.
-    ///   - isWoken: whether a step follows at once when that file appears, or the lease ends early.
-    ///   - isUnattended: whether electd waits for the units with `StopRequest.unattended`.
+    ///   - hasListedUnits: Whether the file `units` exists. Check this before reading the lease.
+    ///     Otherwise a lease could begin between the two readings, and its units would be killed.
+    ///   - isWoken: Whether the caller is notified when that file appears or the lease ends early,
+    ///     so that it need not poll.
+    ///   - isUnattended: Whether the daemon has written `StopRequest.unattended`.
     package mutating func step(
         hasListedUnits: Bool,
         lease: LeaseTimes?,
@@ -85,11 +95,14 @@ package struct GuardRules {
         return [.close, .readFiles] + retraction
     }
 
-    /// Returns nil while a mount or a promotion without a fence remains: no kill ends those.
+    /// Decides what the guard can tell the daemon. Returns nil if the units have not all stopped
+    /// and SIGKILL would not be enough, because there is a mount, a promotion without `Fence=`, or
+    /// a process outside its unit's control group.
     ///
     /// - Parameters:
-    ///   - report: nil if there is none. Any unit may then have processes outside its control group.
-    ///   - states: of the listed units; nil if systemd has not replied.
+    ///   - report: The last report of electd-switch. If there is none, any unit may have processes
+    ///     outside its control group.
+    ///   - states: The states of the listed units; nil if systemd has not replied.
     package static func progress(
         _ files: SwitchState,
         hasFence: Bool,
@@ -97,19 +110,22 @@ package struct GuardRules {
         states: [String: UnitState]?
     ) -> Progress? {
         let unfenced = hasFence ? [] : files.promoted
-        // The guard's own request may still be queued, also for a unit that has ended.
+        // The guard's own stop job may still be queued, even for a unit that is already down.
         guard let states, states.values.allSatisfy({ $0.isDown && ["", "stop"].contains($0.job) })
         else {
             let escapes = report.map { !$0.all(.escapes).isEmpty } ?? true
             let hasMount = (files.listed ?? []).contains(where: \.isMount)
             return unfenced.isEmpty && !hasMount && !escapes ? .verdict(.killable) : nil
         }
-        // Without a companion, no marker shows whether the promotion had succeeded.
+        // Only electd-switch updates the markers, so the guard cannot tell a failed promotion from
+        // a failed demotion. It assumes the latter.
         let failed = unfenced.filter { states[$0]?.active == "failed" }
         return failed.isEmpty ? .verdict(.ended) : .undemoted(failed)
     }
 
-    /// - Parameter files: as read behind the closed gate.
+    /// The actions that end the leader units when the lease is lost or about to expire.
+    ///
+    /// - Parameter files: Must be read after closing the gate, so that no started unit is missed.
     package mutating func end(_ files: SwitchState) -> [Action] {
         let units = files.listed ?? []
         var actions = [
@@ -117,8 +133,9 @@ package struct GuardRules {
         ]
         if !files.promoted.isEmpty { actions.append(.fence) }
         if !hasStopped { actions.append(.stop(units)) }
-        // If the guard is late, the gate may be open again, and the companion would take its stop for
-        // an administrator's. After this it opens the gate once more, and starts what is down.
+        // Close the gate again. If the guard was delayed, electd-switch may have reopened it, and
+        // would mistake the guard's stop for an administrator's. When it finds the gate closed, it
+        // opens it once more and starts the units that are down.
         return actions + [.close]
     }
 

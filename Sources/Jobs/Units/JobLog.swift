@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What systemd's jobs have done to a unit since it last ran. No property of the unit shows this.
+/// What systemd's start and stop jobs have done to a unit since it last ran. No property of the
+/// unit shows this. In this file, "job" means a job in systemd's queue, not the leader's workload.
 package struct JobHistory: Equatable {
-    /// Whether a stop job has ended it. It may have failed while it stopped.
+    /// Whether a stop job has stopped the unit, even if the unit failed while stopping.
     package var wasStopped = false
-    /// Whether that job found it down already.
+    /// Whether the unit was already down when that stop job ran.
     package var wasStoppedAgain = false
-    /// The units whose stops were already queued when this unit's stop was, the oldest first.
+    /// The units that already had a stop job queued when this unit got its own, oldest first.
     package var earlierStops: [String] = []
     /// Whether its last start was given up because a dependency failed.
     package var lostDependency = false
@@ -42,20 +43,22 @@ package struct JobLog {
     }
 
     private var queued: [String: Job] = [:]
-    /// A stop stays here after the unit has started again, because it may have caused other stops.
+    /// The last completed stop job of each unit. It is kept after the unit has started again,
+    /// because it may explain why other units have stopped.
     private var lastStops: [String: Job] = [:]
     private var histories: [String: JobHistory] = [:]
 
     package init() {}
 
-    /// The jobs of one request may be announced in any order.
+    /// Records a new job. systemd may announce the jobs of one transaction in any order, so their
+    /// IDs decide which is older.
     package mutating func noteQueued(_ id: UInt64, for unit: String) {
         guard queued[unit]?.id != id else { return }
         for (other, job) in queued where id < job.id { queued[other]?.earlier.insert(id) }
         queued[unit] = Job(id: id, earlier: Set(queued.values.map(\.id).filter { $0 < id }))
     }
 
-    /// - Parameter job: 0 if the unit has none.
+    /// - Parameter job: The ID of the unit's queued job; 0 if it has none.
     package mutating func noteState(of unit: String, isDown: Bool, job: UInt64) {
         if job != 0 {
             noteQueued(job, for: unit)
@@ -81,7 +84,7 @@ package struct JobLog {
         histories[unit] = history
     }
 
-    /// Forgets the finished jobs of units that do not count any more.
+    /// Forgets the finished jobs of all units except these.
     package mutating func keepOnly(_ units: Set<String>) {
         lastStops = lastStops.filter { units.contains($0.key) }
         histories = histories.filter { units.contains($0.key) }

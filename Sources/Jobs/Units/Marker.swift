@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A promotion has a marker from before its gate opens until it is known to be undone behind the
-// closed gate. The guard reads only markers, so it knows every promotion that can have started.
+// A promotion is a oneshot unit that changes something outside itself, such as a database's role.
+// Killing the unit does not undo that; only its stop command, the demotion, does.
+//
+// electd-switch therefore keeps a marker file for each promotion. It writes the marker before the
+// gate opens, and removes it once the gate is closed and the promotion is known to be undone. This
+// tells the guard which promotions may be in effect, without asking systemd.
 //
 //      none ──▶ undone ──▶ begun ──▶ finished ──▶ undone ──▶ none
 //          gate opens  starts     exits      stop succeeds  gate closes
 
 package enum Marker: Equatable {
-    /// Nothing is left of the start with this ID, but the unit can start again at any time.
+    /// The start with this invocation ID is not in effect, but the unit can start again at any
+    /// time.
     case undone(String)
+    /// The start command has begun, so the promotion may be partly or fully in effect.
     case begun
-    /// The start with this ID has succeeded and left no process, so a later process is the demotion.
+    /// The start with this invocation ID has succeeded and left no process, so any later process in
+    /// the unit belongs to the demotion.
     case finished(String)
 
     var isUndone: Bool { if case .undone = self { true } else { false } }
@@ -35,7 +42,7 @@ package struct LastStart: Equatable {
 }
 
 extension Observation {
-    /// The markers that fit the present states.
+    /// The markers that should exist, given the current states of the units.
     var dueMarkers: [String: Marker] {
         var markers: [String: Marker] = [:]
         for unit in all(.leader) + files.markers.keys { markers[unit] = dueMarker(of: unit) }
@@ -46,11 +53,13 @@ extension Observation {
         let (old, state, start) = (files.markers[unit], self[unit], self[unit].lastStart)
         let isOpen = files.gates[.leader] != nil
         guard set[unit].isPromotion else {
-            // Without its file, a unit has lost its demotion.
+            // If the unit file is gone, systemd can no longer run the demotion. Keep the marker
+            // then, unless the promotion was already undone.
             return set[unit].load == "loaded" || old?.isUndone == true ? nil : old
         }
         guard isOpen || old != nil else { return nil }
-        // The start is read after the state, and only the state `exited` has a count of processes.
+        // `start` is read later than `state`, so both must show that the start has finished. While
+        // the unit is still starting, `hasProcesses` is not read and proves nothing.
         if start.isComplete, state.sub == "exited", !state.hasProcesses {
             return .finished(start.id)
         }

@@ -8,15 +8,16 @@ package struct UnitState: Equatable {
     package enum Refusal: String { case condition, assertion }
 
     package enum MainExit {
-        /// With a status that the unit accepts. Its stop command may have failed afterwards, as after
-        /// `pg_ctl stop`, because nothing was left to stop.
+        /// The process exited with a status that the unit accepts as success. The stop command may
+        /// still have failed afterwards because nothing was left to stop, for example after an
+        /// administrator has run `pg_ctl stop`.
         case clean
         case failure, signal
     }
 
     package struct Details: Equatable {
-        /// When systemd last tried to start it, when it last ceased to be active, and when that stop
-        /// was complete. All are on the clock of `OpenGate.since`.
+        /// When systemd last tried to start the unit, when the unit last left the active state, and
+        /// when it finished stopping. All are in microseconds of `CLOCK_MONOTONIC`.
         package var triedAt: UInt64 = 0
         package var leftAt: UInt64 = 0
         package var downAt: UInt64 = 0
@@ -24,9 +25,11 @@ package struct UnitState: Equatable {
         package var restarts: UInt64 = 0
         /// How the main process of the last start has ended; nil if systemd does not know.
         package var mainExit: MainExit?
-        /// Whether it ended before systemd began to stop it, which rules out a stop job as the cause.
+        /// Whether the unit ended before systemd began to stop it, which rules out a stop job as
+        /// the cause.
         package var hasEndedItself = false
-        /// Whether its last run was a steady one, and ended with a clean exit.
+        /// Whether the last run lasted at least `JobTimeout.steadyRun`, and ended with a clean
+        /// exit.
         package var hasCompletedRun = false
         /// The reason why its last start was refused.
         package var refusal: Refusal?
@@ -66,9 +69,10 @@ package struct UnitState: Equatable {
 
     package var isDown: Bool { active == "inactive" || active == "failed" }
     package var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
-    /// A stop would interrupt its start, and run no stop command.
+    /// Whether a start is in progress. A stop would interrupt it without running `ExecStop=`.
     package var isStarting: Bool { active == "activating" && !awaitsRestart }
-    /// systemd 257 waits forever in this state if a dependency of the restart has failed.
+    /// Whether the unit waits for an automatic restart whose job no longer exists. systemd 257
+    /// stays in this state forever if a dependency has failed during the restart.
     var hasLostRestart: Bool { sub == "auto-restart-queued" && job.isEmpty }
     /// Its stop waits until the units that are ordered after it have ended.
     var awaitsStop: Bool { active == "active" && job == "stop" }
@@ -76,7 +80,8 @@ package struct UnitState: Equatable {
     package var hasEnded: Bool { !runs && job.isEmpty }
 }
 
-/// The lease of this host, with the times of `JobEnd`.
+/// This host's lease, with the times at which the units must be stopped and killed unless it is
+/// renewed; see `JobEnd`.
 package struct LeaseTimes: Equatable {
     package var stopAt: Instant
     package var killAt: Instant
@@ -91,10 +96,13 @@ extension LeaseTimes {
     }
 }
 
-/// Everything that one step of the supervisor depends on.
+/// A snapshot of the lease, the daemon's requests, the shared files and systemd's units. It is the
+/// input for one step of the `Supervisor`.
 package struct Observation {
+    /// The daemon's latest reply to the call of Hold that electd-switch keeps open.
     package enum HoldState {
-        /// The daemon is away, or this host does not lead. Only the lease page counts.
+        /// There is no reply, for example because the daemon is down or this host does not lead.
+        /// Units that are already running may continue while the lease page allows it.
         case none
         case held
         /// A hand-over waits until the units have ended.
@@ -104,22 +112,25 @@ package struct Observation {
 
     package var lease: LeaseTimes?
     package var hold = HoldState.none
-    /// The variables for the side on which this host is. Empty while it is unsure.
+    /// The text of the environment file for this host's current role. Empty while the host does not
+    /// know who leads.
     package var environments: [Side: String] = [:]
-    /// A hold that begins during a hand-over gets no `letGo`, so this counts as well.
+    /// The daemon's request from its files. It is needed in addition to `hold`, because a call of
+    /// Hold that begins during a hand-over is never answered with `letGo`.
     package var stopRequest: StopRequest?
-    /// False stops the units of the leader although this host leads.
+    /// False while `jobs=off` or `Strict=yes` forbids the job, even if this host leads.
     package var isJobAllowed = true
-    /// Whether the companion has got SIGTERM.
+    /// Whether electd-switch has received SIGTERM.
     package var isEnding = false
     package var files = SwitchState()
     package var set = UnitSet([:])
-    /// A missing unit has ended.
+    /// The state of each unit. A unit without an entry counts as inactive.
     package var units: [String: UnitState] = [:]
     /// Whether `set` and `units` are complete, and were read after the last change of a gate.
     /// Otherwise they are the last known values, and prove nothing.
     package var isCurrent = false
-    /// Since when electd-switch has received all events, on the clock of `OpenGate.since`.
+    /// Since when electd-switch has received systemd's events without a gap, in microseconds of
+    /// `CLOCK_MONOTONIC`.
     package var listensSince: UInt64 = 0
 
     package init() {}
@@ -145,7 +156,8 @@ package struct Observation {
         self[unit].hasCompletedRun && self.set[unit].hasOwnRestart
     }
 
-    /// The target, its units, and the former units of the leader that have not ended yet.
+    /// The side's target, followed by its units. For the leader, this includes listed units that
+    /// have been removed from the target but still have to be stopped.
     package func names(_ side: Side) -> [String] {
         let names = [set[side].target] + set[side].units
         guard side == .leader else { return names }
@@ -156,7 +168,7 @@ package struct Observation {
             }
     }
 
-    /// The same with each template replaced by its instances.
+    /// Like `names`, but with each template replaced by its instances.
     package func all(_ side: Side) -> [String] { instances(of: names(side)) }
 
     private func instances(of names: [String]) -> [String] {

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The lines of the `UnitReport`, from the same observation as the decisions of the supervisor.
+// Builds the lines of the `UnitReport`. They come from the same `Observation` that the `Supervisor`
+// acts on, so the report agrees with its decisions.
 
 extension Observation {
-    /// The line that says for which epoch the other lines hold.
+    /// The line for the leader target, which says whether the gate is open and under which epoch.
+    /// Empty if this host has no job.
     package var targetLine: [UnitReport.Line] {
-        // A unit with `PartOf=` stays in the set after it was disabled, but nothing starts it.
-        // One that is not installed counts only on the leader, which must report it as failed.
+        // Look only at the units that the target starts, because a disabled unit with `PartOf=`
+        // stays in the set although nothing starts it. A unit that is wanted but not installed
+        // counts only on the leader, which must report it as failed.
         let hasMember = self.set.leader.members.contains { unit in
             !isMasked(unit) && (self.set[unit].load != "not-found" || files.listed != nil)
         }
@@ -17,9 +20,10 @@ extension Observation {
         return [.init(set.leader.target, is: .target(gate))]
     }
 
-    /// The units by which hosts compare their jobs.
+    /// One line for each installed unit that the leader target starts, and for each timer in
+    /// `lastRuns`. Hosts compare these lists to find out whether one of them lacks a unit.
     ///
-    /// - Parameter lastRuns: of the timers that make up for missed runs.
+    /// - Parameter lastRuns: When each persistent timer last fired.
     package func memberLines(lastRuns: [String: UInt64] = [:]) -> [UnitReport.Line] {
         let members = self.set.leader.members.filter { self.set[$0].load == "loaded" }
         return members.union(lastRuns.keys).sorted().map {
@@ -56,7 +60,8 @@ extension Observation {
             return cause.map { statement(on: unit, awaiting: $0, side) } ?? .stoppedByHand
         }
         if state.awaitsRestart {
-            // The pause between two batches is part of the work, like the wait of a timer.
+            // A worker that exits after each batch still counts as running during `RestartSec=`,
+            // just as a timer does between its runs.
             if isRestartRoutine(unit), state.job.isEmpty { return .running }
 
             return hasJustFailed(unit)
@@ -67,7 +72,7 @@ extension Observation {
             .failed(state: state.active, reason: reason)
         }
         if state.active == "deactivating" {
-            // The unit ends by itself, or for a restart.
+            // There is no stop job, so the unit is either exiting by itself or being restarted.
             return state.job.isEmpty && state.result != "success" ? failed(state.result) : .starting
         }
         guard let downReason = downReason(of: unit, side) else {
@@ -108,7 +113,7 @@ extension Observation {
         self[unit].awaitsRestart && self[unit].job.isEmpty && !isRestartRoutine(unit)
     }
 
-    /// Whether a run that a timer has started under this gate has failed.
+    /// Whether a timer's service has failed in a run that began after the gate opened.
     private func hasFailedRun(_ unit: String, _ side: Side) -> Bool {
         self[unit].active == "failed" && self.set[unit].triggeredBy.contains(where: \.isTimer)
             && self[unit].triedAt >= files.gates[side]?.since ?? .max

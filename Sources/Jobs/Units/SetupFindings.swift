@@ -3,12 +3,14 @@
 import ElectTypes
 
 extension UnitSet {
-    /// Every host has these, and the sandbox of a service requires them.
+    /// Mounts that are not worth a warning: every host has them, and sandboxing options make
+    /// services depend on them implicitly.
     private static let systemMounts: Set = [
         "-", "usr", "var", "tmp", "var-tmp", "var-lib", "var-log", "var-cache", "run", "home",
     ]
 
-    /// The faults of the set-up, and the limits that apply to it; see electd-limits(7).
+    /// Finds mistakes in the setup of the units, and the known limitations that apply to them; see
+    /// electd-limits(7).
     package func limits(runtime: String = SwitchFile.defaultRuntime) -> [UnitReport.Line] {
         var lines = fenceFaults
         if !leader.units.contains(where: { self[$0].isPromotion }) {
@@ -28,7 +30,8 @@ extension UnitSet {
                 if !facts.conditions.contains(side.gate.path(runtime: runtime)) {
                     lines.append(.init(.ungated, unit))
                 }
-                // A skipped start ends the run of a timer, but a socket or path tries until it fails.
+                // Find triggers that are also active while the gate is closed. A timer just skips
+                // that run, but a socket or path unit keeps retrying until it fails.
                 for trigger in facts.triggeredBy
                 where !trigger.isTimer && group.parents[trigger] == nil
                     && self[trigger].bootTarget != nil
@@ -38,7 +41,8 @@ extension UnitSet {
                 if group.members.contains(unit) {
                     lines += findings(onMember: unit, of: group.target)
                 } else if facts.dropIns.contains(DropIn.memberName(side)), unit == unit.template {
-                    // Any instance that systemd has ever loaded has the lines of its template.
+                    // Instances are not reported, because each one that systemd has loaded inherits
+                    // the template's drop-in, even if nobody meant to enable it.
                     lines.append(.init(.notEnabled, unit))
                 }
             }
@@ -46,8 +50,9 @@ extension UnitSet {
         return lines + leader.units.flatMap(limits(of:))
     }
 
-    /// A `Wants=` in the target's own files is the form that survives whatever a package does with
-    /// the unit. The unit then stays enabled, because Debian restarts no disabled unit in an upgrade.
+    /// Checks how the unit was added to the target. A `Wants=` in the target's own files is best,
+    /// because it survives whatever a package does to the unit's symlinks. Such a unit may also
+    /// stay enabled for boot, because Debian does not restart a disabled unit in an upgrade.
     private func findings(onMember unit: String, of target: String) -> [UnitReport.Line] {
         let facts = self[unit]
         if self[target].declared.contains(unit) || facts.isScript { return [] }
@@ -69,8 +74,9 @@ extension UnitSet {
         return lines
     }
 
-    /// The services that can start before the mount, or after it has failed. electd cannot know
-    /// which of them keep data there, and an order that it guessed could block the mount forever.
+    /// The services that can start before the mount, or after it has failed. electd only warns
+    /// about them: it cannot know which of them keep data there, and adding a guessed `After=`
+    /// could block the mount forever.
     private func services(of group: Group, without mount: String) -> [String] {
         let earlier = search(from: [mount]) { self[$0].after }.units
         let dependent = search(from: [mount]) { unit in
@@ -83,7 +89,8 @@ extension UnitSet {
         }
     }
 
-    /// Whether a unit that the job needs starts on every host, and may not be meant to.
+    /// Whether this dependency of the job deserves a warning because electd does not manage it, so
+    /// that it can run on several hosts although the administrator may not expect that.
     private func isOutside(_ unit: String) -> Bool {
         guard leader.parents[unit] == nil, !unit.hasPrefix("systemd-") else { return false }
         if unit.isMount { return !Self.systemMounts.contains(unit.stem) }

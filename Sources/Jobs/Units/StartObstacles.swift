@@ -5,11 +5,12 @@ package import ElectTypes
 /// Decides whether this host could start the job now. If it could not, it is not ready, so that
 /// leadership goes to another host.
 package struct StartObstacles {
-    /// The units that precede the job, and have been starting ever since electd-switch began.
-    /// Later starts do not count, or each run of a periodic unit would make the host unready.
+    /// The units that the job is ordered after, and that have been starting ever since
+    /// electd-switch started, which means that the host is still booting. Later starts do not
+    /// count, or each run of a periodic unit would make the host unready.
     private var booting: [String]?
     private var blockedSince: Instant?
-    /// When the units had ended in a shutdown.
+    /// During a shutdown of the host, when the leader units were first seen to have stopped.
     private var stoppedAt: Instant?
     private var obstacle: String?
 
@@ -18,14 +19,16 @@ package struct StartObstacles {
     /// Returns why this host is not ready; nil if it is.
     package mutating func step(_ seen: Observation, at now: Instant) -> String? {
         guard seen.isCurrent else { return obstacle }
-        // If the job has begun already, it may have queued those starts itself.
+        // If the job has already been started, the pending starts may be its own dependencies
+        // rather than part of the boot.
         let candidates = booting ?? (seen.files.listed == nil ? seen.set.predecessors : [])
         booting = candidates.filter { seen[$0].job == "start" }
         let leftover = Self.leftover(seen)
         blockedSince = leftover == nil ? nil : blockedSince ?? now
 
         if seen.isShuttingDown {
-            // A leader first stops its units. `HoldLimit=` would cut that short in a hand-over.
+            // Stay ready until the units have stopped. Becoming unready would begin a hand-over, in
+            // which `HoldLimit=` could cut their stop short.
             if seen.files.listed == nil { stoppedAt = stoppedAt ?? now }
             let wait = seen.lease == nil ? .zero : JobTimeout.daemonStop
             obstacle =
@@ -38,7 +41,9 @@ package struct StartObstacles {
         return obstacle
     }
 
-    /// A unit of an earlier role that keeps the gate closed. The job starts despite a busy mount.
+    /// A unit that is still running from this host's time as a follower, or from an earlier
+    /// leadership, and so keeps the gate closed. Mounts are ignored, because a busy mount does not
+    /// prevent the job from starting.
     private static func leftover(_ seen: Observation) -> String? {
         guard seen.files.gates[.leader] == nil else { return nil }
         var units = seen.lease == nil ? [] : seen.all(.follower).dropFirst()
@@ -50,7 +55,8 @@ package struct StartObstacles {
 }
 
 extension UnitSet {
-    /// The other units for whose queued starts the job would wait. electd's own may wait for a leader.
+    /// The units outside the job that it is ordered after, so that their pending starts would delay
+    /// it. electd's own units are left out, because they may themselves be waiting for a leader.
     package var predecessors: [String] {
         let expected = leader.expected.sorted()
         let started = search(from: expected) { self[$0].needs.filter(self[$0].after.contains) }

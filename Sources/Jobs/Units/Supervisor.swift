@@ -3,28 +3,33 @@
 package import ElectTypes
 import Paxos
 
-// Decides when units start, stop and are killed. It has no clock, no bus and no file: observations
-// and time go in, and actions come out in the order in which they must be done.
+// The state machine of electd-switch, which decides when units are started, stopped and killed. It
+// does no I/O: each step takes an `Observation` and the time, and returns actions in the order in
+// which they must be performed.
 //
-// `SwitchState.Phase` has the stages. The fields of the supervisor only space out repetitions.
+// The state that safety depends on is kept in files (`SwitchState.Phase`). The supervisor's own
+// fields are lost in a crash. They hold timers, and details such as which units to restart after an
+// aborted hand-over.
 //
-// The lease page is enough to stop the units. To start them, electd must also have said that this
-// companion holds the leadership.
+// The lease page alone is enough to stop the units. To start them, electd-switch also needs the
+// daemon to have granted its hold, so that a hand-over will wait for them.
 //
-// The companion can stall at any point, so the leader's gate opens in two steps: it writes `opening`,
-// reads the lease again, and renames the file. At the end of the lease the guard removes the file,
-// and a late rename fails.
+// The leader units can start only while their gate, the file `permitted`, exists. electd-switch can
+// stall at any point, so it opens the gate in two steps: it writes `opening`, reads the lease
+// again, and then renames the file. The guard removes `opening` when the lease ends, so a late
+// rename fails.
 
 package struct Supervisor {
     package enum Action: Equatable {
-        /// Writes the units that may still run. With nil there are none, and a hand-over continues.
+        /// Writes the file `units`, which lists the leader units that may be running. Nil removes
+        /// the file, which lets a hand-over proceed.
         case list([String]?)
         case setEnvironment(Side, String)
-        /// Writes `opening`.
+        /// Writes the file `opening`, the first step in opening the leader's gate.
         case prepare(epoch: UInt64)
-        /// For the leader, renames `opening` if that still exists.
+        /// Opens the gate. For the leader, this renames `opening` unless the guard has removed it.
         case open(Side)
-        /// For the leader, removes `opening` first.
+        /// Closes the gate. For the leader, this removes `opening` first.
         case close(Side)
         case start(String)
         /// Starts a unit, but not the units that it wants.
@@ -32,21 +37,26 @@ package struct Supervisor {
         /// Stops the unit and starts it again, unless it is down.
         case restart(String)
         case note([String: UnitNote])
-        /// With `alone`, systemd ignores the order and the units that depend on this one.
+        /// Stops a unit. With `alone`, systemd ignores its ordering, and does not stop the units
+        /// that depend on it.
         case stop(String, alone: Bool)
-        /// systemd 257 cannot stop a frozen unit, and cannot thaw it once its processes are dead.
+        /// Thaws a frozen unit before it is stopped or killed. systemd 257 cannot stop a frozen
+        /// unit, and cannot thaw it once its processes are dead.
         case thaw(String)
         case terminate(String)
         case kill([String])
-        /// Kills the units of `Fence=`, and records it when their processes are gone.
+        /// Kills the units of `Fence=`, and writes the file `fenced` once their processes are gone.
         case fence
-        /// With nil, removes the marker.
+        /// Writes the marker of a promotion, or removes it for nil.
         case mark(String, Marker?)
         /// Tells electd that the demotion of these units has failed.
         case object([String])
-        /// Removes the objection, and after a fence also its record and the markers.
+        /// Removes the file `undemoted` and the guard's verdict. If the units of `Fence=` were
+        /// killed, it also removes the markers and the file `fenced`.
         case clearDemotion
+        /// Records the units that were running before an upgrade, and are therefore left alone.
         case inherit([String])
+        /// Gives up the hold on the leadership.
         case letGo
         case log(String)
         case warn(String)
@@ -63,23 +73,26 @@ package struct Supervisor {
     private var actions: [Action] = []
     private var attempts: [Attempt: Instant] = [:]
     private var terminatedAt: [String: Instant] = [:]
-    /// Since when each unit has waited for the companion to start it again.
+    /// Since when each unit has been waiting for electd-switch to restart it.
     private var deadSince: [String: Instant] = [:]
     private var stoppingSince: Instant?
     private var endingSince: Instant?
     private var leadingSince: Instant?
-    /// These units start again if the hand-over is aborted.
+    /// The units that were running when the gate closed. They start again if the hand-over is
+    /// aborted.
     private var ranBefore: [String] = []
     /// An administrator had stopped these units, so they do not start if the hand-over is aborted.
     private var stoppedBefore: (epoch: UInt64, notes: [String: UnitNote])?
     private var knownStrays: [String] = []
     private var knownMembers: [Side: Set<String>] = [:]
-    /// Whether the last step waits for something that causes no event.
+    /// Whether the caller must poll, because the last step is waiting for something that systemd
+    /// does not signal, such as the exit of leftover processes.
     package private(set) var isPolling = false
 
     package init(holdLimit: Span) { self.holdLimit = holdLimit }
 
-    /// If there are actions, the caller must do them, observe again, and take the next step.
+    /// Returns the actions that are due. If there are any, the caller must perform them, observe
+    /// again, and take another step.
     package mutating func step(_ seen: Observation, at now: Instant) -> [Action] {
         (actions, isPolling) = ([], false)
         attempts = attempts.filter { now < $1 + JobTimeout.unitRetry }
@@ -108,8 +121,9 @@ package struct Supervisor {
         return actions
     }
 
-    /// The guard and a hand-over know only the listed units. So whichever action is the last before a
-    /// crash, no unit may be able to start without being listed.
+    /// Checks that the actions are safe even if electd-switch crashes between any two of them. The
+    /// guard and the daemon know only the units in the file `units`, so that file must exist
+    /// whenever the leader's gate is open.
     private func assertSafeOrder(after seen: Observation) {
         var (isListed, isOpen) = (seen.files.listed != nil, seen.files.gates[.leader] != nil)
         for action in actions {
@@ -133,7 +147,8 @@ package struct Supervisor {
         if seen.isEnding { return actions.append(.exit) }
         guard seen.isCurrent else { return }
         guard seen.reasonToStop(at: now) == nil else { return stopStrays(seen, at: now) }
-        // The first release kept no files, so after an upgrade only the target shows its units.
+        // Adopt a target that is already active, even without a hold. Release 0.1.0 kept no files,
+        // so after an upgrade nothing else shows that the job is running.
         if seen.hold == .held || seen[seen.set.leader.target].runs { open(seen, at: now) }
     }
 
@@ -160,7 +175,9 @@ package struct Supervisor {
         if stopped.isEmpty {
             actions = [.open(.leader)] + due.map { .start($0) }
         } else {
-            // A group would start its stopped units too. Its other units are started by name.
+            // Starting a target or a placeholder service would also start the units that an
+            // administrator had stopped. So start it without dependencies, and the other units by
+            // name.
             let groups = due.filter { $0.isTarget || seen.set[$0].isPlaceholder }
             actions = [.note(stopped.mapValues { $0.carried(to: gate) }), .open(.leader)]
             actions += due.filter { !groups.contains($0) }.map { .start($0) }
@@ -171,7 +188,8 @@ package struct Supervisor {
         (stoppingSince, ranBefore, stoppedBefore) = (nil, [], nil)
     }
 
-    /// A busy mount of a follower cannot be killed, and must not keep the job from starting.
+    /// Whether a new leader should stop waiting for this follower unit. A busy mount cannot be
+    /// killed, and must not keep the job from starting.
     private func isGivenUp(_ unit: String, at now: Instant) -> Bool {
         unit.isMount && now >= (leadingSince ?? now) + JobTimeout.shortStop
     }
@@ -205,7 +223,8 @@ package struct Supervisor {
         let since = stoppingSince ?? now
         stoppingSince = since
         let all = seen.all(.leader)
-        // electd names the first of the list if the hand-over is aborted.
+        // Units that are only waiting for others to stop go last, because the daemon blames the
+        // first unit in the list if it aborts the hand-over.
         let left =
             all.filter { !seen[$0].hasEnded && !seen[$0].awaitsStop }
             + all.filter { seen[$0].awaitsStop }
@@ -215,18 +234,21 @@ package struct Supervisor {
         if seen.isShuttingDown,
             left.contains(where: { $0.isService && seen[$0].active == "deactivating" })
         {
-            // At a shutdown, a service has its whole TimeoutStopSec=.
+            // While the host shuts down, keep resetting the timer for `HoldLimit=`, so that a
+            // stopping service gets its whole `TimeoutStopSec=`.
             endingSince = endingSince.map { _ in now }
         }
         let overdue = endingSince.map { now - $0 - holdLimit } ?? .zero
-        // A hold that began during the hand-over gets no `lost`, which electd sends at this time.
+        // The daemon sends `lost` when it is time to kill the units. However, a call of Hold that
+        // began during the hand-over gets no reply, so the same deadline is computed here.
         let isLate = holdLimit == .zero || (seen.stopRequest == .final && now - since >= holdLimit)
         // Another host may lead now, or will do so without waiting any longer.
         let isLost = seen.hold == .lost || (seen.handsOver && seen.hold == .none && isLate)
         let isOver = seen.lease == nil || isLost || seen.hasNewEpoch || overdue > .zero
 
         if seen.isCurrent, seen.hold == .held, seen.reasonToStop(at: now) == nil {
-            // Under a new epoch or after a fence, all units must start afresh. A busy mount cannot.
+            // The job may run again. Under a new epoch or after fencing, all units must first stop
+            // so that they start afresh. Mounts are exempt, because a busy one may never stop.
             let isUnbroken = !isOver && !seen.files.isFenced
             if isUnbroken || (left.allSatisfy(\.isMount) && !mustFence) {
                 return open(seen, at: now)
@@ -256,7 +278,8 @@ package struct Supervisor {
 
     private mutating func finishStop(_ seen: Observation, mayObject: Bool) {
         let undemoted = seen.files.isFenced ? [] : seen.files.promoted
-        // A promotion that never succeeded must not keep the leadership on this host.
+        // Only a promotion that had succeeded can block the hand-over. Otherwise a host that is
+        // unable to promote would keep the leadership.
         let failed = undemoted.filter { seen.files.markers[$0]?.isFinished == true }
         if !undemoted.isEmpty, !seen.files.hasObjected {
             let names = undemoted.joined(separator: " ")
@@ -281,7 +304,8 @@ package struct Supervisor {
         seen.files.markers = due
     }
 
-    /// Stops units that were started before they had a gate. A queued start is left to the gate,
+    /// Stops leader units that are running although the gate is closed, for example because they
+    /// were started before they had the gate drop-in. A queued start is left for the gate to skip,
     /// because cancelling it would make `systemctl start` fail on a follower.
     private mutating func stopStrays(_ seen: Observation, at now: Instant) {
         let running = seen.all(.leader).filter { seen[$0].runs }
@@ -339,12 +363,12 @@ package struct Supervisor {
         }
     }
 
-    // Both.
+    // Starting and stopping the units of either side.
 
     private mutating func startMissing(_ side: Side, _ seen: Observation, at now: Instant) {
         let group = seen.set[side]
-        // A stop by hand from before a unit joined does not count. A task that `enable --now` has
-        // just run must not run twice.
+        // Start units that have just been added to the target, even if an administrator had stopped
+        // them earlier. Oneshot tasks are left out, because `enable --now` may just have run them.
         for unit in group.members.subtracting(knownMembers[side] ?? group.members).sorted()
         where seen[unit].hasEnded && !seen.set[unit].isTask {
             actions.append(.start(unit))
@@ -363,7 +387,9 @@ package struct Supervisor {
         for unit in due {
             deadSince[unit] = nil
             guard seen[unit].active == "active" else {
-                // The units that stopped with the target return by themselves, and the others must not.
+                // If a dependency took the target down, start only the target. The units that
+                // stopped with it are restarted individually, and those stopped by hand must stay
+                // down.
                 let isReturning = unit == group.target && notes[unit]?.cause != nil
                 actions.append(isReturning ? .startAlone(unit) : .start(unit))
                 continue
@@ -379,8 +405,9 @@ package struct Supervisor {
         _ seen: Observation,
         at now: Instant
     ) {
-        // At a shutdown, systemd would stop mounts and sockets only after this companion. And it
-        // would pass a stop on to a vital unit. In both cases the order is kept here.
+        // Bypass systemd's dependency handling in two cases. During a shutdown, it would stop
+        // mounts and sockets only after electd-switch has exited. And if a vital unit depends on
+        // the job, it would stop that unit too. The loop below then keeps the stop order itself.
         let alone = seen.isShuttingDown || !seen.set[side].vital.isEmpty
         for unit in units {
             let state = seen[unit]
@@ -411,7 +438,7 @@ package struct Supervisor {
 }
 
 extension Observation {
-    /// Nil if the units of the leader may run.
+    /// Why the leader units must not run now; nil if they may.
     fileprivate func reasonToStop(at now: Instant) -> String? {
         if !isJobAllowed { return "jobs=off or Strict=yes forbids the job" }
         if hold == .letGo || handsOver { return "this host is about to hand over leadership" }
@@ -421,7 +448,8 @@ extension Observation {
         return now < lease.stopAt ? nil : "the lease of this host was not renewed in time"
     }
 
-    /// The same for the units of one opening of the gate.
+    /// Like `reasonToStop(at:)`, but the units must also stop if the epoch has changed, or the
+    /// units of `Fence=` were killed, since this gate was opened.
     fileprivate func reasonToStop(_ gate: OpenGate, at now: Instant) -> String? {
         let isUnbroken = lease?.epoch == gate.epoch && !files.isFenced
         return reasonToStop(at: now)

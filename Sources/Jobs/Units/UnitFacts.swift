@@ -2,7 +2,8 @@
 
 package import ElectTypes
 
-/// The two groups of units. At most one of their gates is open on a host.
+/// The two groups of units that electd manages: those that run on the leader, and those that run on
+/// followers. Each group has a gate (`OpenGate`), and at most one of the two is open on a host.
 package enum Side: String, CaseIterable {
     case leader, follower
 
@@ -13,8 +14,9 @@ package enum Side: String, CaseIterable {
     }
 }
 
-/// The definition of a unit, which changes only with a reload. The companion gets it from systemd.
-/// The generator runs before systemd knows any unit, and gets a part of it from unit files.
+/// The parts of a unit's definition that matter to electd. They change only when systemd reloads.
+/// electd-switch asks systemd for them. electd's generator runs before systemd has loaded any unit,
+/// so it reads a subset from the unit files.
 package struct UnitFacts: Equatable {
     /// What the timer's own `Persistent=` asks for.
     package enum MissedRuns { case skipped, madeUp }
@@ -22,12 +24,14 @@ package struct UnitFacts: Equatable {
     package var load = "loaded"
     /// The units that stop with this one, or that it triggers.
     package var dependents: [String] = []
-    /// The reverse. systemd forgets an unused unit, and then only that unit has the relation.
+    /// The units whose stop also stops this one, for example through `PartOf=`. Both directions are
+    /// needed, because systemd unloads an unused unit, which then disappears from the `dependents`
+    /// of other units.
     package var dependsOn: [String] = []
-    /// The units that a start of this one starts, and the reverse.
+    /// The units that this one pulls in, for example through `Wants=`, and those that pull it in.
     package var needs: [String] = []
     package var neededBy: [String] = []
-    /// The units without which its start fails, if it is ordered after them.
+    /// `Requires=`, `Requisite=` and `BindsTo=`.
     package var requires: [String] = []
     /// `BindsTo=`
     package var boundTo: [String] = []
@@ -52,18 +56,20 @@ package struct UnitFacts: Equatable {
     package var restartDelay = Span.zero
     package var stopsWhenUnneeded = false
     package var hasStopCommand = false
-    /// Its only program is true(1), as in a service that stands for its instances.
+    /// Whether the service only runs true(1), and exists to group other units, like Debian's
+    /// `postgresql.service`.
     package var isPlaceholder = false
-    /// The setting by which its processes leave the control group.
+    /// The setting or command that moves processes out of the unit's control group, if any.
     package var escape: String?
-    /// The setting by which a timer runs again on each new leader.
+    /// The setting, such as `OnBootSec=`, that makes a timer fire again on each new leader, if any.
     package var repetition: String?
 
     /// Nil unless it is a timer with `OnCalendar=`.
     package var missedRuns: MissedRuns?
     /// Whether systemd learns the main process from `PIDFile=`.
     package var hasPIDFile = false
-    /// The units that its own files want or are wanted by. Other such relations are only links.
+    /// The units named by `Wants=`, `WantedBy=` and similar settings in this unit's own files, as
+    /// opposed to dependencies that exist only as symlinks.
     package var declared: [String] = []
 
     /// `Environment=`, and the paths of `EnvironmentFile=`.
@@ -74,13 +80,14 @@ package struct UnitFacts: Equatable {
 
     var restartsAfterSuccess: Bool { restart == "always" || restart == "on-success" }
 
-    /// It is inactive again when its work is done.
+    /// Whether the unit is a task: a oneshot service that becomes inactive when its work is done.
     package var isTask: Bool { isOneshot && !remainsAfterExit }
 
-    /// Its start changes something outside the unit, and only its stop command undoes that.
+    /// Whether the unit is a promotion: its start changes something outside the unit, such as a
+    /// database's role, and only its stop command (the demotion) undoes that.
     package var isPromotion: Bool { isOneshot && remainsAfterExit && hasStopCommand }
 
-    /// A target other than ours that starts the unit at boot.
+    /// The system target, such as `multi-user.target`, that starts the unit at boot, if any.
     package var bootTarget: String? { neededBy.first { VitalUnits.targets.contains($0) } }
 }
 
@@ -92,7 +99,7 @@ extension String {
     package var isTarget: Bool { hasSuffix(".target") }
     package var isTemplate: Bool { instance == "" }
 
-    /// Whether this is the scope of a container, but not that of its monitor.
+    /// Whether this is the scope of a container. The scope of Podman's monitor, conmon, is not one.
     package var isContainerScope: Bool {
         hasSuffix(".scope") && !hasPrefix("libpod-conmon-")
             && ["libpod-", "docker-", "nerdctl-"].contains(where: hasPrefix)

@@ -7,29 +7,32 @@ package import ElectTypes
 ///     fails ── restarts ── fails ── restarts ── fails ────────────────────────────────▶ ready
 ///       '────────── MoveAfter= ──────────────────'──── unready, ten times as long ────'
 ///
-/// Only a leader can see whether the units work, so the verdict must expire. Each relapse doubles its
-/// time, or a job that fails on every host would move from one to the next forever at the same pace.
+/// The decision that the host is unready is called the verdict. It has to expire, because a host
+/// that no longer leads cannot find out whether its units would work. Each relapse doubles its
+/// duration, up to a limit, so that a job that fails on every host moves less and less often.
 package struct UnitFailures {
     private let moveAfter: Span
     private var gate: OpenGate?
     private var restarts: [String: UInt64] = [:]
-    /// The first of the present failures, and when they are forgotten unless another one follows.
+    /// The current series of failures: the unit that failed last, when the series began, and when
+    /// it is forgotten unless another failure follows.
     private var series: (unit: String, since: Instant, until: Instant)?
-    /// It stays after its end, so that a relapse is known.
+    /// Why this host is unready, and until when. It is kept after it expires, to detect a relapse.
     private var verdict: (reason: String, length: Span, until: Instant)?
-    /// Since when the unit of the series runs again, and how many short runs it has had in a row.
+    /// When the failing unit last came back up, and how many short runs it has had in a row.
     private var runs: (since: Instant?, short: Int) = (nil, 0)
     /// Whether that unit is between two failures of a crash loop.
     private var isLooping = false
     /// Since when all units have been running without a failure.
     private var healthySince: Instant?
 
-    /// A failure that begins later than this after a verdict is not a relapse.
+    /// Failures that begin within this time after a verdict has expired are a relapse.
     private static let relapseWindow = Span.seconds(3_600)
 
     package init(moveAfter: Span) { self.moveAfter = moveAfter }
 
-    /// A service that crashes again and again runs in between.
+    /// How long the units must run without a failure to count as repaired. Seeing them active once
+    /// is not enough, because a service in a crash loop is active between its crashes.
     private var memory: Span { max(moveAfter, .seconds(60)) }
 
     /// The lines of the report, while failures are counted.
@@ -53,20 +56,23 @@ package struct UnitFailures {
     private mutating func count(_ seen: Observation, at now: Instant) {
         var failure = seen.failure
         for unit in seen.set.leader.expected.sorted() {
-            // The delay before a restart may be too short to be seen.
+            // Compare systemd's restart counter too, because a unit can fail and restart between
+            // two observations.
             if let before = restarts[unit], seen[unit].restarts > before,
                 !seen.isRestartRoutine(unit)
             {
                 failure = failure ?? .init(unit, is: .failed(state: "restarting", reason: ""))
             }
-            // A unit that has not started under this gate may still show an old count.
+            // A unit that has not started since the gate opened may still show the counter of an
+            // earlier run, which must not become the baseline.
             restarts[unit] = seen[unit].isDown && restarts[unit] == nil ? nil : seen[unit].restarts
         }
         countRuns(seen, hasFailed: failure != nil, at: now)
         noteHealth(seen, hasFailed: failure != nil, at: now)
         if let failure {
             let since = series?.since ?? now
-            // Each unit is in this state for a moment after the gate has opened.
+            // Every unit is briefly "not started" after the gate opens, so that state does not
+            // extend the series.
             let until = failure.isNotStarted ? series?.until ?? now : now + memory
             let unit = failure.unit
             series = (unit, since, until)
@@ -79,7 +85,7 @@ package struct UnitFailures {
             if isStopped || until <= now {
                 series = nil
             } else if seen[unit].isStarting || seen[unit].job == "start" {
-                // This start may still time out.
+                // Keep the series open, because this start may still time out.
                 let later = now + memory
                 series?.until = later
             }
@@ -98,7 +104,8 @@ package struct UnitFailures {
         if now - (healthySince ?? now) >= memory { (verdict, healthySince) = (nil, nil) }
     }
 
-    /// After two short runs in a row, a unit counts as running only when a run has been steady.
+    /// Detects a crash loop. After two short runs in a row, the unit is reported as failed even
+    /// while it is active, until it has stayed up for `JobTimeout.steadyRun`.
     private mutating func countRuns(_ seen: Observation, hasFailed: Bool, at now: Instant) {
         if series == nil { runs = (nil, 0) }
         let isShort = now - (runs.since ?? now) < JobTimeout.steadyRun

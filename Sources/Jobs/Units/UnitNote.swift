@@ -1,34 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How a unit has ended. systemd shows a stopped unit and many failed ones alike, as inactive and
-// successful, so a unit has failed unless there is evidence that it was meant to stop.
+// Works out whether a unit has failed or was stopped on purpose. systemd shows many failed units
+// just like stopped ones, as inactive with the result `success`. electd therefore assumes a failure
+// unless there is evidence that the unit was meant to stop.
 
-/// Facts about a unit that systemd forgets. They are in a file, so that they outlast electd-switch.
+/// Facts about a unit that systemd forgets. They are kept in the file `notes`, so that they survive
+/// a restart of electd-switch.
 package struct UnitNote: Equatable {
     package struct End: Equatable {
-        /// The raw values are those of the file. Release 0.3.0 reads all but `true` as a failure.
+        /// The raw values are stored in the file. Release 0.3.0 reads every value except `true` as
+        /// a failure.
         package enum Kind: String {
-            /// A stop job has ended it, or a clean exit that its `Restart=` does not cover.
+            /// A stop job has stopped the unit, a condition has skipped it, or it has exited
+            /// cleanly and its `Restart=` does not ask for a restart.
             case stopped = "true"
             case failed = "false"
             /// systemd stopped it for a restart, and then gave up because a dependency failed.
             case interrupted
-            /// It ended while electd-switch was not listening, and perhaps by a stop job.
+            /// The unit ended while electd-switch was not receiving events, so a stop job cannot be
+            /// ruled out.
             case unobserved
-            /// It is a script that is still active, but has no process.
+            /// The unit is a forking service, such as an init script, that is active without a
+            /// process.
             case exited
         }
 
-        /// The start that has ended, as `UnitState.triedAt`.
+        /// Identifies the run that has ended, by its `UnitState.triedAt`.
         package var start: UInt64
         package var kind: Kind
     }
 
-    /// `OpenGate.since`. A note counts only until the gate closes.
+    /// The `OpenGate.since` of the gate under which the note was made. The note is valid only until
+    /// that gate closes.
     package var gate: UInt64
-    /// Whether it was seen active. It may have been started before the gate opened.
+    /// Whether the unit has been seen active since the gate opened, even if it started earlier.
     package var hasRun = false
-    /// Whether this forking service was seen with processes. Some scripts never leave one.
+    /// Whether this forking service has been seen with processes. Only then is their absence a
+    /// failure, because some init scripts never start a daemon.
     package var isDaemon = false
     package var end: End?
     /// The dependency whose stop or failure has stopped this unit.
@@ -45,10 +53,10 @@ package struct UnitNote: Equatable {
 }
 
 extension Observation {
-    /// How much earlier than a unit the cause of its stop may have ended, in microseconds.
+    /// How long systemd may take to propagate a stop from a dependency to a unit, in microseconds.
     private static let propagation: UInt64 = 1_000_000
 
-    /// The notes that fit the present states.
+    /// The notes that should be stored, given the current states of the units.
     var dueNotes: [String: UnitNote] {
         var notes: [String: UnitNote] = [:]
         for (side, gate) in files.gates {
@@ -67,14 +75,16 @@ extension Observation {
         if let end = note.end, end.start != state.triedAt, state.job != "start" {
             (note.end, note.cause) = (nil, nil)
         }
-        // The stop may wait for other units until its cause runs again.
+        // Record the cause while the stop job is still queued. The job may have to wait for other
+        // units, and by then the dependency that caused it may be running again.
         if state.job == "stop" { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
         guard state.job.isEmpty else { return note }
         if state.active == "active" { note.hasRun = true }
         if state.sub == "running", set[unit].isForking { note.isDaemon = true }
 
         if isScriptWithoutProcess(unit) {
-            // Each start is judged once, because later reloads look like the end of a process.
+            // Check `hadProcesses` only once for each start, because a later reload of the unit
+            // looks as if a process had exited.
             if note.end == nil, state.hadProcesses { note.isDaemon = true }
             (note.end, note.cause) = (.init(start: state.triedAt, kind: .exited), nil)
         } else if !state.isDown {
@@ -92,7 +102,8 @@ extension Observation {
         return note
     }
 
-    /// `Restart=no` is the only way to say that the processes of a forking service are meant to end.
+    /// Whether a forking service is active without any process. A service with an explicit
+    /// `Restart=no` is exempt, because that is the only way to declare that its processes may exit.
     func isScriptWithoutProcess(_ unit: String) -> Bool {
         set[unit].isForking && set[unit].restart != "no" && self[unit].sub == "exited"
             && !self[unit].hasProcesses
@@ -118,13 +129,14 @@ extension Observation {
         }
         if state.jobs.wasStopped { return .stopped }
         if state.jobs.lostDependency { return .interrupted }
-        // `systemctl reset-failed` must not change the verdict.
+        // Keep an earlier conclusion, because `systemctl reset-failed` erases the evidence for it.
         if let known = note.end?.kind, known != .exited { return known }
         let isProved = state.hasEndedItself && !isRestartAbandoned(unit)
         return isProved || state.downAt >= listensSince ? ownEnd : .unobserved
     }
 
-    /// Whether the unit has ended by its own choice, and its `Restart=` agrees.
+    /// Whether the unit has finished its work normally, and its `Restart=` does not ask for a
+    /// restart.
     private func hasFinished(_ unit: String) -> Bool {
         let state = self[unit]
         // With RemainAfterElapse=no, a timer ends after its last run.
@@ -145,8 +157,9 @@ extension Observation {
             && cause(ofStopOf: target, side) == nil
     }
 
-    /// With `BindsTo=` in the target, a unit that ends by itself stops the target, and that stop
-    /// cancels its restart. An administrator's stop of the unit ends the target first.
+    /// Whether this unit ended by itself and took the target down, through the target's `BindsTo=`.
+    /// The target's stop then cancels the unit's restart, which looks like a deliberate stop. The
+    /// order tells them apart: if an administrator stops the unit, the target goes down first.
     private func hasStoppedTarget(_ unit: String, _ side: Side) -> Bool {
         let target = set[side].target
         return set[target].boundTo.contains(unit) && isTargetStopped(side)
@@ -160,7 +173,8 @@ extension Observation {
         let state = self[unit]
         guard state.refusal == nil else { return nil }
         let chain = search(from: [unit]) { set[$0].dependsOn }.units
-        // Only `BindsTo=` passes on an end that no stop job has caused.
+        // First look for a dependency that went down without a stop job, for example in a crash.
+        // Only `BindsTo=` propagates that.
         let ended = ([unit] + chain).flatMap { set[$0].boundTo }.first { name in
             let other = self[name]
             if hasStoppedTarget(name, side) { return true }
@@ -173,7 +187,8 @@ extension Observation {
             let wasDown = other.leftAt < state.leftAt && state.leftAt < other.triedAt
             return other.active != "active" || isJustBack || wasDown
         }
-        // A task or a skipped unit never comes back, and its start can look like a stop.
+        // Never blame a oneshot task or a skipped unit. Its start job can look like a stop job, and
+        // this unit would wait forever for it to become active.
         let lasting = chain.filter { !set[$0].isTask && self[$0].refusal == nil }
         let stopped = state.jobs.earlierStops.first(where: lasting.contains)
         return ended ?? (stopped == set[side].target ? nil : stopped)

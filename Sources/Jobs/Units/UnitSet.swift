@@ -2,25 +2,30 @@
 
 import ElectTypes
 
-/// Which units belong to the leader and which to a follower: the members of the target, the units
-/// that stop with a member or are triggered by one, and so on.
+/// Works out which units run only on the leader, and which only on followers. Each group starts
+/// with the units that its target pulls in, called its members. It also includes, recursively,
+/// every unit that stops with a unit of the group or is triggered by one:
 ///
 ///      electd-leader.target ──▶ postgresql.service ──▶ postgresql@15-main.service
 ///                           ──▶ backup.timer ──▶ backup.service
 package struct UnitSet {
     package struct Group {
         package var target = ""
-        /// Without the target. A template stands for all its instances.
+        /// All units of the group except the target. A template stands for all its instances.
         package var units: [String] = []
-        /// The units that the target itself starts.
+        /// The units that the target pulls in directly.
         package var members: Set<String> = []
-        /// The units that a start of the target starts.
+        /// The units that should start with the target: the members, and the units of the group
+        /// that they pull in. A service that only a timer starts is not among them.
         package var expected: Set<String> = []
         /// The other units that can take an expected one down, directly or through others.
         package var dependencies: Set<String> = []
-        /// The target, the expected units and their dependencies: it matters how each of these ends.
+        /// The target, the expected units and their dependencies. electd-switch records how each of
+        /// these ends, in a `UnitNote`.
         package var observed: Set<String> = []
-        /// The vital units that were reached. They and the units on the way are left out.
+        /// The units that would belong to the group, but that the host itself needs (`VitalUnits`).
+        /// They are left out of `units`. So are the units through which they were reached, except
+        /// for members that are not templates.
         package var vital: [String] = []
         package var parents: [String: String] = [:]
 
@@ -53,7 +58,8 @@ package struct UnitSet {
             if unit.template != unit { dependents[unit.template, default: []].append(unit) }
         }
         leader = group(of: target, dependents)
-        // The follower's target belongs to the companion of the standard target.
+        // Only the electd-switch that manages the standard leader target also manages follower
+        // units. An instance with a custom target does not.
         follower.target = Side.follower.target
         if target == Side.leader.target { follower = group(of: follower.target, dependents) }
         for unit in fence {
@@ -74,7 +80,8 @@ package struct UnitSet {
     package var unread: [String] {
         let reached = Side.allCases.flatMap { side in
             let group = self[side]
-            // If the template belongs to the group too, one gate serves all its instances.
+            // Read the templates too, because if one belongs to the group, a single gate drop-in
+            // covers all its instances.
             let templates = group.units.filter { lacksGate($0, side) }.map(\.template)
             return Array(group.observed) + group.parents.keys + templates
                 + group.units.flatMap { self[$0].needs }.filter(\.isService)
@@ -85,8 +92,9 @@ package struct UnitSet {
 
     func isVital(_ unit: String) -> Bool { vital.contains(unit, self[unit], isChosen: true) }
 
-    /// Whether a unit that has left the leader's group may outlive the leadership. One that was
-    /// only disabled or deleted may not, because the next leader may still start it.
+    /// Whether a unit that has left the leader's group may keep running when this host stops
+    /// leading, for example because it is now enabled for boot. A unit that was only disabled or
+    /// deleted here may not, because the next leader may still start it.
     func isReleased(_ unit: String) -> Bool {
         isVital(unit) || leader.parents[unit] != nil
             || (self[unit].load == "loaded" && self[unit].bootTarget != nil)
@@ -100,7 +108,8 @@ package struct UnitSet {
 
     private func group(of target: String, _ dependents: [String: [String]]) -> Group {
         let wanted = self[target].needs + facts.filter { $1.neededBy.contains(target) }.keys
-        // `Wants=network-online.target` only asks for an order.
+        // System targets are never members: `Wants=network-online.target` is only there for
+        // ordering.
         let members = Set(wanted).subtracting(VitalUnits.targets)
         let targets = [target] + Side.allCases.map(\.target)
         func isVital(_ unit: String) -> Bool {
@@ -117,7 +126,8 @@ package struct UnitSet {
         let needed = search(from: group.vital) { unit in
             reached.units.filter { next($0).contains(unit) }
         }
-        // The gate of a template would also apply to its vital instance.
+        // A template that leads to a vital unit is spared even if it is a member, because its gate
+        // drop-in would apply to all instances, including a vital one.
         let spared = Set(
             group.vital + needed.units.filter { !members.contains($0) || $0.isTemplate }
         )

@@ -17,7 +17,7 @@ package struct VitalUnits {
         "-.mount", "-.slice", "system.slice", "user.slice", "init.scope", "user@.service",
     ]
 
-    /// Services and sockets, without instance and type.
+    /// Vital services and sockets, named without their instance and suffix.
     private static let names: Set = [
         "user-runtime-dir", "dbus", "dbus-broker", "polkit",
         "systemd-journald", "systemd-udevd", "systemd-logind", "systemd-user-sessions",
@@ -28,7 +28,7 @@ package struct VitalUnits {
         "electd-wait-leader",
     ]
 
-    /// Single interfaces and tunnels.
+    /// Services that bring up one interface or tunnel. They are vital unless `isChosen` is set.
     private static let links: Set = [
         "ifup", "wg-quick", "openvpn", "openvpn-client", "openvpn-server", "strongswan",
         "strongswan-starter", "tailscaled", "tinc", "zerotier-one", "nebula",
@@ -42,8 +42,11 @@ package struct VitalUnits {
 
     package init(daemon: UnitFacts) { neededByDaemon = Set(daemon.after + daemon.needs) }
 
-    /// - Parameter isChosen: whether the administrator has named this very unit. A tunnel or a
-    ///   routing daemon may be the job, but it never becomes a part of the job by a dependency.
+    /// Whether the unit is vital.
+    ///
+    /// - Parameter isChosen: Whether the administrator has named this unit explicitly. A tunnel or
+    ///   a routing daemon can be made part of the job that way, but never through a mere
+    ///   dependency, because stopping it could cut the host off.
     package func contains(_ unit: String, _ facts: UnitFacts, isChosen: Bool) -> Bool {
         let name =
             unit.isService || unit.hasSuffix(".socket")
