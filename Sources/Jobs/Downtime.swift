@@ -8,7 +8,8 @@
 
 package import ElectTypes
 
-/// Measures each time without a leader, and each time without the job.
+/// Measures outages as this host sees them: the periods in which the cluster had no leader, and
+/// those in which the job did not run.
 package struct Downtime {
     package struct Period: Equatable {
         package enum Lack: String { case leader, job }
@@ -16,18 +17,18 @@ package struct Downtime {
         package let lack: Lack
         package let begin: Instant
         package let end: Instant
-        /// The first state of that time; nil if there was no leader.
+        /// The state of the job when the outage began; nil if it began with the loss of the leader.
         package let cause: JobState?
-        /// The leader at its beginning.
+        /// The host that was the leader when the outage began.
         package let host: String
     }
 
-    /// The leader that this host knows.
+    /// What this host knows about the current leader.
     package struct Leadership {
         package var host: String
         package var isOwn: Bool
         package var validUntil: Instant
-        /// Nil for a leader of an older release.
+        /// Nil if the leader runs an older release, which does not report the state of its job.
         package var job: JobState?
 
         package init(host: String, isOwn: Bool, validUntil: Instant, job: JobState?) {
@@ -43,7 +44,8 @@ package struct Downtime {
 
     package init() {}
 
-    /// Returns the periods that have ended, the one of the job last.
+    /// Records the current leader, or nil if none is known, and returns the outages that have just
+    /// ended. If both kinds end together, the job's outage comes last.
     package mutating func note(_ leader: Leadership?, at now: Instant) -> [Period] {
         if let last, leader == nil || last.validUntil <= now || leader?.host != last.host {
             let since =
@@ -56,7 +58,8 @@ package struct Downtime {
         last = leader
         guard let leader else { return [] }
 
-        // This host may have been cut off, so the leader knows better when a period has ended.
+        // Prefer the time that the leader reports, because this host may have been cut off and may
+        // learn late that the outage is over.
         let end = min(now, leader.job?.since ?? now)
         var ended: [Period] = []
         if let (since, host) = leaderless.take() {

@@ -2,29 +2,32 @@
 
 package import ElectTypes
 
-/// Everything that the state of the job depends on, on the host that leads.
+/// The inputs from which the daemon derives the `JobState` that `electctl status` shows.
 package struct JobFacts: Equatable {
-    /// Nil unless this host leads. The state is then the one with which its leadership would begin.
+    /// The epoch under which this host leads. If it does not lead, this is nil, and the derived
+    /// state is the one that the host would start with as the leader.
     package var epoch: UInt64?
-    /// Whether this host has units for the leader.
+    /// Whether leader units are installed on this host.
     package var hasJob = false
-    /// Whether any member has.
+    /// Whether leader units are installed on any member of the cluster.
     package var jobExists = false
-    /// Whether this host has only addresses or mounts, and another voter has a service.
+    /// Whether this host's leader units are only virtual IPs or mounts, while another voter also
+    /// has a service.
     package var lacksService = false
     package var report = UnitReport([])
-    /// Why the report proves nothing; nil if it is current.
+    /// Why `report` cannot be trusted, for example because electd-switch has stopped reporting; nil
+    /// if it is up to date.
     package var silence: String?
-    /// Whether a program other than the companion holds the leadership.
+    /// Whether a program other than electd-switch holds the leadership.
     package var hasHolder = false
-    /// Whether the holders of the last run still have time to connect again.
+    /// Whether the daemon has just restarted, and still waits for programs to reconnect.
     package var awaitsHolders = false
     package var handsOver = false
     /// The programs that are slow to let go, such as "process 712 (gunicorn)"; nil if there are none.
     package var slowHolders: String?
     /// Why the last hand-over was aborted, as long as this host still needs one.
     package var abortedHandover: String?
-    /// `jobs=off`.
+    /// Whether the cluster setting `jobs=off` is in effect.
     package var isOff = false
     /// Why `Strict=yes` forbids the job; nil if it does not.
     package var block: String?
@@ -109,10 +112,12 @@ extension JobState {
         } else if let line = starting ?? failure {
             self.init(.starting, unit: line.unit)
         } else if let script = report.first(.runningWithoutProcess) {
-            // A script that only loads rules looks like one whose daemon has failed to start.
+            // An init script that only loads firewall rules looks the same as one whose daemon has
+            // failed to start, so report it as running but add a remark.
             self.init(.running, reason: "\(script.unit) has left no process")
         } else {
-            // Tasks that have finished are not a running job.
+            // Oneshot units that have finished and are inactive again do not count as a running
+            // job.
             self.init(hasHolder || !report.all(.running).isEmpty ? Kind.running : Kind.none)
         }
     }

@@ -2,10 +2,11 @@
 
 package import ElectTypes
 
-/// The timeouts by which the daemon, electd-switch and the guard wait for each other and for units.
-/// `JobEnd` has the times at which a job must end because its lease does.
+/// How long the daemon, electd-switch and the guard wait for each other and for units. The
+/// deadlines that follow from an expiring lease are in `JobEnd` instead.
 package enum JobTimeout {
-    /// How long a stopping daemon or electd-switch waits for units after they were killed.
+    /// How long killed units get to disappear. After that, a stopping daemon or electd-switch exits
+    /// anyway, and a host on which they block the job becomes unready.
     package static let killedUnits = Span.seconds(5)
 
     /// How long a restarted daemon waits for its programs, which try to connect every 100 ms.
@@ -14,37 +15,41 @@ package enum JobTimeout {
     /// A program that takes this long to let go is named in the status and the journal.
     static let slowHolder = Span.seconds(1)
 
-    /// When the daemon tries again to write its files for electd-switch.
+    /// How soon the daemon retries after it has failed to write its files for electd-switch.
     static let writeRetry = Span.milliseconds(100)
 
-    /// When a start, stop or kill of a unit is repeated. It gives `ExecStopPost=` time to run.
+    /// The interval between attempts to start, stop or kill a unit. The gap between two kills gives
+    /// `ExecStopPost=` time to run.
     package static let unitRetry = Span.seconds(1)
 
-    /// From SIGTERM to SIGKILL, for follower units on a new leader, and for the processes that a
-    /// stopped unit leaves behind.
+    /// The time between SIGTERM and SIGKILL for follower units on a host that has become the
+    /// leader, and for the processes that a stopped unit leaves behind.
     static let shortStop = Span.seconds(1)
 
-    /// How long a planned stop waits for a promotion, because systemd does not undo one that was
-    /// interrupted.
+    /// How long a planned stop waits for a promotion (`UnitFacts.isPromotion`) to finish starting.
+    /// systemd does not run `ExecStop=` after an interrupted start, so stopping the unit earlier
+    /// would skip the demotion.
     static let promotion = Span.seconds(10)
 
-    /// A unit that systemd has not tried to start this long after the gate opened has failed.
+    /// A leader unit is reported as failed if it has been due to start for this long, and systemd
+    /// has not even tried to start it.
     static let firstStart = Span.seconds(3)
 
-    /// In a shutdown, systemd usually stops electd right after the job, and the history then gives the
-    /// cause `stop`. If other units delay that for this long, the leader hands over as an unready host.
+    /// How long a leader that is shutting down stays ready after its units have stopped. systemd
+    /// usually stops electd within this time, so that the history records the hand-over with the
+    /// cause `stop`. If other units delay that, the host hands over by becoming unready.
     static let daemonStop = Span.seconds(1)
 
-    /// A run that lasts this long is not part of a crash loop.
+    /// A unit that stays up for this long is not in a crash loop.
     package static let steadyRun = Span.seconds(10)
 
     /// How long a report of electd-switch is valid. It reports once a second.
     package static let companionReport = Span.seconds(1) + ReadySettings.grace
 
-    /// How long a verdict of the guard is valid.
+    /// How long the daemon trusts a `GuardVerdict` after the guard has written it.
     static let guardVerdict = Span.seconds(2)
 
-    /// When a silent systemd counts as hung.
+    /// How long systemd may fail to answer before electd-switch reports it as unreachable.
     package static let systemd = ReadySettings.systemdTimeout
 }
 
@@ -52,7 +57,7 @@ extension Backoff {
     /// How long a host must stay healthy after a failure before it is ready again.
     package static let recovery = Backoff(from: .seconds(2), to: .seconds(60))
 
-    /// How soon `electctl run` kills again while processes of its command remain.
+    /// How soon `electctl run` repeats SIGKILL while processes of its command remain.
     package static let repeatedKill = Backoff(from: .milliseconds(2), to: .milliseconds(200))
 
     /// How long a host stays unready after its units kept failing.

@@ -2,32 +2,36 @@
 
 package import ElectTypes
 
-/// How long the command may run under one epoch, and how it ends. `JobEnd` has the times for a
-/// lease that is not renewed.
+/// Decides how long the command of `electctl run` may keep running under one epoch, and when it
+/// gets SIGTERM and SIGKILL. Two processes watch the command, electctl and a guard that it forks,
+/// and each has its own `Tenure`. `JobEnd` supplies the deadlines for a lease that is not renewed.
 ///
-/// This type reads no clock and no lease page, so tests can play any history.
+/// This type reads neither a clock nor the lease page, so tests can replay any sequence of events.
 package struct Tenure {
     package enum EndReason: UInt32 {
         /// The lease is about to end, and electd has not renewed it.
         case notRenewed = 1
         case handOver
         case lost
+        /// One of the two watching processes has died.
         case unguarded
+        /// The command has exited, but processes that it started are still running.
         case leftBehind
     }
 
     package enum Decision: Equatable {
         case run(until: Instant)
-        /// SIGTERM now, SIGKILL at this instant.
+        /// Send SIGTERM now, and SIGKILL at `killAt`.
         case end(killAt: Instant)
     }
 
     package let epoch: UInt64
-    /// From SIGTERM to SIGKILL; nil for the default.
+    /// The time between SIGTERM and SIGKILL, from `--grace`; nil for the default.
     package let grace: Span?
+    /// The deadline that electd has set if it has asked the command to let go of the leadership.
     package var letGoBy: Instant?
-    /// The first reason counts even if the lease is renewed later, because the command has already
-    /// got SIGTERM.
+    /// The first reason to end the command. It stands even if the lease is renewed later, because
+    /// the command has already received SIGTERM.
     package private(set) var cause: EndReason?
     package private(set) var endingSince = Instant.zero
     private var lostAt: Instant?
@@ -39,7 +43,7 @@ package struct Tenure {
         self.grace = grace
     }
 
-    /// How late one of the two processes may be before the other one acts.
+    /// How late the guard process may be before electctl kills it and ends the command itself.
     package var tolerance: Span { killAhead / 3 }
 
     private var killAhead: Span { validUntil - jobEnd.killAt }
@@ -48,12 +52,16 @@ package struct Tenure {
         JobEnd(writtenAt: writtenAt, validUntil: validUntil, grace.map { .grace($0) } ?? .standard)
     }
 
-    /// From SIGTERM to SIGKILL if only one process still watches: it may be killed too.
+    /// The default grace period when only one watching process is left. It is short, because that
+    /// process may be killed too.
     private static let loneWatch = Span.milliseconds(100)
-    /// From SIGTERM to SIGKILL while the lease is renewed.
+    /// The default grace period otherwise. An expiring lease cuts it short, and in a hand-over
+    /// `letGoBy` applies instead.
     private static let timeToStop = Span.seconds(10)
 
-    /// - Parameter leads: the epoch under which the lease page says `leader`.
+    /// Records a reading of the lease page.
+    ///
+    /// - Parameter leads: The epoch on the page if it says `leader`; otherwise nil.
     package mutating func see(
         leads: UInt64?,
         writtenAt: Instant,
