@@ -70,7 +70,8 @@ public struct Announcement: Hashable, Sendable {
 
 /// A pause of elections: only the present leader may lead.
 public struct Pause: Hashable, Sendable {
-    /// Each host counts it from when it learned of the pause in this run.
+    /// The length of the pause. Clocks are never compared, so each host counts it from when its
+    /// current run learned of the pause.
     public var milliseconds: UInt64
     /// The slot of the decree that began it, which tells one pause from another.
     public var since: Slot
@@ -88,14 +89,14 @@ public struct Pause: Hashable, Sendable {
     }
 }
 
-/// The whole state of the cluster. So there is no log to replay or to compact, and a change of
-/// voters is a decree like any other.
+/// The content of a decree. Each decree holds the whole state of the cluster, so there is no log to
+/// replay or to compact, and a change of voters is a decree like any other.
 public struct ClusterState: Hashable, Sendable {
     /// Nil in the first decree, whose own digest names the cluster.
     public var cluster: ClusterID?
     public var slot: Slot
     public var previous: DecreeID
-    /// The fencing token. It grows by one with each new leader (R13).
+    /// The fencing token. It grows by one with each new leader (R13, proposing).
     public var epoch: UInt64
     public var leader: NodeID
     public var name: String
@@ -104,7 +105,8 @@ public struct ClusterState: Hashable, Sendable {
     public var members: [Member]
     public var cause: Cause
     /// The member on which the change was asked for; empty if the leader made it by itself. With
-    /// the cause `down`, it is the first of the members that have stopped cleanly. See also `reason`.
+    /// the cause `down`, it is the first of the members that have stopped cleanly. See also
+    /// `reason`.
     public var askedBy: String
     /// The last command that was carried out.
     public var lastRequest: RequestID?
@@ -139,8 +141,9 @@ public struct ClusterState: Hashable, Sendable {
 
     /// Why the leader has handed over without a command, such as `priority`.
     ///
-    /// It is stored in `askedBy`, in parentheses, which no name has. A new field or cause would keep
-    /// a successor of an older release from leading (R11).
+    /// The reason is stored in `askedBy`, in parentheses, which cannot occur in a host name. It has
+    /// no field or cause of its own, because a successor that runs an older release would not
+    /// understand the decree, and so could not lead (R11, Accept).
     public var reason: String? {
         get { askedBy.hasPrefix("(") ? String(askedBy.dropFirst().dropLast()) : nil }
         set {
@@ -154,7 +157,7 @@ public struct ClusterState: Hashable, Sendable {
         }
     }
 
-    /// They decide the next slot.
+    /// The members that vote, including witnesses. They choose the decree of the next slot.
     public var voters: [NodeID] {
         var voters: [NodeID] = []
         voters.reserveCapacity(members.count)
@@ -166,7 +169,7 @@ public struct ClusterState: Hashable, Sendable {
         place(of: id).map { members[$0] }
     }
 
-    /// An index, because a member is large.
+    /// The member's index in `members`, which lets callers avoid copying the large `Member` value.
     func place(of id: NodeID) -> Int? {
         for at in members.indices where members[at].id == id { return at }
         return nil
@@ -178,13 +181,13 @@ public struct ClusterState: Hashable, Sendable {
     public static let memberLimit = 200
     public static let announcedLimit = 64
 
-    /// Compares the fields that commands change.
+    /// Whether both states are equal in all fields that a command can change.
     func agrees(with other: ClusterState) -> Bool {
         members == other.members && leader == other.leader && settings == other.settings
             && announced == other.announced && pause == other.pause
     }
 
-    /// The reason why this state must never be proposed or learned.
+    /// Why this state is invalid and must never be proposed or learned; nil if it is valid.
     public var objection: String? {
         guard slot >= 1 else { return "slot 0 holds no decree" }
         guard slot < Ballot.heardLimit, epoch < Ballot.heardLimit, epoch >= 1 else {

@@ -5,11 +5,13 @@ public import Paxos
 /// A change that an operator asks the leader for. It states an intention, which the leader applies
 /// to the newest decree. So two commands never undo each other by accident.
 public enum Command: Hashable, Sendable {
-    /// Nil means the next host in the order of succession.
+    /// Hands the leadership over to the named member. With nil, the leader chooses the best
+    /// successor.
     case transfer(to: String?)
     /// A host of this name may join with this role, even if each host must be approved.
     case admit(name: String, role: Role)
-    /// Removes a member or an announcement. A leader names its successor in the same decree (R21).
+    /// Removes a member or an announcement. A leader names its successor in the same decree
+    /// (R21, successor).
     case remove(name: String)
     /// The member `by` takes the place of `name`, with its role and priority. If both names are the
     /// same, the new identity of that host takes the place of the old one.
@@ -58,7 +60,7 @@ extension MemberChange {
 public struct MemberChange: Hashable, Sendable {
     public var role: Role?
     public var priority: UInt16?
-    /// The learned address is removed as well.
+    /// Setting the addresses also removes the member's learned address.
     public var addresses: [String]?
     public var labels: [Label]?
     /// If not empty, only the labels with these keys are replaced or removed. `labels` still has
@@ -97,8 +99,8 @@ public enum Outcome: Hashable, Sendable {
     case refused(String)
     /// A refusal, but the same command may succeed in a moment.
     case postponed(String)
-    /// To a caller: no leader has got the command, so it will never take effect. Between hosts:
-    /// the sender cannot give a result now.
+    /// For the caller, this means that no leader has received the command, so it will never take
+    /// effect. In a message between hosts, it only means that the sender cannot give a result now.
     case noLeader
     /// A leader may have got the command. It takes effect once or never.
     case unknown

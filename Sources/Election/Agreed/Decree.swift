@@ -12,25 +12,27 @@ public final class Decree: Chained {
     public let state: ClusterState
     public let bytes: [UInt8]
     public let id: DecreeID
-    /// A host that does not understand every field may vote, but may not lead (R11).
+    /// A host that does not understand every field may vote, but may not lead (R11, Accept).
     public let isUnderstood: Bool
     /// The voters of the next slot.
     public let quorum: Quorum
 
     public static let lengthLimit = 65_000
-    /// The limit for a leader's changes. The rest is for the name of the next leader.
+    /// The size limit for a decree in which the leader changes something. It is below
+    /// `lengthLimit`, so that the next leader's name still fits if it is longer.
     static let changeLimit = 64_900
     /// The limit for the first decree, and for new members, labels, addresses and announcements.
     /// The rest is for changes that must always be possible, such as a hand-over or a pause.
     public static let roomLimit = 64_000
 
-    /// From this length on it takes more datagrams than every link can queue. Its repetitions are
-    /// then paced.
+    /// The size in bytes from which a decree counts as long: it needs more datagrams than some
+    /// links can queue, so its retransmissions are paced.
     static let longLength = 1900
 
     var isLong: Bool { bytes.count >= Self.longLength }
 
-    /// The time in which a long decree crosses the narrowest link twice (hazard 12).
+    /// How long a decree of this size may take to arrive. The time allows for sending it twice over
+    /// a slow link (hazard 12).
     static func transferTime(length: Int) -> Span { .milliseconds(128) * (length / 1000) }
 
     private init(state: ClusterState, bytes: [UInt8], id: DecreeID, isUnderstood: Bool) {
@@ -50,7 +52,8 @@ public final class Decree: Chained {
         self.init(state: state, bytes: bytes, id: Hash.digest(bytes), isUnderstood: true)
     }
 
-    /// Nil if the state is not allowed, or too long. Input from other hosts can cause both.
+    /// Returns nil instead of trapping if the state is invalid or too long. Use it whenever input
+    /// from other hosts has gone into the state.
     convenience init?<Hash: DigestFunction>(
         ifAny state: ClusterState,
         within limit: Int = lengthLimit,

@@ -88,7 +88,7 @@ extension Member {
         if let learnedAddress { writer.put(Tag.learned, learnedAddress) }
     }
 
-    /// `understood` becomes false at an unknown field.
+    /// Decodes a member. Unknown fields are skipped, and set `understood` to false.
     public init(_ row: FieldReader, understood: inout Bool) throws(FieldError) {
         var row = row
         var (id, role): (NodeID?, Role?) = (nil, nil)
@@ -208,7 +208,7 @@ extension ClusterState {
 extension Settings {
     public func encode(into writer: inout FieldWriter) {
         // If a longer lease is in force than was set, both are written. Release 0.1.0 uses the last
-        // one, and understands the whole decree, so it may lead (R11).
+        // one, and understands the whole decree, so it may lead (R11, Accept).
         if let configuredLeaseMilliseconds {
             writer.put(Setting.lease.rawValue, configuredLeaseMilliseconds)
         }

@@ -21,7 +21,8 @@ public struct DecreePatch: Hashable, Sendable {
         (self.base, self.result, self.steps) = (base, result, steps)
     }
 
-    /// Returns nil if the patch does not fit the base, or if the result is too long or has another digest.
+    /// Returns nil if the patch does not fit the base, or if the result is too long or has another
+    /// digest.
     public func apply<Hash: DigestFunction>(to base: [UInt8], digest: Hash.Type) -> [UInt8]? {
         var bytes: [UInt8] = []
         for step in steps {
@@ -48,7 +49,8 @@ public struct PatchBase: Hashable, Sendable {
 }
 
 extension DecreePatch {
-    /// A shorter copy would take more bytes than it saves.
+    /// The fewest bytes for which a `copy` step is used. Fewer bytes are cheaper to insert
+    /// literally.
     private static let shortestCopy = 9
 
     /// Compares each field of the decree with its counterpart in the base, and copies what their
@@ -114,7 +116,8 @@ private struct RawField {
         return fields
     }
 
-    /// Members are told apart by their keys, with which their entries begin.
+    /// Whether two fields from different decrees describe the same thing. They must have the same
+    /// tag, and member entries must also begin with the same public key.
     func isCounterpart(of other: RawField) -> Bool {
         guard bytes.first == other.bytes.first else { return false }
         guard bytes.first == ClusterState.Tag.member else { return true }

@@ -2,7 +2,7 @@
 
 // All data on the wire, on disk and in a decree is a row of fields: a tag of one byte, a length of
 // two bytes, and the value. Tags never descend, and numbers are big-endian in their full width, so
-// a value has only one encoding. A reader skips unknown tags and reports that it did (R11).
+// a value has only one encoding. A reader skips unknown tags and reports that it did (R11, Accept).
 
 public struct FieldWriter: Sendable {
     public private(set) var bytes: [UInt8] = []
@@ -15,7 +15,7 @@ public struct FieldWriter: Sendable {
         bytes += prefix
     }
 
-    /// Exactly `length` bytes must follow.
+    /// Writes the header of a field. The caller must then append exactly `length` bytes.
     mutating func begin(_ tag: UInt8, _ length: Int) {
         precondition(tag >= lastTag, "tag \(tag) after \(lastTag)")
         precondition(length <= Self.lengthLimit, "field \(tag) has \(length) bytes")
@@ -120,7 +120,7 @@ public struct Field: Sendable {
         Number(truncatingIfNeeded: try word(width: Number.bitWidth / 8))
     }
 
-    /// The eight bytes at this index, counted in words. The value must have them.
+    /// The 64-bit word at byte offset `8 * index`. The caller must have checked the field's length.
     func word(_ index: Int) -> UInt64 {
         let start = range.lowerBound + 8 * index
         precondition(start + 8 <= range.upperBound, "word \(index) of \(range.count) bytes")
@@ -147,7 +147,7 @@ public struct Field: Sendable {
         return Array(source[range])
     }
 
-    /// The limit is in bytes.
+    /// The value as UTF-8 text of at most `limit` bytes.
     public func text(atMost limit: Int) throws(FieldError) -> String {
         guard range.count <= limit else { throw .length(tag: tag) }
         let bytes = source.span.extracting(range)

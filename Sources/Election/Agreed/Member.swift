@@ -22,8 +22,8 @@ public enum Role: UInt8, Hashable, Sendable, CaseIterable, CustomStringConvertib
     public var votes: Bool { self != .observer }
 }
 
-/// A text for applications, which they read together with the leader:
-/// `url=postgres://10.0.0.1:5432`.
+/// A key and a value that a member publishes for applications, for example to tell them how to
+/// reach the leader's service: `url=postgres://10.0.0.1:5432`.
 public struct Label: Hashable, Sendable {
     public let key: String
     public let value: String
@@ -46,8 +46,8 @@ public struct Member: Hashable, Sendable {
     /// counts for the quorum.
     public var isUp: Bool
     public var isDrained = false
-    /// The role that it asked for when it joined; nil once it has that role, or an
-    /// operator has set one.
+    /// The role that this observer is waiting for, usually the one that it asked for when it
+    /// joined. Nil once it has that role, or an operator has set one.
     public var asked: Role?
     /// The address that its messages come from, if that is not one of `addresses`.
     public var learnedAddress: String?

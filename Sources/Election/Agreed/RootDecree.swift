@@ -7,8 +7,8 @@
 //                              └── decree 8: the root of a new cluster, its only voter db1
 //
 // If both halves of a split recover, they are two clusters, because the digest of the root is the
-// name of the new cluster. The two survivors know nothing of each other, so the epoch comes from the
-// wall clock, which is all that they share: the later recovery gets the higher epoch.
+// name of the new cluster. The two survivors know nothing of each other, so the epoch comes from
+// the wall clock, which is all that they share: the later recovery gets the higher epoch.
 
 import Paxos
 
@@ -91,12 +91,12 @@ extension Record {
         return state
     }
 
-    /// An epoch that grows with the wall clock, and has a higher upper half than `highest` even if the
-    /// clock is behind.
+    /// An epoch that grows with the wall clock, and has a higher upper half than `highest` even if
+    /// the clock is behind.
     ///
-    /// The upper half counts periods of 2²¹ ms, about 35 minutes. So until the year 2109 an epoch stays
-    /// below 2⁵³, which programs that read JSON numbers as doubles need. The lower half has the time
-    /// within the period, and leaves room for 2³¹ elections.
+    /// The upper half counts periods of 2²¹ ms, about 35 minutes. So until the year 2109 an epoch
+    /// stays below 2⁵³, which programs that read JSON numbers as doubles need. The lower half has
+    /// the time within the period, and leaves room for 2³¹ elections.
     private static func firstEpoch(above highest: UInt64, wallClock: UInt64) -> UInt64 {
         let (period, within) = (min(wallClock >> 21, 1 << 21), (wallClock % (1 << 21)) << 9)
         let next = (highest >> 32) + 1
@@ -104,8 +104,9 @@ extension Record {
         return period < next ? next << 32 | within : period << 32 | 1 << 30 | within
     }
 
-    /// The promises and grants of the survivor still bind it. A proposal that it had accepted
-    /// belongs to the old cluster.
+    /// The survivor's record in the new cluster that begins with `root`. Its promise and its
+    /// longest lease are kept, because they still bind it. An accepted proposal is dropped, because
+    /// it belongs to the old cluster.
     public func recovered(by root: Decree) -> Record {
         var record = self
         record.decided = root

@@ -5,7 +5,8 @@
 public struct Settings: Hashable, Sendable {
     /// How long a grant lasts: 20 to 60,000 ms.
     public var leaseMilliseconds: UInt32
-    /// The lease that was set, while a longer one is in force because no leader could hold it.
+    /// The lease that the operator configured, if a leader has lengthened `leaseMilliseconds`
+    /// because the network or the disks are too slow. Nil while the configured lease is in force.
     public var configuredLeaseMilliseconds: UInt32?
     /// The longest time between two renewals: at most a third of the lease.
     public var heartbeatMilliseconds: UInt32
@@ -107,7 +108,8 @@ public struct Settings: Hashable, Sendable {
         return new
     }
 
-    /// A new value must be one that the setting allows.
+    /// A setting as a number. Before assigning a value, the caller must check that the setting
+    /// allows it.
     public subscript(setting: Setting) -> UInt32 {
         get {
             switch setting {
