@@ -5,7 +5,7 @@ public enum Standing: UInt8, Hashable, Sendable, CustomStringConvertible {
     /// This host lags, is cut off, or has just started.
     case unsure = 0
     case follower = 1
-    /// Until the end of the lease, and not a nanosecond longer.
+    /// This host leads, but only until the lease ends at `Answer.validUntil`.
     case leader = 2
 
     public var description: String {
@@ -18,13 +18,13 @@ public enum Standing: UInt8, Hashable, Sendable, CustomStringConvertible {
 }
 
 /// The answer that a host publishes on the lease page, in the files and on the socket. Its slot,
-/// leader and epoch are always on this host's disk (R5b).
+/// leader and epoch are always on this host's disk (R5b, learned decrees).
 public struct Answer: Hashable, Sendable {
     public var standing: Standing
     /// Nil before the first decree.
     public var decree: Decree?
-    /// When the answer ends. For `leader` this is a promise (R14), for `follower` a hint, and for
-    /// `unsure` it is `zero`.
+    /// When the answer ends. For `leader` this is a promise (R14, who leads), for `follower` a
+    /// hint, and for `unsure` it is `zero`.
     public var validUntil: Instant
 
     public init(standing: Standing, decree: Decree?, validUntil: Instant) {
@@ -36,7 +36,7 @@ public struct Answer: Hashable, Sendable {
     public static let unsure = Answer(standing: .unsure, decree: nil, validUntil: .zero)
 
     /// Whether this answer claims leadership that `other` does not. Then this answer must be
-    /// withdrawn before anything else happens (R12, R14, R18).
+    /// withdrawn before anything else happens (R12, chosen; R14, who leads; R18, release).
     func exceeds(_ other: Answer) -> Bool {
         guard standing == .leader else { return false }
         return other.standing != .leader || other.validUntil < validUntil

@@ -8,15 +8,16 @@ public import Paxos
 /// sender's cluster and slot show whether it lags or belongs to another cluster.
 ///
 /// Several messages have these fields:
-/// - `sentAt`: the clock of the host that asks, read before sending. The reply returns it
-///   unchanged (R15).
+/// - `sentAt`: the clock of the host that asks, read before sending. The reply returns it unchanged
+///   (R15, heartbeats and grants).
 /// - `lease`: the length of the grant that a request asks for, or that a reply gives.
 /// - `durableSlot`: the newest slot that the sender holds on disk.
-/// - `writeNumber`: the number of the write that a reply rests on; in `Hello`, of the
-///   newest write (R23).
-/// - `freeIn`: how long the sender is still bound to another node (R7, R8).
+/// - `writeNumber`: the number of the write that a reply rests on; in `Hello`, of the newest write
+///   (R23, copies and old images).
+/// - `freeIn`: how long the sender is still bound to another node (R7, hold-off after a start;
+///   R8, voter guard).
 /// - `isForFutureVoter`: the receiver votes by the next decree, and should reply like a voter
-///   already (R24). Release 0.1.0 ignores this.
+///   already (R24, change of voters). Release 0.1.0 ignores this.
 public struct Message: Hashable, Sendable {
     /// Nil if the sender has no decree.
     public var cluster: ClusterID?
@@ -50,7 +51,7 @@ public struct Message: Hashable, Sendable {
         case join(Join)
         case joinAnswer(JoinAnswer)
         case inventory(InventoryUpdate)
-        /// It has the topic and version of the update, and no items.
+        /// Acknowledges an inventory by repeating its topic and version, without the items.
         case inventoryAck(InventoryUpdate)
     }
 }
@@ -66,7 +67,8 @@ extension Message.Body {
         }
     }
 
-    /// Leaves what release 0.1.0 reads, for simulations of mixed clusters.
+    /// Clears `isForFutureVoter`, which release 0.1.0 ignores, so that the simulator can imitate
+    /// that release in a mixed cluster.
     package mutating func dropFutureVoterTag() {
         switch self {
         case .prepare(var request):
@@ -80,7 +82,8 @@ extension Message.Body {
     }
 }
 
-/// The first message of a session, each way (R23).
+/// The greeting that both hosts send first in a new session. Its run and write numbers reveal a
+/// state directory that was copied or rolled back (R23, copies and old images).
 public struct Hello: Hashable, Sendable {
     /// A random number that each run of the process draws.
     public var run: UInt64
@@ -89,22 +92,27 @@ public struct Hello: Hashable, Sendable {
     /// list all other nodes, which no receiver reads.
     public var heard: [HeardNumber]
     public var versions: ClosedRange<UInt8>
-    /// The run of the receiver that reported its number in `heard`; nil if the sender does not know
-    /// the run, or has release 0.1.0.
+    /// Which run of the receiver reported the write number in `heard`. It lets the receiver notice
+    /// that two of its runs have used the same number. Nil if the sender does not know the run, or
+    /// runs release 0.1.0.
     public var writeRun: UInt64?
-    /// Whether the sender can do the leader's work. So a new member is never ready by default.
+    /// Whether the sender can do the leader's work. Acks say this too, but without it here a new
+    /// member would count as ready until its first ack.
     public var isReady = true
     /// Whether this is the last message of a run that stops cleanly. It gets no reply.
     public var isStopping = false
-    /// As in `Ack`.
+    /// Whether the sender has leader units, as in `Ack.hasJob`.
     public var hasJob: Bool?
-    /// The voters that were recovered while the sender's cluster kept a leader (R25, recovery).
+    /// The voters on which `electctl recover` was run although the sender's cluster still had a
+    /// leader. The receiver need not give way to them (R25, recovery).
     public var outlived: [NodeID] = []
-    /// Set in one Hello of a leader that gives up, and may not send a Release.
+    /// Why the sender gives up its leadership. A leader sends this once, in an extra Hello, if it
+    /// may not send a Release because programs still hold the leadership.
     public var resignation: Resignation?
     /// `ClusterState.generation` of the sender; 0 from releases before 0.3.0.
     public var generation: UInt32 = 0
-    /// For how long the sender has run in a recovered cluster (R25); zero from older releases.
+    /// For how long the sender has run in a recovered cluster (R25, recovery); zero from older
+    /// releases.
     public var apart = Span.zero
 
     public init(
@@ -122,7 +130,8 @@ public struct Hello: Hashable, Sendable {
     }
 }
 
-/// Why a leader lets its lease run out (R18, release). It only decides the cause in the next decree.
+/// Why a leader lets its lease run out (R18, release). It only decides the cause in the next
+/// decree.
 public enum Resignation: UInt8, Hashable, Sendable {
     case stop = 1
     /// Its disk has failed or is too slow.
@@ -144,7 +153,7 @@ public struct HeardNumber: Hashable, Sendable {
 /// Asks whether the receiver would promise a ballot for the slot after the sender's newest decree.
 /// This writes nothing and proves nothing (R19, canvass).
 public struct Canvass: Hashable, Sendable {
-    /// Before the first decree: the digest of the initial list (R10).
+    /// Before the first decree: the digest of the initial list (R10, founding).
     public var list: Digest?
     /// The names on that list, sorted, for a message to operators.
     public var names: [String]
@@ -158,9 +167,9 @@ public struct CanvassReply: Hashable, Sendable {
     public var durableSlot: Slot
     public var promised: Ballot
     public var freeIn: Span
-    /// Whether the sender would serve the candidate now.
+    /// Whether the sender would vote for the candidate now.
     public var serves: Bool
-    /// Only from a founder, before the first decree (R10).
+    /// Only from a founder, before the first decree (R10, founding).
     public var blank: Blank?
     /// The slot in which a pause began, if the sender has accepted a decree that ends it.
     public var endedPause: Slot?
@@ -182,7 +191,8 @@ public struct CanvassReply: Hashable, Sendable {
     }
 }
 
-/// A host that has no decree and was prepared to found a cluster (R10, R20).
+/// A host that has no decree and was prepared to found a cluster (R10, founding; R20, who may
+/// found).
 public struct Blank: Hashable, Sendable {
     public var member: Member
     public var list: Digest
@@ -195,11 +205,12 @@ public struct Blank: Hashable, Sendable {
     }
 }
 
-// The four messages of Paxos, with the fields that the chain and the lease need (R9 to R12).
+// The four messages of Paxos, with the extra fields that the chain of decrees and the lease need
+// (R9, Prepare; R10, founding; R11, Accept; R12, chosen).
 
 public struct PrepareRequest: Hashable, Sendable {
     public var prepare: Prepare
-    /// Only in slot 1 (R10).
+    /// Only in slot 1 (R10, founding).
     public var genesis: Genesis?
     public var isForFutureVoter: Bool
 
@@ -231,7 +242,8 @@ public struct PromiseReply: Hashable, Sendable {
     }
 }
 
-/// A message that is sent again has the same bytes (R11).
+/// Asks a voter to accept a decree, and also to grant a lease. A retransmission has the same
+/// contents, including `sentAt` (R11, Accept).
 public struct AcceptRequest: Hashable, Sendable {
     public var accept: Accept<Decree>
     public var sentAt: Instant
@@ -266,17 +278,20 @@ public struct AcceptedReply: Hashable, Sendable {
     }
 }
 
-/// Renews the leader's lease (R15). It is never sent again: the next heartbeat replaces it.
+/// Renews the leader's lease (R15, heartbeats and grants). It is never sent again: the next
+/// heartbeat replaces it.
 public struct Heartbeat: Hashable, Sendable {
     public var ballot: Ballot
     public var slot: Slot
-    /// The decree of `slot`, for a voter that may have accepted it and not yet learned it.
+    /// The digest of the decree of `slot`. It tells a voter that has accepted this decree that it
+    /// was chosen, so the voter need not wait for another copy.
     public var decree: DecreeID?
     public var sentAt: Instant
     public var lease: Span
     /// The rest of the sender's lease; zero if it does not lead.
     public var leaseLeft: Span
-    /// In the order of the members in the decree of `slot`. It is empty if there are `changes`.
+    /// What the leader knows about each member, in the order of the decree of `slot`. It is empty
+    /// if the heartbeat carries `changes` instead.
     public var table: [TableEntry]
     /// Nil unless both hosts have `Abilities.tableChanges`.
     public var tableVersion: UInt64?
@@ -284,18 +299,20 @@ public struct Heartbeat: Hashable, Sendable {
     /// Hosts that wait until an operator admits them, for `electctl status`.
     public var applicants: [String]
     public var isForFutureVoter: Bool
-    /// With the times of the sender's clock; nil from an older release.
+    /// The state of the leader's job, with times on the leader's clock; nil from an older release.
     public var job: JobState?
 
     public static let applicantLimit = 8
 
     public struct TableEntry: Hashable, Sendable {
-        /// The highest number that the leader knows of the member's writes (R23).
+        /// The highest number that the leader knows of the member's writes (R23, copies and old
+        /// images).
         public var writeNumber: UInt64
         /// Whether it has answered the leader within the last two leases.
         public var isHeard: Bool
         public var isReady: Bool
-        /// Nil if the leader does not know, and for all members if none has units.
+        /// Whether the member has leader units. Nil if the leader does not know, or if no member
+        /// has any.
         public var hasJob: Bool?
 
         public init(writeNumber: UInt64, isHeard: Bool, isReady: Bool = true, hasJob: Bool? = nil) {
@@ -331,7 +348,8 @@ public struct Heartbeat: Hashable, Sendable {
     }
 }
 
-/// A voter's grant, or an observer's sign of life, which grants nothing (R15).
+/// A voter's grant, or an observer's sign of life, which grants nothing (R15, heartbeats and
+/// grants).
 public struct Ack: Hashable, Sendable {
     public var ballot: Ballot
     public var slot: Slot
@@ -339,11 +357,11 @@ public struct Ack: Hashable, Sendable {
     public var lease: Span
     public var durableSlot: Slot
     public var writeNumber: UInt64
-    /// Members that are down by the decree although the sender hears them. So their names
-    /// are still in use.
+    /// Members that the sender still hears, although the decree marks them as down. The leader must
+    /// not give their names to new identities.
     public var alsoHears: [NodeID]
-    /// The address that the leader's messages come from, if that is not one of its own. A host
-    /// cannot see its own address.
+    /// The source address of the leader's messages, if the decree does not list it. The leader
+    /// needs this report, because a host cannot see the address under which others hear it.
     public var leaderAddress: String?
     /// Whether the sender can do the leader's work. The grant does not depend on it.
     public var isReady: Bool
@@ -393,7 +411,7 @@ public struct Release: Hashable, Sendable {
     }
 }
 
-/// A negative answer. It rests on no record and promises nothing (R4).
+/// A negative answer. It rests on no record and promises nothing (R4, sync before reply).
 public struct Refusal: Hashable, Sendable {
     /// Zero if the refusal does not answer a ballot.
     public var ballot: Ballot
@@ -403,16 +421,17 @@ public struct Refusal: Hashable, Sendable {
 
     public enum Reason: UInt8, Hashable, Sendable, CaseIterable {
         case promised = 1
-        /// A grant to another node, or the hold-off after a start, is not over (R7, R8).
+        /// The sender may still be bound by a grant to another node (R7, hold-off after a start;
+        /// R8, voter guard).
         case bound = 2
         /// The sender lags and needs the decree.
         case behind = 3
         /// The receiver is not a voter, or may not lead.
         case standing = 4
         /// The initial lists differ, or one of the two hosts is not among the founders in the
-        /// Prepare (R10).
+        /// Prepare (R10, founding).
         case list = 5
-        /// Two copies of the receiver are running (R23b).
+        /// Two copies of the receiver are running (R23b, copies and old images).
         case copied = 6
         case stranger = 7
         /// A patch does not fit the sender's newest decree, although it was made for that slot.
@@ -432,8 +451,9 @@ public struct Refusal: Hashable, Sendable {
 public struct Ask: Hashable, Sendable {
     public var id: RequestID
     public var command: Command
-    /// Allows a change that leaves no voter to spare, or only one that can lead. A change
-    /// to voters without a live majority is always refused (hazard 7).
+    /// Allows a change after which one more failure would leave the cluster without a quorum, or
+    /// without a host that may lead. However, a change is always refused if no majority of the new
+    /// voters is alive (hazard 7).
     public var force: Bool
     /// Set by the replica that sends the command; nil from release 0.3.0 and older.
     public var attempt: Attempt?
@@ -445,8 +465,12 @@ public struct Ask: Hashable, Sendable {
     }
 }
 
-/// Names a heartbeat that the asker has heard. A command is valid only under that ballot, and only
-/// while the leader remembers all its answers since that time, so a late copy has no effect (R26).
+/// Keeps a delayed copy of a command from taking effect after the command was refused
+/// (R26, commands).
+///
+/// The ticket identifies the last heartbeat that the asking host has heard. The leader takes the
+/// command only if it still holds that ballot, and still remembers every answer that it has given
+/// since that heartbeat.
 public struct Ticket: Hashable, Comparable, Sendable {
     public var ballot: Ballot
     public var sentAt: Instant
@@ -477,7 +501,8 @@ public struct Attempt: Hashable, Sendable {
 public struct AskAnswer: Hashable, Sendable {
     public var id: RequestID
     public var outcome: Outcome
-    /// That of the copy which is answered; nil if either host has release 0.3.0 or older.
+    /// The ticket of the `Ask` that this answers, so that the asker can ignore answers to earlier
+    /// attempts. Nil if either host runs release 0.3.0 or older.
     public var ticket: Ticket?
 
     public init(id: RequestID, outcome: Outcome, ticket: Ticket? = nil) {
@@ -489,10 +514,12 @@ public struct AskAnswer: Hashable, Sendable {
 
 /// Asks to become a member. Only the leader can decide it.
 public struct Join: Hashable, Sendable {
-    /// The role is the one that the sender asks for.
+    /// The sender's member entry, with the role that it asks for.
     public var member: Member
     public var versions: ClosedRange<UInt8>
-    /// For how long the sender has known that the member with its name is down.
+    /// If the sender wants to replace a member of the same name, for how long it has known that
+    /// member to be down. The sender counts this time, so that a failover does not restart the
+    /// wait.
     public var waited = Span.zero
 
     public static let longestWait = Span.milliseconds(3_600_000)
@@ -503,11 +530,12 @@ public struct Join: Hashable, Sendable {
     }
 }
 
-/// The answer to a `Join`, unless that is a decree with the host in it.
+/// The reply to a `Join` that has not succeeded yet. A host that is admitted gets the new decree
+/// instead.
 public enum JoinAnswer: Hashable, Sendable {
     case notLeader
-    /// The leader sends the host heartbeats and counts its answers, because it will take the place
-    /// of the old identity with its name.
+    /// The host is on probation: it will replace the old identity with its name once it has
+    /// answered enough heartbeats in a row.
     case watched
     /// The sentence says why, and what to do.
     case refused(String)
