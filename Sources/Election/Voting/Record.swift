@@ -2,12 +2,13 @@
 
 public import Paxos
 
-/// The way in which an identity was made (R20, who may found).
+/// How this host's identity was created, which decides whether it may help to found a cluster
+/// (R20, who may found).
 public enum Origin: Hashable, Sendable {
     /// An operator prepared it to found a cluster with exactly these hosts.
     case bootstrap(InitialList)
-    /// The daemon made it, or it learned a decree before it helped to found a cluster. It never
-    /// promises slot 1.
+    /// The host can only join, and never promises slot 1. Either the daemon created the identity by
+    /// itself, or the host has learned a decree.
     case join
 }
 
@@ -29,7 +30,7 @@ public struct InitialList: Hashable, Sendable {
         self.entries = entries
     }
 
-    /// Sorted. The lists of all founders must have the same names (R10).
+    /// Sorted. The lists of all founders must have the same names (R10, founding).
     public var names: [String] { entries.map(\.name).sorted() }
 
     public func digest<Hash: DigestFunction>(_: Hash.Type) -> Digest {
@@ -39,8 +40,8 @@ public struct InitialList: Hashable, Sendable {
     }
 }
 
-/// The number of a write of the record. It grows by one with each write, across all runs
-/// of an identity (R23).
+/// The number of a write of the record. It grows by one with each write, across all runs of an
+/// identity (R23, copies and old images).
 public struct RecordID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public let number: UInt64
 
@@ -58,9 +59,10 @@ public struct Record: Hashable, Sendable {
     public var origin: Origin
     public var decided: Decree?
     public var promised: Ballot
-    /// For the slot after `decided`.
+    /// The proposal that this node has accepted for the slot after `decided`.
     public var accepted: Proposal<Decree>?
-    /// The longest lease that a crash can make the voter forget (R7, hold-off after a start).
+    /// The longest grant that a crash can make the voter forget. After a restart, it serves no
+    /// other leader for this long (R7, hold-off after a start).
     public var maxLease: Span
     /// Whether the node was a member by an older decree and is not one by `decided`.
     public var isRemoved: Bool

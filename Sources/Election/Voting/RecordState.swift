@@ -5,21 +5,22 @@ import Paxos
 /// Which write of the record is on disk, which is under way, and which messages wait for it (R4,
 /// sync before reply).
 ///
-/// One write is under way at a time, and the next one has all changes since. Each part of the
-/// record has the number of the write that will hold its present value. A reply waits for the
-/// newest write of the parts that it rests on, even if it answers a duplicate request.
+/// Only one write is under way at a time, and the next write collects all changes made meanwhile.
+/// For each part of the record, `heldBy` has the number of the first write that contains its
+/// current value. A reply is held back until all parts that it depends on are on disk, even if it
+/// answers a duplicate request.
 ///
 ///     step ──▶ message                       leaves at once
 ///          ──▶ message, after #7 ── waits ── stored #7 ──▶ leaves, in the order of the steps
 struct RecordState: Hashable, Sendable {
-    /// No reply rests on `shorterLease`: until it is written, the disk has a longer
-    /// lease, which is safe.
+    /// The parts of the record whose changes are tracked separately. `shorterLease` is a decrease
+    /// of `maxLease`. No reply waits for it, because a longer lease on disk is safe.
     enum Part: Int, CaseIterable {
         case promised, accepted, decided, maxLease, shorterLease, origin
     }
 
     private(set) var written: UInt64
-    /// The decree on disk. No newer one may be published (R5).
+    /// The decree on disk. No newer one may be published (R5, learned decrees).
     private(set) var decided: Decree?
     private(set) var writing: Record?
     private var heldBy: [UInt64]
@@ -78,8 +79,9 @@ struct RecordState: Hashable, Sendable {
         syncTimes.isEmpty ? .zero : syncTimes.sorted()[(syncTimes.count - 1) / 2]
     }
 
-    /// For each node, only the newest message of a kind waits, because while a sync hangs, each
-    /// heartbeat causes another answer.
+    /// Holds a message back until this write is on disk. It replaces an older message of the same
+    /// kind to the same node, because otherwise each heartbeat would add another ack while a sync
+    /// hangs.
     mutating func hold(_ envelope: Envelope, until id: RecordID) {
         messages.removeAll { $0.after == id && envelope.overtakes($0.what) }
         messages.append(Waiting(what: envelope, after: id))
@@ -122,8 +124,8 @@ struct RecordState: Hashable, Sendable {
 }
 
 extension Envelope {
-    /// Whether this message replaces one that waits for the same write. Each command
-    /// has its own answer.
+    /// Whether this message makes `other` obsolete, if both wait for the same write. Answers to
+    /// different commands never replace each other.
     fileprivate func overtakes(_ other: Envelope) -> Bool {
         guard other.to == to else { return false }
         return switch (message.body, other.message.body) {

@@ -24,7 +24,7 @@ extension Replica {
         }
         // Another proposer got this decree chosen, so our own ballots are obsolete.
         if phase == .holdingBallot || leader.ballots.count > 0 { abandonBallots() }
-        // This host may have missed a decree that made it a voter (R22).
+        // This host may have missed a decree that made it a voter (R22, leaving).
         let mayHaveVoted = isVoter || learner.slot + 1 < decree.slot
         // A host that never was a member learns a decree only to know which hosts to ask. But a
         // founder that has promised may have been a member by decrees that it missed, unless this
@@ -52,7 +52,7 @@ extension Replica {
         if decree.leader == me { candidate.nominated() } else { endRelease(at: now) }
     }
 
-    /// The reason why this cannot be the decree of the open slot (R11, R13).
+    /// The reason why this cannot be the decree of the open slot (R11, Accept; R13, proposing).
     func oddity(of decree: Decree) -> String? {
         guard decree.state.previous == (learner.decided?.id ?? .none) else {
             return "decree \(decree.slot) rests on another decree \(decree.slot - 1) than ours"
@@ -63,7 +63,9 @@ extension Replica {
         return epochOddity(of: decree)
     }
 
-    /// An epoch never decreases, grows by at most one for each slot, and has only one leader (R13).
+    /// Describes how the decree's epoch conflicts with the newest decree; nil if it does not. An
+    /// epoch never decreases, grows by at most one for each slot, and has only one leader
+    /// (R13, proposing).
     private func epochOddity(of decree: Decree) -> String? {
         guard let ours = learner.decided else { return nil }
         if decree.epoch > ours.epoch {
@@ -79,7 +81,8 @@ extension Replica {
         return "epoch \(decree.epoch) is led by \(decree.leader) and by \(ours.leader)"
     }
 
-    /// All grants stay (R6, jumps).
+    /// Adopts a chosen decree as the newest one, and updates all state that depends on it. This
+    /// voter's grants stay in force, even if the decree names another leader (R6, jumps).
     mutating func decide(_ decree: Decree, at now: Instant) {
         if let ours = learner.decided {
             invariant(decree.epoch >= ours.epoch, "epoch \(decree.epoch) after \(ours.epoch)")
@@ -118,11 +121,12 @@ extension Replica {
         settleCommands(by: decree)
     }
 
-    // Leaving (R22).
+    // Passing the newest decree on before this host exits (R22, leaving).
 
-    /// Tells the other hosts until a majority of the voters holds the newest decree on disk.
-    /// Perhaps only this host has it, and was removed by it, or has changed the voters and must
-    /// stop.
+    /// Keeps this host running, and offering its newest decree, until a majority of the voters has
+    /// that decree on disk. This is needed when the host was removed, or stops just after it
+    /// changed the voters. It may be the only host that knows the decree, and the others could be
+    /// stuck without it.
     mutating func depart(at now: Instant) {
         abandonBallots()
         phase = .departing

@@ -3,13 +3,16 @@
 import Paxos
 
 extension Replica {
-    /// This waits for no disk, because a refusal rests on no record (R4).
+    /// Sends a refusal at once. It promises nothing, so it need not wait for the disk (R4, sync
+    /// before reply).
     mutating func refuse(_ node: NodeID, _ ballot: Ballot, _ reason: Refusal.Reason) {
         send(to: node, .refuse(voter.refusal(of: ballot, reason)))
     }
 
-    /// Whether this run may answer Prepare, Accept and Heartbeat: another voter
-    /// has greeted it (R23), and it does not give way to a survivor (R25, recovery).
+    /// Whether this run may answer Prepare, Accept and Heartbeat. Unless it is the only voter, it
+    /// first needs a Hello from another voter, which would reveal a rolled-back disk (R23, copies
+    /// and old images). It also stays silent while it gives way to a recovered cluster
+    /// (R25, recovery).
     var isAwake: Bool {
         if recovery.abstains { return false }
         guard let decided = learner.decided else {
@@ -100,9 +103,11 @@ extension Replica {
         guard heartbeat.ballot.owner == node, isAwake, heartbeat.slot == learner.slot,
             let decided = learner.decided
         else { return }
-        // The owner has released this ballot, so it gets no grant and is not followed (R18).
+        // The owner has released this ballot, so it gets no grant and is not followed
+        // (R18, release).
         guard !voter.voterGuard.isReleased(heartbeat.ballot) else { return }
-        // After a start, this host may know the leader before it may grant it a lease (R7).
+        // After a start, this host may know the leader before it may grant it a lease (R7, hold-off
+        // after a start).
         if node != me, node == decided.leader { follow(heartbeat, of: node, at: now) }
         guard !isHalted else { return }
         if node == decided.leader { noteNewestSlot(by: heartbeat, at: now) }
@@ -137,8 +142,10 @@ extension Replica {
         decree.state.members.filter { !$0.isUp && $0.id != me && isHeard($0.id, at: now) }.map(\.id)
     }
 
-    /// Notes the leader, which ends this host's search for one and its Release. Halts if the leader's
-    /// table shows that this host runs on an old image of its disk (R23).
+    /// Records what the leader's heartbeat says about the leader and the members. If the leader
+    /// has a lease, this host stops looking for a leader and stops repeating its own Release. It
+    /// halts if the table shows that it runs on an old image of its disk (R23, copies and old
+    /// images).
     private mutating func follow(_ heartbeat: Heartbeat, of node: NodeID, at now: Instant) {
         guard let decided = learner.decided else { return }
         if heartbeat.leaseLeft > .zero {
@@ -181,7 +188,8 @@ extension Replica {
         }
     }
 
-    /// This writes nothing and promises nothing (R19, canvass).
+    /// Tells a candidate whether this host would vote for it. The reply promises nothing, so
+    /// nothing is written (R19, canvass).
     mutating func handleCanvass(_ canvass: Canvass, from node: NodeID, at now: Instant) {
         let serves: Bool
         let wait = voter.voterGuard.waitOfProposer(node, promised: voter.promised, at: now)

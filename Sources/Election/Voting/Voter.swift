@@ -4,15 +4,17 @@ import Paxos
 
 /// The promises, acceptances and grants of a voter.
 ///
-/// The replica checks first whether the decree lets a node ask. Each answer comes with the write
-/// that must be on disk before it leaves (R4, sync before reply).
+/// The replica must check beforehand that the requesting node may lead. Each reply is returned
+/// together with the write that must be on disk before the reply is sent (R4, sync before reply).
 struct Voter: Hashable, Sendable {
     private(set) var acceptor = Acceptor<Decree>()
     private(set) var voterGuard = VoterGuard()
-    /// How long the voter holds off after a start (R7).
+    /// The longest grant that a crash could make this voter forget, and therefore how long it must
+    /// refuse other nodes when it restarts (R7, hold-off after a start).
     private(set) var longestLease = Span.zero
 
-    /// The write is nil if all that the reply rests on is on disk.
+    /// A reply, and the write that must be on disk before it is sent; nil if it may be sent at
+    /// once.
     typealias Answer<Reply> = (reply: Reply, after: RecordID?)
 
     mutating func start(_ record: Record, at now: Instant) {
@@ -30,15 +32,16 @@ struct Voter: Hashable, Sendable {
 
     /// How long the owner of a new ballot must wait for a promise (R8, voter guard).
     ///
-    /// The guard also protects the candidate that was promised last. A host does not protect its
-    /// own ballot in this way: if two hosts did, neither would be elected.
+    /// For a short time after a promise, the voter also refuses rival candidates. However, it does
+    /// not favour its own candidacy in this way, because two candidates would then refuse each
+    /// other and neither would be elected.
     func waitOfPrepare(by node: NodeID, to me: NodeID, at now: Instant) -> Span {
         voterGuard.preferred == me
             ? voterGuard.wait(of: node, promised: promised, at: now)
             : voterGuard.waitOfProposer(node, promised: promised, at: now)
     }
 
-    /// Nil if the request is served.
+    /// The refusal for a request under this ballot, or nil if the voter may serve the request.
     ///
     /// - Parameter wait: How long the voter is still bound to another node.
     func refusal(of ballot: Ballot, wait: Span) -> Refusal? {
@@ -52,7 +55,7 @@ struct Voter: Hashable, Sendable {
 
     // Requests that are served. The caller has checked that `refusal` is nil.
 
-    /// Promises the ballot (R9). Other proposers are refused for the time of `preference`.
+    /// Promises the ballot (R9, Prepare). Other proposers are refused for the time of `preference`.
     mutating func promise(
         _ prepare: Prepare,
         preference: Span,
@@ -67,8 +70,8 @@ struct Voter: Hashable, Sendable {
         return (PromiseReply(promise: promise, writeNumber: recordState.number(after)), after)
     }
 
-    /// Accepts the decree (R11). This also grants a lease, except in slot 1 and under
-    /// a released ballot.
+    /// Accepts the decree (R11, Accept). This also grants a lease, except in slot 1 and under a
+    /// released ballot.
     mutating func accept(
         _ request: AcceptRequest,
         isFirst: Bool,
@@ -92,7 +95,8 @@ struct Voter: Hashable, Sendable {
         return (reply, after)
     }
 
-    /// Returns the write that the answer waits for (R15).
+    /// Promises the heartbeat's ballot and grants its lease. Returns the write that the ack must
+    /// wait for, which is nil in the steady state (R15, heartbeats and grants).
     mutating func grant(
         _ heartbeat: Heartbeat,
         _ recordState: inout RecordState,
@@ -105,11 +109,13 @@ struct Voter: Hashable, Sendable {
         return recordState.after(.promised, .maxLease)
     }
 
-    /// A length above `longestLease` must be on disk before the answer leaves (R7, R15).
+    /// Records a grant. If it is longer than `longestLease`, its length must be on disk before the
+    /// reply is sent, so that the hold-off after a crash covers it (R7, hold-off after a start;
+    /// R15, heartbeats and grants).
     ///
-    /// If all earlier grants end before this one, the recorded length is lowered (hazard 10). No
-    /// reply waits for that write. The length stays while an answer to a longer grant may still
-    /// wait for the disk.
+    /// If it is shorter, and all earlier grants end before it does, the recorded length is lowered
+    /// to shorten the next hold-off (hazard 10). No reply waits for that write. The length is not
+    /// lowered while the reply for a longer grant may still be waiting for the disk.
     private mutating func grant(
         _ lease: Span,
         to node: NodeID,
@@ -129,7 +135,7 @@ struct Voter: Hashable, Sendable {
         voterGuard.grant(to: node, until: end)
     }
 
-    /// Promises this host's own new ballot (R3).
+    /// Promises this host's own new ballot (R3, ballots).
     mutating func take(_ ballot: Ballot, _ recordState: inout RecordState) {
         let was = promised
         acceptor.promise(ballot)
@@ -148,15 +154,18 @@ struct Voter: Hashable, Sendable {
     }
 }
 
-/// Decides whether a voter may answer a Prepare, Accept or Heartbeat of a given node (R7,
-/// hold-off; R8, voter guard).
+/// Keeps a voter from supporting two leaders at once. While a grant to one node may still be
+/// running, the voter serves no Prepare, Accept or Heartbeat of another node (R7, hold-off after a
+/// start; R8, voter guard).
 ///
-/// The guard itself is not on disk. The record has the promised ballot and the longest lease.
+/// Grants are not written to disk, so that heartbeats need no sync. Instead, a restarted voter
+/// assumes that the owner of its promised ballot holds a grant of the longest length in its record.
 struct VoterGuard: Hashable, Sendable {
     private(set) var grantedTo = NodeID.nobody
     private(set) var grantUntil = Instant.zero
     private(set) var holdoffUntil = Instant.zero
-    /// Heartbeats and Accepts under this ballot, or a lower one of its owner, get no grant (R18).
+    /// Heartbeats and Accepts under this ballot, or a lower one of its owner, get no grant
+    /// (R18, release).
     private(set) var released = Ballot.zero
     /// The candidate that was promised last. Other proposers are refused for a moment (hazard 4). A
     /// refusal is always safe.
@@ -167,7 +176,7 @@ struct VoterGuard: Hashable, Sendable {
         holdoffUntil = maxLease > .zero ? now + maxLease : .zero
     }
 
-    /// How long `node` must wait until it is served (R8).
+    /// How long `node` must wait until it is served (R8, voter guard).
     func wait(of node: NodeID, promised: Ballot, at now: Instant) -> Span {
         var until = Instant.zero
         if grantedTo != node { until = max(until, grantUntil) }
@@ -175,14 +184,15 @@ struct VoterGuard: Hashable, Sendable {
         return until > now ? until - now : .zero
     }
 
-    /// A node that asks for a new promise also waits for the preferred candidate.
+    /// Like `wait`, but for a node that asks for a new promise, which must also wait until the
+    /// preference for another candidate has ended.
     func waitOfProposer(_ node: NodeID, promised: Ballot, at now: Instant) -> Span {
         let wait = wait(of: node, promised: promised, at: now)
         guard preferred != node, preferredUntil > now else { return wait }
         return max(wait, preferredUntil - now)
     }
 
-    /// From then on no node can hold a grant of this voter.
+    /// When all grants of this voter have expired, including any that it forgot in a restart.
     var peaceAt: Instant { max(holdoffUntil, grantUntil) }
 
     func isAtPeace(at now: Instant) -> Bool { now >= peaceAt }
@@ -191,7 +201,9 @@ struct VoterGuard: Hashable, Sendable {
         ballot <= released && ballot.owner == released.owner
     }
 
-    /// A longer grant to the same node stays. The hold-off also stays (R7).
+    /// Binds this voter to the node until `end`. This never shortens an earlier grant to the same
+    /// node. Nor does it end the hold-off, because a forgotten grant may last longer (R7, hold-off
+    /// after a start).
     mutating func grant(to node: NodeID, until end: Instant) {
         if grantedTo == node, grantUntil > end { return }
         grantedTo = node
@@ -203,7 +215,8 @@ struct VoterGuard: Hashable, Sendable {
         preferredUntil = end
     }
 
-    /// Frees this voter, unless it has promised another node since (R18).
+    /// Ends the grant and the hold-off because the ballot's owner has released it. The Release is
+    /// ignored if this voter has since promised another node or a higher ballot (R18, release).
     mutating func release(_ ballot: Ballot, promised: Ballot) {
         guard promised.owner == ballot.owner, promised <= ballot else { return }
         grantedTo = .nobody
