@@ -8,7 +8,7 @@ import Paxos
 ///                          ▲                                                              │
 ///                          └────────── random back-off, longer each time ◀── refused ─────┘
 struct Candidate: Hashable, Sendable {
-    /// The highest round that other hosts have shown. The next ballot is higher (R3).
+    /// The highest round that other hosts have shown. The next ballot is higher (R3, ballots).
     private(set) var highestRound: UInt64 = 0
     private(set) var backoffUntil = Instant.zero
     private(set) var setbacks: UInt64 = 0
@@ -27,7 +27,8 @@ struct Candidate: Hashable, Sendable {
 
     mutating func note(_ ballot: Ballot) { highestRound = max(highestRound, ballot.round) }
 
-    /// Nil if other hosts would refuse every higher round.
+    /// A ballot above all that this host has seen; nil if its round would reach the limit from
+    /// which other hosts refuse it.
     func nextBallot(of me: NodeID, after promised: Ballot) -> Ballot? {
         let round = max(highestRound, promised.round) + 1
         return round < Ballot.heardLimit ? Ballot(round: round, owner: me) : nil
@@ -54,7 +55,8 @@ struct Candidate: Hashable, Sendable {
     /// A majority has served this host's ballot.
     mutating func succeeded() { (setbacks, contest) = (0, Contest()) }
 
-    /// Another node's decree names this host, so it need not wait for a ballot (R18, R21).
+    /// Cancels the back-off, because a decree from another node names this host as the leader
+    /// (R18, release; R21, successor).
     mutating func nominated() { (backoffUntil, contest) = (.zero, Contest()) }
 
     mutating func leaderHeard() {
@@ -63,17 +65,20 @@ struct Candidate: Hashable, Sendable {
         resignation = nil
     }
 
-    /// A leader whose disk has failed may stop afterwards, so the first reason counts.
+    /// Notes why the leader gives up. The first reason is kept, because a leader whose disk has
+    /// failed may also report a stop afterwards.
     mutating func leaderResigned(_ why: Resignation) { resignation = resignation ?? why }
 
-    /// The leader has released nothing, so its lease must expire first.
+    /// Notes that the leader's process seems to be gone. It has sent no Release, so its lease must
+    /// still expire before another host is elected.
     mutating func leaderCrashed(_ node: NodeID) {
         if departedLeader != node { (departedLeader, departureCause) = (node, .expired) }
         if successor == node { backoffUntil = .zero }
     }
 
-    /// The named successor has until `end` to begin, because its disk may be slow. The Release may
-    /// arrive more than once.
+    /// Notes the leader's Release. If it names another host as the successor, this host waits until
+    /// `end`, so that even a successor with a slow disk can go first. A repeated Release does not
+    /// extend the wait.
     mutating func leaderReleased(_ release: Release, me: NodeID, until end: Instant) {
         departedLeader = release.ballot.owner
         departureCause = release.isUnfit ? .unhealthy : .stop
@@ -85,7 +90,8 @@ struct Candidate: Hashable, Sendable {
         (successor, contest) = (release.successor, Contest())
     }
 
-    /// This host may lead again, but until `end` the other candidates go first.
+    /// Notes that this host has given up its leadership. It may lead again, but lets the other
+    /// candidates go first until `end`.
     mutating func resigned(_ me: NodeID, until end: Instant) {
         wait(until: end)
         departedLeader = me
@@ -103,9 +109,10 @@ struct Candidate: Hashable, Sendable {
 
     mutating func endPause() { pause.until = .zero }
 
-    /// The longest wait before a bound voter is asked again. It is limited because the leader may
-    /// release the voter early. If the leader has done so, the voter has only missed the Release,
-    /// and the wait is short.
+    /// The longest wait before this host again canvasses a voter that is bound by a grant. It does
+    /// not simply wait for the grant to expire, because the leader may release the voter earlier.
+    /// If the leader has already sent a Release, the voter has merely missed it, and the wait is
+    /// short.
     func askAgainAfter(_ settings: Settings) -> Span {
         departureCause != .expired && departedLeader != nil
             ? settings.heartbeat / 2 : settings.lease * 2
@@ -137,19 +144,21 @@ struct PauseSeen: Hashable, Sendable {
     var until = Instant.zero
 }
 
-/// The state of canvassing while this host may not become a candidate.
+/// Schedules the canvasses that a host without a leader sends only to stay in contact with the
+/// other members. See `Replica.contactDue`.
 struct ContactRetry: Hashable, Sendable {
     private(set) var due = Instant.zero
     /// Whether any node was asked since a leader was last heard.
     private(set) var hasAsked = false
-    /// Selects one of the members without a vote, another one each time.
+    /// The round-robin counter that selects the next observer to contact.
     private(set) var turn = 0
 
     mutating func postpone(until end: Instant) { due = max(due, end) }
 
     mutating func asked(next: Instant) { (due, hasAsked) = (next, true) }
 
-    /// Returns whether open requests are no longer needed.
+    /// Postpones the next contact, because a leader was heard. Returns whether the caller should
+    /// stop retransmitting its canvasses.
     mutating func leaderHeard(next: Instant, isResting: Bool) -> Bool {
         defer { (due, hasAsked) = (next, hasAsked && !isResting) }
         return hasAsked && isResting
@@ -161,16 +170,16 @@ struct ContactRetry: Hashable, Sendable {
     }
 }
 
-/// The answers to a canvass (R19).
+/// The answers to a canvass (R19, canvass).
 struct Canvassing: Hashable, Sendable {
     struct Reply: Hashable, Sendable {
         let node: NodeID
         let reply: CanvassReply
         let at: Instant
 
-        /// When the node will be free, or should be asked again. A free node that still does not
-        /// serve this host lags, or has not been greeted yet. A short delay keeps this host from
-        /// asking as fast as the node answers.
+        /// When the voter will be free to vote for this host, or should be asked again. A voter may
+        /// decline without being bound, for example because it lags or has not been greeted yet. A
+        /// short delay then keeps this host from asking in a tight loop.
         func freeAt(askAgain: Span) -> Instant {
             if reply.serves { return at }
             if reply.freeIn > .zero { return at + min(reply.freeIn, askAgain) }
@@ -207,7 +216,7 @@ struct Canvassing: Hashable, Sendable {
         quorum.isMet { voter in voter == me || reply(of: voter)?.reply.serves ?? false }
     }
 
-    /// An index, because a reply is large.
+    /// The index of the node's reply, which lets callers avoid copying the large value.
     private func place(of node: NodeID) -> Int? {
         for at in replies.indices where replies[at].node == node { return at }
         return nil
@@ -218,9 +227,10 @@ struct Canvassing: Hashable, Sendable {
 
 /// The order in which hosts try to lead, so that candidates do not block each other (hazard 4).
 ///
-/// All hosts compute the same order from the same decree: by priority, then by the number of units
-/// that they lack, then by the order of the members. Each host waits one step longer than the one
-/// before it, and hears of that candidate meanwhile.
+/// Candidates are ordered by priority, then by the number of units that they lack, and then by
+/// their position in the decree. Hosts with the same decree and inventories compute the same order.
+/// Each host waits one step longer than the one before it, which is time enough to hear that
+/// candidate.
 package enum Succession {
     /// How many candidates go before `node`.
     ///
@@ -261,8 +271,8 @@ package enum Succession {
             }
     }
 
-    /// The longest time without a leader after a failure, and the parts of it in addition to the
-    /// lease. This assumes that no message is lost and that at most one candidate is down.
+    /// The worst-case failover time, and a text that lists what it adds to the lease. This assumes
+    /// that no message is lost and that at most one candidate is down.
     package static func longestFailover(
         lease: Span,
         roundTrip: Span,

@@ -2,11 +2,13 @@
 
 import Paxos
 
-/// The ballots that this host has promised since it last knew a leader, if the decree is long.
+/// Keeps candidates from interrupting each other forever when the decree is long (hazard 12).
 ///
-/// On a narrow link its Accept needs seconds, and each new ballot starts it again (hazard 12). So each
-/// ballot gets twice the time of the one before. The first gets none, because its owner may be dead.
-/// The Accepts of some hosts may never arrive, so a host that has had its turn lets the others go first.
+/// On a slow link an Accept with a long decree takes seconds, and each new ballot starts the
+/// transfer again. Candidates therefore leave a new ballot alone for a time that doubles with each
+/// ballot since the last leader. The first ballot gets no such time, because its owner may be dead.
+/// In addition, a host that has had its turn lets the others go first, because its own Accepts may
+/// never get through.
 struct Contest: Hashable, Sendable {
     private var hasBegun = false
     private(set) var ownBallots = 0
@@ -22,7 +24,8 @@ struct Contest: Hashable, Sendable {
 }
 
 extension Replica {
-    /// The places that this host has lost in the succession by its own ballots.
+    /// How far this host moves back in the order of candidates. Each ballot that it has tried in
+    /// this contest puts it behind all other voters once more.
     var placesLost: Int { candidate.contest.ownBallots * electorate.count }
 
     mutating func noteNewBallot(of owner: NodeID, at now: Instant) {

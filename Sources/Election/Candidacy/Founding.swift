@@ -10,7 +10,7 @@ struct Founding: Hashable, Sendable {
     private(set) var digest: Digest?
     private(set) var members: [Member] = []
     private var complaints: [NodeID] = []
-    /// The most bytes that the labels of another founder take.
+    /// The size in bytes of the largest set of labels that another founder has reported.
     private var labelBytes = 0
 
     init() {}
@@ -24,7 +24,8 @@ struct Founding: Hashable, Sendable {
     var names: [String] { list?.names ?? [] }
     var ids: [NodeID] { members.map(\.id) }
 
-    /// An estimate of the first decree. Labels are what makes it long.
+    /// An estimate of the first decree's size in bytes. It counts only labels, because they are
+    /// what makes a decree long.
     var expectedLength: Int { labelBytes * (list?.entries.count ?? 0) }
 
     mutating func note(_ founder: Member) {
@@ -42,11 +43,12 @@ struct Founding: Hashable, Sendable {
         digest.map { PrepareRequest.Genesis(ids: ids, list: $0) }
     }
 
-    /// The members of the first decree, in the order of the list, and when the last of them is free;
-    /// nil while an answer is missing.
+    /// The members of the first decree, in the order of the list, and when the last of them is
+    /// free; nil while an answer is missing.
     ///
-    /// Every founder must promise. If candidates did not wait until all are free, each of two could
-    /// hold one that the other needs, again and again.
+    /// A candidate waits until all founders are free, because it needs a promise from every one.
+    /// Otherwise two candidates could block each other again and again, each holding a promise that
+    /// the other needs.
     func answers(to canvass: Canvassing, own: Member) -> (members: [Member], at: Instant)? {
         guard let list else { return nil }
         var (members, complete) = ([Member](), canvass.since)
@@ -76,14 +78,17 @@ struct Founding: Hashable, Sendable {
         return request.ids.contains(node) ? nil : .standing
     }
 
-    /// Returns false if a mistake of this node was reported before.
+    /// Returns whether to report a mistake of this node. Each node is reported once, and 64 nodes
+    /// at most.
     mutating func complain(of node: NodeID) -> Bool {
         guard !complaints.contains(node), complaints.count < 64 else { return false }
         complaints.append(node)
         return true
     }
 
-    /// Returns whether the origin changes: a host that has a decree can only join (R10).
+    /// Ends the founding, because a host that has a decree can only join from then on
+    /// (R10, founding). Returns whether that changes the origin, which must then be written to the
+    /// record.
     mutating func end() -> Bool {
         defer { self = Founding() }
         return origin != .join
@@ -91,7 +96,7 @@ struct Founding: Hashable, Sendable {
 }
 
 extension Replica {
-    /// Whether this host may help to found a cluster (R20).
+    /// Whether this host may help to found a cluster (R20, who may found).
     var isFounder: Bool { founding.list != nil }
 
     /// The founders that have greeted this run, and this host itself.
@@ -110,7 +115,7 @@ extension Replica {
         return founding.list?.entries.map(\.name).filter { !known.contains($0) } ?? []
     }
 
-    /// When this host takes a ballot for slot 1 (R10).
+    /// When this host takes a ballot for slot 1 (R10, founding).
     func foundingDue(_ canvassing: Canvassing) -> Instant? {
         guard let (members, complete) = founding.answers(to: canvassing, own: own.member),
             commonVersion(of: members.map(\.id)) != nil,
@@ -178,7 +183,8 @@ extension Replica {
         checkVersions(of: node)
     }
 
-    /// Pairs are enough: if every two founders have a common version, all of them have one.
+    /// Reports a founder that shares no protocol version with another one. Comparing pairs is
+    /// enough, because ranges that overlap pairwise all have a version in common.
     private mutating func checkVersions(of node: NodeID) {
         guard let spoken = spoken(by: node) else { return }
         for other in knownFounders {
@@ -197,8 +203,9 @@ extension Replica {
         complain(of: node, .listsDiffer(node, theirs: names, ours: founding.names))
     }
 
-    /// This host was prepared to found a cluster, but others have founded one without it. It joins
-    /// them, and its operator learns why. Nil if the members are those on its list.
+    /// The event that tells the operator why this host joins a cluster although it was prepared to
+    /// found one: other hosts have founded it already. Nil if this host is a member, or if the
+    /// members have the names on its initial list.
     func foundedBefore(_ decree: Decree, by node: NodeID) -> Event? {
         guard let ours = founding.list?.names,
             !decree.state.members.contains(where: { $0.id == me })
@@ -207,8 +214,8 @@ extension Replica {
         return theirs == ours ? nil : .foundedBefore(node, theirs: theirs, ours: ours)
     }
 
-    /// Reports a host without a decree that would found a cluster with other
-    /// hosts than the members.
+    /// Reports a host that still tries to found this cluster, with an initial list that differs
+    /// from the current members.
     mutating func checkLatecomer(_ names: [String], _ node: NodeID) {
         guard let decided = learner.decided, !names.isEmpty, !isMember(node),
             peer(node)?.shownSlot == 0

@@ -5,8 +5,9 @@ import Paxos
 extension Replica {
     var successionStep: Span { stagger(roundTrip: longestTrip) }
 
-    /// The step by which this host waits for its turn. A follower takes no samples, so an outage
-    /// long ago may still look like a round trip. The answers in this election limit it.
+    /// How long this host waits for each candidate ahead of it. A follower takes no round-trip
+    /// samples, so its estimate may still be inflated by an old outage. The estimate is therefore
+    /// capped at the slowest reply in this election.
     private var turnStep: Span { stagger(roundTrip: min(longestTrip, candidate.slowestAnswer)) }
 
     private func stagger(roundTrip: Span) -> Span {
@@ -17,8 +18,9 @@ extension Replica {
 
     private var trips: [RoundTrip] { electorate.compactMap { peer($0)?.roundTrip } }
 
-    /// How long a ballot has to get a lease before it is given up (R17). It outlasts the room that
-    /// others leave it, so they get their turn if its Accept never arrives.
+    /// How long a ballot may take to get a lease before it is given up (R17, a leader that hears
+    /// nothing). This is longer than the time for which rivals leave the ballot alone (see
+    /// `Contest`), so that they get their turn if its Accept never arrives.
     var ballotTimeout: Span {
         let trip = trips.map(\.worst).max() ?? .zero
         return max(settings.lease, trip * 2 + recordState.syncTime * 4)
@@ -28,13 +30,14 @@ extension Replica {
     /// The voters; before the first decree, every founder that has greeted this run.
     var electorate: [NodeID] { learner.decided?.quorum.voters ?? knownFounders }
 
-    /// Answers of other nodes are not stored. Otherwise any host with the cluster's key could fill
-    /// a leader's memory.
+    /// Whether the node is a current or future voter. Only their votes are stored, because
+    /// otherwise any host with the cluster key could fill a leader's memory.
     func isElector(_ node: NodeID) -> Bool {
         electorate.contains(node) || futureVoters.contains(node)
     }
 
-    /// A majority of the voters; in slot 1, all founders (R10).
+    /// The hosts whose promises a ballot needs: a majority of the voters, or all founders in slot 1
+    /// (R10, founding).
     var phaseOneQuorum: Quorum { learner.decided?.quorum ?? .everyone(of: founding.ids) }
 
     /// Whether this node may become a candidate.
@@ -44,14 +47,15 @@ extension Replica {
         return mayStand(by: decided)
     }
 
-    /// Whether this node may become a candidate by this decree (R11, R13).
+    /// Whether this node may become a candidate by this decree (R11, Accept; R13, proposing).
     func mayStand(by decree: Decree) -> Bool {
         decree.isUnderstood && decree.mayLead(me)
     }
 
-    // The canvass (R19).
+    // The pre-vote (R19, canvass).
 
-    /// When this node may canvass: as soon as its own voter would promise it a ballot (R8).
+    /// When this node may canvass: as soon as its own voter would promise it a ballot (R8, voter
+    /// guard).
     var canvassDue: Instant? {
         guard mayStand else { return nil }
         var due = max(candidate.backoffUntil, candidate.contest.end)
@@ -75,9 +79,10 @@ extension Replica {
         return isResuming || acceptedEndOfPause != nil ? nil : end
     }
 
-    /// The slot in which the present pause began, if this voter has accepted a decree without it.
-    /// The leader may have reported that decree as chosen just before it died, and only a new
-    /// candidate can find out.
+    /// If this voter has accepted a decree that ends the current pause, the slot in which that
+    /// pause began. The pause then no longer prevents an election: the leader may have confirmed
+    /// the `resume` just before it died, and only a new candidate can find out whether the decree
+    /// was chosen.
     var acceptedEndOfPause: Slot? {
         guard let pause = learner.decided?.state.pause, let accepted = voter.acceptor.accepted,
             accepted.value.state.pause == nil
@@ -85,7 +90,8 @@ extension Replica {
         return pause.since
     }
 
-    /// While elections are paused, only the leader may become a candidate again.
+    /// Until when a pause keeps this host from becoming a candidate. The leader of the newest
+    /// decree is exempt.
     private var silentUntil: Instant? {
         learner.decided?.leader == me ? nil : pauseEnd(at: lastStep)
     }
@@ -108,8 +114,8 @@ extension Replica {
                 transferTime: Decree.transferTime(length: length),
                 at: now
             )
-            // A departing host asks until the node holds the decree (R22), any other host only
-            // until it is answered.
+            // A departing host asks until the node holds the decree (R22, leaving), any other host
+            // only until it is answered.
             if !isDeparting || reply.durableSlot >= newest { peer.requests.stopResending(.canvass) }
             peer.holds(reply.durableSlot, at: now)
         }
@@ -129,8 +135,8 @@ extension Replica {
         phase = .canvassing(canvassing)
     }
 
-    /// When to take a ballot: as soon as a majority is free, and later for each
-    /// candidate before this host.
+    /// When this host should take a ballot: once a majority of the voters is free, plus a delay for
+    /// each candidate that ranks before it. Nil while replies are missing or a write is under way.
     func standDue(_ canvassing: Canvassing) -> Instant? {
         // A new ballot could not be used yet, because a write is under way. If the disk hangs, the
         // ballot would only hinder other hosts.
@@ -159,8 +165,9 @@ extension Replica {
         if isServed { startBallot(at: now) } else { canvass(at: now) }
     }
 
-    /// The new ballot is on disk before it is sent (R3, ballots), and this host's own voter guard
-    /// must allow it (R8).
+    /// Takes a new ballot and begins phase 1, provided that this host's own voter is not bound to
+    /// another node (R8, voter guard). The Prepare is sent only when the ballot is on disk
+    /// (R3, ballots).
     mutating func startBallot(at now: Instant) {
         let wait = voter.voterGuard.waitOfProposer(me, promised: voter.promised, at: now)
         guard wait == .zero else { return abandonBallots() }
@@ -212,8 +219,8 @@ extension Replica {
     mutating func handlePromise(_ reply: PromiseReply, from node: NodeID, at now: Instant) {
         let promise = reply.promise
         guard isElector(node), leader.holds(promise.ballot) else { return }
-        // No voter was asked for a later slot. A value reported for the open slot would have
-        // to be proposed (R13).
+        // No voter was asked for a later slot. A value reported for the open slot would have to be
+        // proposed (R13, proposing).
         guard promise.slot <= voter.slot else { return }
         if node != me, let accepted = promise.accepted, accepted.value.slot == voter.slot,
             let oddity = oddity(of: accepted.value)
@@ -255,7 +262,8 @@ extension Replica {
         }
     }
 
-    /// This host's voter has promised or granted something to another node.
+    /// Gives up this host's canvass, or its lower ballot, because its own voter has just served
+    /// another node under `ballot`.
     mutating func yieldBallots(for ballot: Ballot, at now: Instant) {
         switch phase {
         case .canvassing: abandonBallots()
@@ -277,8 +285,9 @@ extension Replica {
         turnAwayCommands()
     }
 
-    /// Canvasses at once, because the kernel reports that no process listens at the leader's port.
-    /// This frees no voter. The report may also come from one dead address of a host that is alive.
+    /// Starts a canvass early, because the kernel reports that no process listens at the leader's
+    /// port. The report is only a hint, since it may concern one dead address of a live host, so
+    /// all grants must still expire.
     mutating func unreachable(_ node: NodeID, at now: Instant) {
         if peer(node)?.liveness.isHeard(within: settings.freshnessWindow, at: now) ?? false {
             return
@@ -291,19 +300,22 @@ extension Replica {
         canvass(at: now)
     }
 
-    // Canvassing without becoming a candidate. A member that may not lead (an observer, a witness,
-    // a drained host) sends nothing by itself. If it got a new address, the other members would
-    // send to the old one forever. So it canvasses as well. A member that was restarted cannot
-    // decrypt the canvass, and then begins a new session.
+    // Canvassing only to stay in contact. A member that may not lead (an observer, a witness or a
+    // drained host) would otherwise only ever reply. If its address changed, the other members
+    // would keep sending to the old one forever. So it canvasses too when it hears no leader, which
+    // shows them its new address. A receiver that has restarted cannot decrypt the canvass, and
+    // begins a new session.
     //
     //     leader ── heartbeat ──▶ the old address       no host is there
     //     leader ◀── canvass ──── the new address       decrypted: that is where it is now
     //
-    // Four other hosts do the same: a voter in a pause, because the next leader may have missed the
-    // decree that names it; a candidate that too few voters have answered, because otherwise they
-    // would take each other for silent, or look for a founder at its old address; a host that will
-    // join and met its contact before the cluster was founded; and a removed voter that may not
-    // stop yet (R22).
+    // Other hosts canvass periodically as well:
+    // - a voter during a pause, because the next leader may have missed the decree that names it;
+    // - a candidate that too few voters have answered, because otherwise the hosts would consider
+    //   each other silent, or look for a founder at its old address;
+    // - a host that wants to join, but met its contact before the cluster was founded;
+    // - a leader that has stepped down, to find out whether other candidates still answer;
+    // - a removed voter that may not stop yet (R22, leaving).
 
     var contactDue: Instant? {
         let due = candidate.contactRetry.due
@@ -324,7 +336,8 @@ extension Replica {
         canvassNextObserver()
     }
 
-    /// All voters may have moved or be gone. Another member may be a voter by now, or know one.
+    /// Canvasses one observer, taking them in turn. All voters that this host knows may have moved
+    /// or be gone, but an observer may have become a voter since, or know one.
     mutating func canvassNextObserver() {
         let observers = learner.decided?.state.members.filter { !$0.role.votes } ?? []
         // Each observer begins behind its own place. Otherwise all of them would flood the same
@@ -335,7 +348,8 @@ extension Replica {
         if !isAsking(other, .canvass) { send(to: other, .canvass(founding.question)) }
     }
 
-    /// The voters. A removed host asks all members, because the voters may have changed since.
+    /// The nodes that `retryContact` canvasses, normally the voters. A departing host asks all
+    /// members, because the voters may have changed since.
     private var askedAround: [NodeID] {
         guard let decided = learner.decided else {
             return isFounder ? electorate : peers.filter { $0.copies.run != nil }.map(\.id)
@@ -343,7 +357,8 @@ extension Replica {
         return phase == .departing ? decided.state.members.map(\.id) : electorate
     }
 
-    /// No node need be asked until a lease after `end`.
+    /// Notes a leader whose lease lasts until `end`, and postpones `retryContact` until one lease
+    /// after that.
     mutating func noteLeader(until end: Instant) {
         let next = end + settings.lease
         guard candidate.contactRetry.leaderHeard(next: next, isResting: phase == .resting) else {
