@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The largest error of a clock's rate, and how a leader allows for it (R15).
+/// The largest error of a clock's rate, and how a leader allows for it (R15, heartbeats and
+/// grants).
 ///
 /// Time daemons slew `CLOCK_BOOTTIME`: systemd-timesyncd corrects an offset of 390 ms at 48,750
 /// ppm, chrony slews at up to 83,333 ppm. The bound covers both and the error of the oscillator.
 /// The leader alone applies it, so it also holds in clusters whose voters run an older release.
 ///
-///     voter, fast clock     |── grant ──────────────|              lease / (1 + rho) of true time
-///     leader, slow clock   |── counted ─────────────|              counted / (1 - rho) of true time
+///     voter, fast clock     |── grant ──────────────|    lease / (1 + rho) of true time
+///     leader, slow clock   |── counted ─────────────|    counted / (1 - rho) of true time
 public struct ClockBound: Hashable, Sendable {
     /// Rho, in parts per million.
     public let ppm: Int64
@@ -24,7 +25,8 @@ public struct ClockBound: Hashable, Sendable {
         Span(nanoseconds: shortened(lease).nanoseconds - 1000)
     }
 
-    /// The shortest grant of which the leader counts at least `span`.
+    /// The inverse of `counted`: the grant that the leader must ask for in order to lead for at
+    /// least `span`.
     func grant(counting span: Span) -> Span {
         let wanted = span.nanoseconds + 1000
         return Span(nanoseconds: (wanted * (1_000_000 + ppm) - 1) / (1_000_000 - ppm) + 1)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How well a member answers this leader's heartbeats. Changes of members are based on
-/// it, safety is not.
+/// How reliably a member answers this leader's heartbeats. The leader uses it to mark members as up
+/// or down, to promote them, and to choose a successor. Safety does not depend on it.
 struct HeartbeatHistory: Hashable, Sendable {
     private(set) var answeredAt: Instant?
-    /// When it last refused a heartbeat because it is bound (R7), or answered a retry. That also
-    /// shows that it is running.
+    /// The member's last sign of life other than an ack for a regular heartbeat. For example, it
+    /// may have answered a retry, or refused a heartbeat because it has just restarted
+    /// (R7, hold-off after a start).
     private var heardAt: Instant?
     /// Since when it has answered without a gap.
     private(set) var steadySince = Instant.zero
@@ -13,7 +14,7 @@ struct HeartbeatHistory: Hashable, Sendable {
     private(set) var streak = 0
     private var lastBeat: UInt64 = 0
 
-    /// How often it was marked as down lately.
+    /// How often the member was recently marked as down, which shows whether it is flapping.
     private(set) var falls = 0
     private(set) var upSince = Instant.zero
 
@@ -34,7 +35,8 @@ struct HeartbeatHistory: Hashable, Sendable {
 
     var seenAt: Instant? { answeredAt.map { max($0, heardAt ?? $0) } ?? heardAt }
 
-    /// Earlier falls no longer count once the member has stayed up for the longest back-off.
+    /// Notes that the member was marked as down. The count starts again if it had stayed up for
+    /// longer than the longest back-off.
     mutating func fell(_ backoff: Backoff, at now: Instant) {
         let isForgiven = now - upSince > backoff.limit
         falls = isForgiven ? 1 : falls + 1

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The margins of the leader's job if the network falls silent just before a renewal:
+/// Computes how long a network outage the leader's job survives, and how much time it then has to
+/// stop. It assumes the worst case, an outage that begins just before a renewal:
 ///
 ///      renewed     next heartbeat                  SIGTERM           SIGKILL   end of the lease
 ///         |──────────────|─────────── silence ────────|─── timeToStop ───|─────────|
 package struct JobMargin: Sendable {
     /// The time between two heartbeats.
     package let interval: Span
-    /// The longest silence that the job survives, with time for one more retry.
+    /// The outage tolerance: the longest outage that still leaves time to retry the renewal before
+    /// the job is told to stop.
     package let silence: Span
     package let timeToStop: Span
     /// How long the leader's answer is valid right after a renewal.
     package let validity: Span
 
-    /// The leases that are advised to operators.
+    /// The round values from which a lease is recommended to operators.
     package static let roundLeases: [Span] = [1, 2, 3, 5, 10, 20, 30, 60].map(Span.seconds)
 
     package init(

@@ -2,17 +2,18 @@
 
 import Paxos
 
-/// The ballots of this host, the voters' grants under them, and the present proposal. A lease ends
-/// here before the grants end at the voters (R15):
+/// The proposer's side of a replica: its ballots, the grants that voters have given under them, and
+/// its current proposal. The leader counts each grant from when it sent the request, so its lease
+/// ends before the grant expires at the voter (R15, heartbeats and grants):
 ///
 ///     leader ── heartbeat, sent at 100 ──▶ voter   granted until 102 + lease
-///     leader ◀──── ack of 100 ──────────── voter   good here until 100 + lease, less the clocks' error
+///     leader ◀──── ack of 100 ──────────── voter   counted until 100 + lease - clock error
 struct Leader: Hashable, Sendable {
-    /// The ballots of this run that still matter, oldest first. An older one stays while its
-    /// lease lasts (R14).
+    /// The ballots of this run that still matter, oldest first. An older one stays while its lease
+    /// lasts (R14, who leads).
     private(set) var ballots: [LeaderBallot] = []
     private(set) var proposal: AcceptRequest?
-    /// Nil unless the proposal is chosen.
+    /// Set while the proposal is chosen, but this host delays learning it (R24, change of voters).
     private(set) var transition: Transition?
     private(set) var nextHeartbeat = Instant.zero
     var renewal = Renewal()
@@ -20,8 +21,8 @@ struct Leader: Hashable, Sendable {
     var joins = JoinBurst()
     /// Whether programs of this host hold its leadership.
     private(set) var isHeld = false
-    /// The published end of the lease. While programs hold the leadership it never moves back,
-    /// because they may still be ending after a withdrawal.
+    /// The end of the lease that local programs rely on. While they hold the leadership it never
+    /// moves back, because even after a withdrawal they may use the time until then to stop.
     private var publishedEnd = Instant.zero
     private(set) var restarting: Restarting?
     /// The slot in which this run has last changed the voters.
@@ -43,14 +44,16 @@ struct Leader: Hashable, Sendable {
 
     mutating func disinherit() { inherited = nil }
 
-    /// The end of the lease by the grants of this run alone.
+    /// The end of the lease according to the grants that this run has received, without any
+    /// inherited lease.
     func renewedUntil(by decided: Decree) -> Instant {
         var end = Instant.zero
         for at in ballots.indices { end = max(end, ballots[at].leaseEnd(by: decided) ?? .zero) }
         return end
     }
 
-    /// The decree must name this host (R14).
+    /// When the lease under this decree ends; nil if there is none now. The caller must check that
+    /// the decree names this host as the leader (R14, who leads).
     func leaseEnd(by decided: Decree, at now: Instant) -> Instant? {
         var end = renewedUntil(by: decided)
         if let inherited, inherited.decree == decided.id { end = max(end, inherited.end) }
@@ -58,7 +61,9 @@ struct Leader: Hashable, Sendable {
         return end > now ? end : nil
     }
 
-    /// The decree whose voters must renew the lease before its end can move.
+    /// The decree whose voters the leader needs in order to extend its lease. That is normally the
+    /// newest decree, but it is the next one while a transition waits for the new voters to catch
+    /// up.
     func renewing(_ decided: Decree) -> Decree {
         if let transition, transition.leaseLimit != nil { transition.decree } else { decided }
     }
@@ -74,8 +79,9 @@ struct Leader: Hashable, Sendable {
         (restarting, nextHeartbeat) = (Restarting(grace: grace, since: now, until: end), now)
     }
 
-    /// Once the grace is granted, the members get the new end of the lease at once. So they follow
-    /// this host while it is away.
+    /// Schedules an immediate heartbeat once the longer lease for a restart has been granted. It
+    /// tells the members the new end of the lease, so that they keep following this host while it
+    /// restarts.
     mutating func passOnGrace(leaseEnd end: Instant?, at now: Instant) {
         guard let restarting, !restarting.isTold, let end,
             end >= restarting.since + restarting.grace
@@ -89,7 +95,7 @@ struct Leader: Hashable, Sendable {
         if nextHeartbeat <= now { nextHeartbeat = .zero }
     }
 
-    // A change of voters (R24).
+    // Keeping the lease during a `Transition` (R24, change of voters).
 
     mutating func notePublished(_ answer: Answer) {
         let end = answer.standing == .leader ? answer.validUntil : .zero
@@ -101,7 +107,7 @@ struct Leader: Hashable, Sendable {
         nextHeartbeat = now
     }
 
-    /// Returns whether its decree may be learned now.
+    /// Advances the transition, and returns whether its decree may be learned now.
     mutating func advanceTransition(of me: NodeID, at now: Instant) -> Bool {
         guard var next = transition else { return false }
         defer { transition = next }
@@ -136,8 +142,9 @@ struct Leader: Hashable, Sendable {
         endProposal()
     }
 
-    /// The highest ballot that this host can have used, in this run or the last. So a restarted
-    /// leader also frees the voters that are bound to its last run.
+    /// The ballot to name in a Release: the highest that this host can have used, in this run or an
+    /// earlier one. A restarted leader thereby also frees the voters that are bound to its previous
+    /// run.
     ///
     /// A ballot that is not on disk yet must not be in a Release. After a crash the next run would
     /// take the same ballot, and a late Release would end grants that are in use.
@@ -172,14 +179,14 @@ struct Leader: Hashable, Sendable {
         return quorum.isMet { !ballots[at].refusedBy.contains($0) }
     }
 
-    /// Phase 2 under the newest ballot (R13).
+    /// Phase 2 under the newest ballot (R13, proposing).
     mutating func propose(_ decree: Decree, to quorum: Quorum, lease: Span, at now: Instant) {
         guard let at = ballots.indices.last else { return }
         let accept = ballots[at].proposer.propose(decree, for: decree.slot, quorum: quorum)
         proposal = AcceptRequest(accept: accept, sentAt: now, lease: lease)
     }
 
-    /// Returns the decree if it is chosen now (R12).
+    /// Returns the decree if it is chosen now (R12, chosen).
     mutating func receive(_ accepted: Accepted, from node: NodeID, of quorum: Quorum) -> Decree? {
         guard let at = place(of: accepted.ballot) else { return nil }
         ballots[at].proposer.receive(accepted, from: node)
@@ -196,7 +203,8 @@ struct Leader: Hashable, Sendable {
         if let at = place(of: ballot) { ballots[at].count(voter, until: end) }
     }
 
-    /// The newest ballot must get a lease before `end` (R17).
+    /// Sets the deadline by which the newest ballot must get a lease (R17, a leader that hears
+    /// nothing).
     mutating func giveTime(until end: Instant) {
         if let at = ballots.indices.last { ballots[at].deadline = end }
     }
@@ -212,7 +220,8 @@ struct Leader: Hashable, Sendable {
         return true
     }
 
-    /// When the newest ballot is given up: never before its lease has ended (R17).
+    /// When the newest ballot is given up: never before its lease has ended (R17, a leader that
+    /// hears nothing).
     func giveUpDue(_ quorum: Quorum?) -> Instant {
         guard let at = ballots.indices.last else { return .never }
         guard let quorum else { return ballots[at].deadline }
@@ -220,7 +229,8 @@ struct Leader: Hashable, Sendable {
     }
 }
 
-/// A ballot of this run, and the grants under it. Grants of two ballots are never mixed (R14).
+/// A ballot of this run, and the grants under it. Grants of two ballots are never mixed (R14, who
+/// leads).
 struct LeaderBallot: Hashable, Sendable {
     private struct Grant: Hashable, Sendable {
         let voter: NodeID
@@ -232,9 +242,9 @@ struct LeaderBallot: Hashable, Sendable {
     }
 
     var proposer: Proposer<Decree>
-    /// When the ballot is given up, unless a majority grants a lease under it (R17). The time
-    /// begins when the ballot is on disk. It begins again with the first Accept or Heartbeat, and
-    /// with a decree that names this host or new voters.
+    /// When the ballot is given up, unless a majority grants a lease under it (R17, a leader that
+    /// hears nothing). The time begins when the ballot is on disk. It begins again with the first
+    /// Accept or Heartbeat, and with a decree that names this host or new voters.
     fileprivate(set) var deadline = Instant.never
     fileprivate var hasAsked = false
     /// Voters that are bound to another node. If too few others remain, the ballot cannot succeed.
@@ -267,7 +277,8 @@ struct LeaderBallot: Hashable, Sendable {
         grants.contains { $0.voter == voter && $0.until > now }
     }
 
-    /// Until when a majority of these voters has granted a lease (R14, ii).
+    /// Until when a majority of these voters has granted a lease. This is the second of the two
+    /// conditions for leading (R14, who leads).
     func grantedUntil(by quorum: Quorum) -> Instant? {
         var missing = quorum.needed
         for grant in grants where quorum.contains(grant.voter) {
@@ -277,7 +288,9 @@ struct LeaderBallot: Hashable, Sendable {
         return nil
     }
 
-    /// Nil if this ballot gives no lease (R14).
+    /// When the lease under this ballot ends. Nil unless a majority of the decree's voters has
+    /// granted a lease, and a majority has promised without reporting a value for the next slot
+    /// (R14, who leads).
     func leaseEnd(by decree: Decree) -> Instant? {
         guard let end = grantedUntil(by: decree.quorum),
             proposer.isClear(for: decree.slot + 1, by: decree.quorum)

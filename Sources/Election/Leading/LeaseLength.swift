@@ -2,14 +2,16 @@
 
 import Paxos
 
-/// The length of the grants that this host asks for while it cannot hold the agreed lease (R15).
+/// Lengthens the lease when the agreed one is too short for this host to hold, for example on a
+/// slow network (R15, heartbeats and grants).
 ///
-/// Without a leader, no command can make the lease longer. So the host that should lead asks for
-/// longer grants, and its next decree makes this length the cluster's lease.
+/// An operator cannot repair that, because commands need a leader. So after repeated failures the
+/// host asks for longer grants by itself, and its next decree makes that length the cluster's
+/// lease.
 ///
-///     lease 500 ms ── 3 failures ──▶ asks for 1 s ── 3 failures ──▶ 2 s ── leads: decree, lease 2 s
+///     lease 500 ms ── 3 failures ──▶ asks for 1 s ── 3 failures ──▶ 2 s ── leads, and decrees 2 s
 struct LeaseDemand: Hashable, Sendable {
-    /// Nil if it is the agreed lease.
+    /// The length of the grants to ask for; nil for the agreed lease.
     private(set) var length: Span?
     private var failures = 0
     private var countsFrom = Instant.zero
@@ -17,8 +19,9 @@ struct LeaseDemand: Hashable, Sendable {
     private static var failureLimit: Int { 3 }
     static var longest: Span { .milliseconds(Settings.leaseLimits.upperBound) }
 
-    /// Failures within one heartbeat count as one, because they have one cause, such as a pause of
-    /// the process.
+    /// Counts a failure to get or keep the lease, and asks for a longer lease after every third.
+    /// Failures within one heartbeat interval count as one, because they have the same cause, such
+    /// as a stall of the process.
     ///
     /// - Parameter trial: How long failures do not count after this host begins to ask for a longer
     ///   lease, because voters first write its length to disk.
@@ -36,8 +39,10 @@ struct LeaseDemand: Hashable, Sendable {
     mutating func end() { self = LeaseDemand() }
 }
 
-/// Many hosts that join at once are a load that passes. If it has made the lease longer, the set
-/// lease gets one early try. Each host counts, because the leader may change under that load.
+/// Detects the end of a burst of joining hosts. Such a burst can slow the cluster enough to
+/// lengthen the lease, but the load is temporary. So afterwards the leader tries the configured
+/// lease once, without the usual wait of ten minutes. Every host tracks the burst, because the
+/// leader may change during it.
 struct JoinBurst: Hashable, Sendable {
     private var count = 0
     private var lastAt = Instant.zero
@@ -63,24 +68,26 @@ struct JoinBurst: Hashable, Sendable {
     }
 }
 
-/// The time that a lease needs by what was measured. Two heartbeats may be lost, and the third takes
-/// a round trip. A new leader also needs two syncs, for its first grants and its decree.
+/// The measured delays that a lease must cover. It must outlast two lost heartbeats and the round
+/// trip of the third. A new leader also needs two syncs, for its first grants and for its decree.
 struct LeaseNeeds {
     var trip = Span.zero
     var syncs = Span.zero
-    /// Both, and an allowance for slewed clocks.
+    /// The sum of `trip` and `syncs`, plus an allowance for differing clock rates.
     var total = Span.zero
 
     func shortestLease(by settings: Settings) -> Span { settings.heartbeat * 2 + total }
 }
 
-// A leader returns to the lease that was set (R15), so that one bad hour does not slow down
-// every later failover.
+// Adapts the lease to the measured network and disks (R15, heartbeats and grants). The leader
+// lengthens a lease that is too short, and later returns to the configured one, so that one bad
+// hour does not slow down every later failover.
 extension Replica {
     func leaseNeeds() -> LeaseNeeds { leaseNeeds(trip: voterTrip(), sync: recordState.syncTime) }
 
-    /// The needs that a command must respect: those of every voter that is up, but not those of a
-    /// stall that has passed. If the new lease is too short after all, the leader makes it longer.
+    /// The delays against which an operator's change of the lease is checked. They cover every
+    /// voter that is up, but only recent samples, so that a past stall does not block the command.
+    /// If the new lease proves too short after all, the leader lengthens it.
     func presentLeaseNeeds(at now: Instant) -> LeaseNeeds {
         let voters = learner.decided?.state.members.filter { $0.role.votes && $0.isUp } ?? []
         let trips = voters.compactMap { peer($0.id) }.map {

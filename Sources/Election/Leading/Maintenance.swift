@@ -2,12 +2,13 @@
 
 import Paxos
 
-/// Decides when a leader makes a change without a command. It begins again with each epoch.
+/// The timers and lists with which a leader decides on automatic changes, such as marking a member
+/// as down or admitting a host. They are reset for each new epoch.
 struct Maintenance: Hashable, Sendable {
     private(set) var epoch: UInt64 = 0
     /// When this host last began to lead.
     private(set) var since = Instant.zero
-    /// When to look for changes before the next heartbeat.
+    /// When to check for automatic changes, if that should not wait for the next heartbeat.
     private(set) var due = Instant.never
     /// When a member was first found to be up or down while the decree says otherwise.
     private var viewChangedAt: Instant?
@@ -15,15 +16,15 @@ struct Maintenance: Hashable, Sendable {
     private var movedAt: Instant?
     /// When the network or the disks were last too slow for the lease that was set.
     private var tooSlowAt = Instant.zero
-    /// When they were last fast enough for the lease in force.
+    /// When the network and the disks were last fast enough for the lease in force.
     private var fastEnoughAt = Instant.zero
-    /// The back-off after a hand-over that the leader began by itself was aborted, and its end.
-    /// Without it, the job would be stopped and started again and again.
+    /// The back-off after an automatic hand-over was aborted; `handoverRetryAt` is its end. Without
+    /// it, the job would be stopped and started again and again.
     private var handoverDelay = Span.zero
     private(set) var handoverRetryAt: Instant?
     private(set) var joiners: [Joiner] = []
     private(set) var applicants: [Applicant] = []
-    /// When the heartbeats were sent that may still be answered, the newest last.
+    /// The send times of the heartbeats that may still be answered, the newest last.
     private var beats: [Instant] = []
     private var beatCount: UInt64 = 0
 
@@ -32,7 +33,7 @@ struct Maintenance: Hashable, Sendable {
     private static var viewBatch: Span { .milliseconds(100) }
     /// A learned address is written into a decree at most this often.
     private static var moveInterval: Span { .milliseconds(10_000) }
-    /// The set lease returns when it would have been long enough during all of this time.
+    /// The leader returns to the configured lease once that would have sufficed for this long.
     private static var leaseTrial: Span { .milliseconds(600_000) }
     /// The leader lengthens the lease when it has been too short during all of this time.
     private static var leaseDoubt: Span { .milliseconds(10_000) }
@@ -53,7 +54,8 @@ struct Maintenance: Hashable, Sendable {
         return true
     }
 
-    /// Returns whether the members that went down or came up have waited long enough for others.
+    /// Returns whether to propose the pending up and down changes now. They are delayed by
+    /// `viewBatch`, so that members that fail or return together share one decree.
     mutating func batchView(hasChanged: Bool, at now: Instant) -> Bool {
         let first = viewChangedAt.take() ?? now
         guard hasChanged, now - first < Self.viewBatch else { return hasChanged }
@@ -67,7 +69,8 @@ struct Maintenance: Hashable, Sendable {
 
     mutating func learnedAddress(at now: Instant) { movedAt = now }
 
-    /// Returns these settings with a longer lease, or with the set one again; nil if they stay.
+    /// Returns new settings if the lease should be lengthened, or should return to its configured
+    /// length. Returns nil if it should stay as it is.
     mutating func adapt(_ settings: Settings, needed: Span, afterBurst: Bool, at now: Instant)
         -> Settings?
     {

@@ -12,13 +12,14 @@ import Paxos
 //
 // Versions count within one ballot.
 
-/// The entries of a heartbeat's table that are newer than a version, and the receiver's own.
+/// The part of the leader's table that a heartbeat carries instead of the whole: the entries that
+/// changed after version `since`, and always the receiver's own entry.
 public struct TableChanges: Hashable, Sendable {
     public var since: UInt64
     public var entries: [Change]
 
     public struct Change: Hashable, Sendable {
-        /// Among the members of the heartbeat's decree.
+        /// The member's index in the decree of the heartbeat's slot.
         public var place: Int
         public var entry: Heartbeat.TableEntry
 
@@ -38,8 +39,9 @@ struct SentTable: Hashable, Sendable {
         var entry: Heartbeat.TableEntry
         /// The last version in which the entry changed.
         var changedIn: UInt64
-        /// The same without the write numbers of observers. All of those grow with each decree, and
-        /// only voters need them (R23).
+        /// Like `changedIn`, but it ignores changes of an observer's write number. Every decree
+        /// changes all of those numbers, and only voters need them, so they are not sent to other
+        /// observers as changes (R23, copies and old images).
         var changedForAllIn: UInt64
         var acknowledged: UInt64?
     }
@@ -120,8 +122,9 @@ struct HeardTable: Hashable, Sendable {
 
     func version(under ballot: Ballot) -> UInt64? { ballot == self.ballot ? version : nil }
 
-    /// Returns an entry for each member; nil if this host has missed a change. Its ack then has no
-    /// version, which asks for the whole table.
+    /// Updates this copy from a heartbeat, and returns an entry for each member. Returns nil if
+    /// this host has missed a change. Its ack then carries no version, which makes the leader send
+    /// the whole table.
     mutating func take(_ heartbeat: Heartbeat, of members: [Member]) -> [Heartbeat.TableEntry]? {
         if let own = version(under: heartbeat.ballot), let sent = heartbeat.tableVersion,
             sent < own, heartbeat.slot == slot
@@ -140,7 +143,8 @@ struct HeardTable: Hashable, Sendable {
         return table
     }
 
-    /// Leaves out the entries that are not known.
+    /// Rebuilds the full table from a heartbeat and this copy. If that fails, the result has fewer
+    /// entries than there are members.
     private func wholeTable(of heartbeat: Heartbeat, _ members: [Member]) -> [Heartbeat.TableEntry]
     {
         guard let changes = heartbeat.changes else { return heartbeat.table }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The longest sample of the last 10 to 20 seconds. The estimates of round trips and syncs forget a
-/// stall only with later samples, and an idle cluster has no syncs.
+/// The longest sample of the last 10 to 20 seconds. Unlike the usual estimates of round trips and
+/// syncs, it forgets a stall even if no further samples arrive. That matters because an idle
+/// cluster does not sync at all.
 struct RecentWorst: Hashable, Sendable {
     private var since = Instant.zero
     private var present = Span.zero

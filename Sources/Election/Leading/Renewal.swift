@@ -8,7 +8,8 @@ import Paxos
 ///     leader ── heartbeat ──✕   timeout   ── heartbeat ──✕   timeout   ── heartbeat ──▶ voter
 ///     leader ◀─────────────────────────────────────────────────────────────────── ack ── voter
 ///
-/// The timeout does not double, because the job ends at a fixed time.
+/// Unlike other retransmissions, these do not back off, because the job is stopped at a fixed time
+/// unless one of them succeeds.
 struct Renewal: Hashable, Sendable {
     private struct Reply: Hashable, Sendable {
         let voter: NodeID
@@ -18,7 +19,7 @@ struct Renewal: Hashable, Sendable {
     private var replies: [Reply] = []
     private var began = Instant.zero
     private(set) var retryAt = Instant.never
-    /// When the newest request was sent that a majority has granted.
+    /// The send time of the newest request that a majority has granted.
     private(set) var renewedAt = Instant.zero
 
     var isOpen: Bool { renewedAt < began }
@@ -47,22 +48,23 @@ struct Renewal: Hashable, Sendable {
 
     mutating func stop() { retryAt = .never }
 
-    /// When the newest request was sent that this voter has granted.
+    /// The send time of the newest request that this voter has granted.
     func lastGranted(by voter: NodeID) -> Instant? {
         replies.first { $0.voter == voter }?.sentAt
     }
 }
 
 extension Replica {
-    /// Grows with each renewal in this run. The end of the lease does not, while an earlier and
-    /// longer grant lasts.
+    /// The send time of the last successful renewal in this run. The end of the lease does not show
+    /// every renewal, because it stays the same while an earlier, longer grant lasts.
     public var renewedAt: Instant { leader.renewal.renewedAt }
 
     var renewingVoters: Quorum {
         learner.decided.map { leader.renewing($0).quorum } ?? phaseOneQuorum
     }
 
-    /// Sends fresh heartbeats, not copies: a grant counts from the sending of its request.
+    /// Retries the renewal with the voters that have not replied. They get fresh heartbeats instead
+    /// of copies, because the leader counts a grant from the send time in its request.
     mutating func retryRenewal(at now: Instant) {
         guard leaseEnd(at: now) != nil, leader.nextHeartbeat - now >= RoundTrip.shortest else {
             return leader.renewal.stop()
@@ -71,8 +73,9 @@ extension Replica {
         for voter in silent where voter != me { beat(to: voter, isRetry: true, at: now) }
     }
 
-    /// The time in which a majority should reply. Only voters with a running grant count. Otherwise
-    /// a near voter that is down would cause retries while the reply of a far one is under way.
+    /// How long to wait for a majority before the renewal is retried. Only voters with an unexpired
+    /// grant are considered. Otherwise the short round trip of a nearby voter that is down would
+    /// cause retries while a distant voter's reply is still in transit.
     func renewalTimeout(at now: Instant) -> Span {
         let (quorum, lease) = (renewingVoters, usualLease)
         var timeouts = [RoundTrip.shortest]

@@ -5,8 +5,9 @@ import Paxos
 extension Replica {
     // The ballot.
 
-    /// Whether this host sends heartbeats (R15). The voters are then bound to it, even while its
-    /// own disk has not stored the decree and it may not answer `leader` (R5).
+    /// Whether this host sends heartbeats (R15, heartbeats and grants). The voters are then bound
+    /// to it, even while its own disk has not stored the decree and it may not answer `leader`
+    /// (R5, learned decrees).
     public var heartbeats: Bool { learner.decided?.leader == me && isPrepared }
 
     private var isPrepared: Bool { leader.isPrepared(for: voter.slot, by: phaseOneQuorum) }
@@ -18,8 +19,8 @@ extension Replica {
         return min(heartbeat, giveUp, isProposing ? .never : maintenance.due, storeDue)
     }
 
-    /// When this host releases its leadership because its disk has not stored the decree by
-    /// which it leads (R17).
+    /// When this host releases its leadership because its disk has not stored the decree by which
+    /// it leads (R17, a leader that hears nothing).
     private var storeDue: Instant {
         guard let decided = learner.decided, recordState.decided?.epoch != decided.epoch else {
             return .never
@@ -31,11 +32,13 @@ extension Replica {
         if case .some = leader.proposal { true } else { false }
     }
 
-    /// Starts the time in which the newest ballot must get a lease (R17).
+    /// Starts the time in which the newest ballot must get a lease (R17, a leader that hears
+    /// nothing).
     mutating func giveTime(at now: Instant) { leader.giveTime(until: now + ballotTimeout) }
 
-    /// Shortens that time once the lease is held and its decree is on disk. The ballot may have got
-    /// many leases, because an outage has looked like a round trip.
+    /// Brings the ballot's deadline forward once this host has a lease and its decree is on disk.
+    /// The original deadline may be many leases away if an outage was measured as a round trip, and
+    /// a leader that no longer hears the voters would block them for that long.
     mutating func limitTime(roundTrip: Span, at now: Instant) {
         guard leaseEnd(at: now) != nil, storeDue == .never else { return }
         leader.limitTime(to: now + max(settings.lease, roundTrip) * 4)
@@ -65,8 +68,9 @@ extension Replica {
 
     // Decrees.
 
-    /// A pending value comes first (R13, R14), then this host as the leader (R21), then commands,
-    /// then the leader's own changes.
+    /// The decree to propose next, if any. A value that voters have reported as accepted must come
+    /// first (R13, proposing; R14, who leads). Next comes a decree that makes this host the leader
+    /// (R21, successor), then the commands of operators, and then automatic changes.
     private mutating func nextDecree(at now: Instant) -> Decree? {
         guard let at = leader.ballots.indices.last else { return nil }
         let pending = leader.ballots[at].proposer.pending(for: voter.slot, by: phaseOneQuorum)
@@ -118,7 +122,8 @@ extension Replica {
         }
     }
 
-    /// The voters of the decree before this one; in slot 1, its own voters (R12).
+    /// The voters that choose this decree: those of the previous decree, or in slot 1 its own
+    /// (R12, chosen).
     private func choosers(of decree: Decree) -> Quorum {
         learner.decided?.quorum ?? decree.quorum
     }
@@ -138,7 +143,9 @@ extension Replica {
         }
     }
 
-    /// Only here, in the run that owns the ballot, does a decree become known as chosen (R12).
+    /// Learns a decree that a majority has accepted under this host's ballot, and sends it to the
+    /// members. All knowledge that a decree is chosen starts here, in the run that owns the ballot
+    /// (R12, chosen).
     mutating func chose(_ decree: Decree, at now: Instant) {
         let before = learner.decided
         leader.chose(decree, after: before, at: now)
@@ -164,8 +171,8 @@ extension Replica {
         if hasNewVoters || before?.leader != me { giveTime(at: now) }
         if isHandedOver || !mayStand(by: decree) {
             // This decree ends the lease of this host, so Decided and Release are sent together
-            // (R18). A host that has only proposed another node's value again continues with the
-            // next slot, if it may lead (R21).
+            // (R18, release). A host that has only proposed another node's value again continues
+            // with the next slot, if it may lead (R21, successor).
             release(to: decree.leader, at: now)
         }
         // A host that is not in the first decree, or that was forgotten, asks to join.
@@ -174,7 +181,8 @@ extension Replica {
 
     // Heartbeats.
 
-    /// Asks the voters for grants, and the other members for a sign of life (R15).
+    /// Asks the voters for grants, and the other members for a sign of life (R15, heartbeats and
+    /// grants).
     private mutating func beat(at now: Instant) {
         guard let decided = learner.decided, let newest = leader.ballots.indices.last else {
             return
@@ -217,8 +225,9 @@ extension Replica {
         return .heartbeat(sentTable.shorten(heartbeat, for: node))
     }
 
-    /// The name of the newest decree, if the node has not shown its slot. A voter grants nothing before
-    /// it has learned that decree, and on a narrow link a second copy of it may come too late.
+    /// The digest of the newest decree, for the heartbeat to a node that has not confirmed that
+    /// decree. A voter grants nothing until it has learned the decree, and on a slow link another
+    /// full copy may come too late. If the voter has accepted the decree, the digest is enough.
     private func decree(missedBy node: NodeID) -> DecreeID? {
         guard let at = place(of: node), peers[at].shownSlot < learner.slot else { return nil }
         return learner.decided?.id
@@ -265,7 +274,7 @@ extension Replica {
     }
 
     /// Counts a grant from when the request was sent. Its length is the one that the answer
-    /// returns, not the present setting (R15).
+    /// returns, not the present setting (R15, heartbeats and grants).
     private mutating func count(
         _ node: NodeID,
         under ballot: Ballot,
@@ -284,7 +293,9 @@ extension Replica {
         if end <= now, leaseEnd(at: now) == nil { failedToHold(at: now) }
     }
 
-    /// If the lease was held for long, it was not too short.
+    /// Counts an expired lease as a sign that the lease may be too short. If this host had led for
+    /// more than four leases, the length was evidently sufficient, so earlier failures are
+    /// forgotten.
     mutating func leaseRanOut(at now: Instant) {
         if now - maintenance.since > settings.lease * 4 { leader.demand.succeeded() }
         if phase == .holdingBallot { failedToHold(at: now) }
@@ -294,7 +305,7 @@ extension Replica {
         let asked = leader.demand.length
         let needed = leaseNeeds().shortestLease(by: settings)
         leader.demand.failed(by: settings, needed: needed, trial: ballotTimeout, at: now)
-        // The ballot gets new time with the longer lease (R17).
+        // The ballot gets new time with the longer lease (R17, a leader that hears nothing).
         if leader.demand.length != asked { giveTime(at: now) }
     }
 
@@ -317,8 +328,9 @@ extension Replica {
         return own.clocks.grant(counting: restarting.grace)
     }
 
-    /// Whether the process may end for a restart now. No write may be under way. Unless it takes
-    /// too long, open commands get their results, and a leader's grace is granted and passed on.
+    /// Whether the process may exit for a restart now. It waits for a write that is under way. For
+    /// a limited time it also waits for the results of open commands, and on a leader until the
+    /// longer lease has been granted and announced to the members.
     public func mayRestart(at now: Instant) -> Bool {
         if recordState.writing != nil || !commands.isEmpty, !isHalted { return false }
         guard let restarting = leader.restarting, leaseEnd(at: now) != nil else { return true }

@@ -44,7 +44,8 @@ extension Replica {
         return Decree(ifAny: state, within: Decree.changeLimit, digest: Hash.self)
     }
 
-    /// A change that is not possible now is left out, so that it keeps no later one waiting.
+    /// The state after the most urgent automatic change; nil if none is due. A change that is not
+    /// possible now is skipped, so that it does not block the others.
     private mutating func maintained(_ decided: Decree, at now: Instant) -> ClusterState? {
         var state = nextState(after: decided)
         if changeView(&state, at: now) { return state }

@@ -3,19 +3,21 @@
 import Paxos
 
 /// A chosen decree that its proposer has not learned yet, because that would shorten the published
-/// lease (R24, change of voters). A decree that names a successor also passes through here, in case a
-/// program still holds the leadership.
+/// lease (R24, change of voters). A decree that names a successor also passes through here, in case
+/// a program still holds the leadership.
 ///
-/// No other host can know that the decree is chosen (R12), so to wait is as safe as a late reply.
-/// Meanwhile the proposer leads by the old voters, and asks the new ones for promises and grants.
+/// No other host can know that the decree is chosen (R12, chosen), so waiting is as safe as if the
+/// last Accepted had been delayed. Meanwhile the proposer leads with the grants of the old voters,
+/// and asks the new voters for promises and grants.
 ///
 ///     chosen ── asking ── the new voters have granted the published lease ──▶ learned
 ///                 └── too late, and programs hold the leadership ──▶ catching up, or interrupting
 struct Transition: Hashable, Sendable {
     private enum Stage: Hashable, Sendable {
         case asking(until: Instant)
-        /// The new voters grant a lease that ends earlier, for example because they are farther
-        /// away. The published end stays here until their grants reach it.
+        /// The new voters grant a lease that ends before the published one, for example because
+        /// they are farther away. The published end is frozen at this time until their grants reach
+        /// it.
         case catchingUp(to: Instant)
         /// The decree gives this host no lease, so its programs must end first.
         case interrupting
@@ -32,8 +34,8 @@ struct Transition: Hashable, Sendable {
     var leaseLimit: Instant? { if case .catchingUp(let end) = stage { end } else { nil } }
     var interrupts: Bool { stage == .interrupting }
 
-    /// The programs could not end. A chosen decree cannot be refused, so they continue for a minute
-    /// and are then asked again.
+    /// Called when the programs that hold the leadership could not be stopped. A chosen decree
+    /// cannot be undone, so they may continue for a minute, and are then asked to stop again.
     mutating func abort(at now: Instant) {
         if interrupts { stage = .asking(until: now + Backoff.abortedHandover.limit) }
     }
@@ -59,7 +61,8 @@ struct Transition: Hashable, Sendable {
 }
 
 extension Replica {
-    /// Learns a decree that was chosen under this host's ballot, as soon as R24 allows it.
+    /// Learns a decree that was chosen under this host's ballot. If it changes the voters or names
+    /// another leader, it first goes through a `Transition` (R24, change of voters).
     mutating func conclude(_ decree: Decree, at now: Instant) {
         guard leader.transition == nil else { return }
         let staysLeader = decree.leader == me
@@ -80,7 +83,7 @@ extension Replica {
         chose(decree, at: now)
     }
 
-    /// The nodes that vote only by the decree of the transition.
+    /// The nodes that are not voters yet, but will be once the transition's decree is learned.
     var futureVoters: [NodeID] {
         guard let next = leader.transition?.decree, let decided = learner.decided else { return [] }
         return next.quorum.voters.filter { !decided.quorum.contains($0) }
