@@ -9,10 +9,10 @@
 ///     │          └───── SIGTERM, and programs ended ──▶ stopping ── chosen, or given up ──┘   │
 ///     └────────────────────── the next leader is heard, or a lease has passed ────────────────┘
 ///
-/// The state is not stored: after a crash the next run is idle, so the job starts again on this host,
-/// and a command must be repeated.
-/// A leader that loses its ballot in `endingJob` or `proposing` is idle again too. If it gives up while
-/// programs still hold its leadership, it skips `releasing`, and the voters wait for the lease.
+/// The state is not stored: after a crash the next run is idle, so the job starts again on this
+/// host, and a command must be repeated. A leader that loses its ballot in `endingJob` or
+/// `proposing` is idle again too. If it gives up while programs still hold its leadership, it skips
+/// `releasing`, and the voters wait for the lease.
 enum Handover: Hashable, Sendable {
     /// Who waits for the programs of this host to end.
     enum Waiter: Hashable, Sendable {
@@ -25,8 +25,8 @@ enum Handover: Hashable, Sendable {
     }
 
     case idle
-    /// The lease is still renewed while the job ends. The list is never empty. No successor is fixed
-    /// yet, because the best one may fail in the meantime.
+    /// The lease is still renewed while the job ends. The list is never empty. No successor is
+    /// fixed yet, because the best one may fail in the meantime.
     case endingJob(for: [Waiter])
     /// The voters are asked to accept a decree that names the successor.
     case proposing

@@ -15,7 +15,7 @@ extension Replica {
     /// no other program should start to hold it.
     public var handsOver: Bool { handover.endsJob }
 
-    /// The programs could not end, so this host stays the leader.
+    /// Aborts the hand-over because the programs could not be stopped. This host stays the leader.
     mutating func abortHandover(_ why: String, at now: Instant) {
         for waiter in handover.waiters {
             switch waiter {
@@ -55,7 +55,8 @@ extension Replica {
         if learner.decided?.quorum.isAlone(me) ?? false { endRelease(at: now) }
     }
 
-    /// Tells the voters once why the lease will run out. If that is lost, the cause is `expired`.
+    /// Tells the voters why this host lets its lease expire. The message is not retransmitted,
+    /// because losing it only makes the next decree record the cause `expired`.
     private mutating func resign(_ why: Resignation) {
         guard learner.decided?.leader == me else { return }
         for node in electorate where node != me {
@@ -65,7 +66,8 @@ extension Replica {
         }
     }
 
-    /// Another host leads now, or this one has waited long enough for that.
+    /// Finishes the hand-over and stops repeating the Release, because another host leads now or
+    /// the deadline has passed.
     mutating func endRelease(at now: Instant) {
         guard handover.deadline != nil else { return }
         handover = .idle
@@ -75,7 +77,8 @@ extension Replica {
 
     // The other hosts.
 
-    /// It may come from the owner of the ballot, or from another voter that has heard it.
+    /// Frees this voter from a released ballot. The sender does not matter, because other hosts may
+    /// forward a Release on behalf of the ballot's owner.
     mutating func handleRelease(_ release: Release, at now: Instant) {
         let node = release.ballot.owner
         guard node != me else { return }
@@ -94,7 +97,8 @@ extension Replica {
         if release.successor == nil, learner.decided?.leader == node { candidate.endPause() }
     }
 
-    /// The voter has missed the Release of a former leader, which may have ended since (R18).
+    /// Forwards a Release to a voter that has missed it and is still bound by the released ballot.
+    /// The former leader may have exited, and so cannot be relied on to repeat it (R18, release).
     mutating func passOnRelease(to node: NodeID, boundBy ballot: Ballot) {
         guard ballot > .zero, ballot.owner != me, voter.voterGuard.isReleased(ballot) else {
             return

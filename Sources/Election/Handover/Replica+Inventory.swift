@@ -2,13 +2,16 @@
 
 import Paxos
 
-// A voter sends a list of its inventory when that list changes, and to each new run of a member:
+// A voter's inventory consists of three lists: its leader units, the last runs of its timers, and
+// its failing checks. The voter sends a list when it changes, and again when the receiver has
+// restarted:
 //
 //     voter ── units, version 3: app.service, data.mount ──▶ member      until it is acknowledged
 //     voter ◀────────────────────────── has version 3 ────── member
 //
-// The leader has no part in this. So heartbeats do not grow, and a host that returns learns about the
-// runs of timers even before an election. Observers get only the units, which they report.
+// The lists go directly to the members and not through the leader. So heartbeats do not grow, and a
+// returning host learns when timers last ran even before an election. Observers get only the units,
+// which they need for their status reports.
 
 struct OwnInventory: Hashable, Sendable {
     private(set) var lists = Inventory()
@@ -35,7 +38,8 @@ struct InventoryExchange: Hashable, Sendable {
 }
 
 extension Replica {
-    /// Empty for an observer, which does not keep the others up to date.
+    /// The last known inventory of a voter. It is empty for an observer, because observers send no
+    /// updates.
     func inventory(of node: NodeID) -> Inventory {
         guard learner.decided?.quorum.contains(node) == true else { return Inventory() }
         if node == me { return job.inventory.lists }
@@ -67,8 +71,8 @@ extension Replica {
             topic == .units ? isMember(node) : learner.decided?.quorum.contains(node) == true
         else { return false }
         if peers[at].inventory.sent[topic] < job.inventory.versions[topic] { return true }
-        // An update that was given up is tried again when the peer is back. Followers do not talk to
-        // each other, so they learn that from the leader.
+        // An update that was given up is tried again when the peer is back. Followers do not talk
+        // to each other, so they learn that from the leader.
         let answersLeader = heardLeader(at: now) != nil && peers[at].liveness.answersLeader
         return (answersLeader || isHeard(node, at: now)) && !isAsking(node, .inventory(topic))
     }

@@ -2,45 +2,53 @@
 
 public import Paxos
 
-// The hosts tell each other about the job. Like readiness, that is a hint, and in no decree.
+// The hosts tell each other where the job is installed and how it is doing, so that a host that can
+// run it becomes the leader. Like readiness, this is only a hint and is not part of any decree.
 //
 //     member ── ack: has units ──▶ leader ── heartbeat: these have units; the state ──▶ all members
 //
-// A host lacks the job if it has no units for the leader and another host has, or if it has only
-// addresses or mounts and another has a service. It is the last choice. A leader that was elected
-// without the job hands over once. A difference that arises during its epoch moves nothing, so an
-// operator can install or remove a job host by host.
+// A host *lacks the job* if it has no leader units while another host has some, or if it has only
+// addresses or mounts while another has a service. Such a host is the last choice as the leader,
+// and hands over if it was elected nevertheless. However, a difference that arises only during a
+// leader's epoch causes no hand-over, so that an operator can install or remove a job host by host.
 
-/// A leader unit that some of the possible leaders have, and these do not.
+/// A leader unit that is installed on some of the possible leaders, but not on those in
+/// `missingOn`.
 public struct UnitDifference: Hashable, Sendable {
     public let unit: String
     public let missingOn: [NodeID]
 }
 
-/// The replica's copy of `LocalJob`, and what follows from its history. `Leader` keeps `isHeld`.
+/// What the shell has last reported about this host's job in a `LocalJob`, and what the replica
+/// remembers of earlier reports. `isHeld` is kept in `Leader` instead.
 struct OwnJob: Hashable, Sendable {
     var unreadyReason: String?
     var failures = Failures()
     var hasJob: Bool?
     var inventory = OwnInventory()
-    /// With the time at which it began. It counts only while this host leads.
+    /// The state of the job, and since when it has been in that state. It is meaningful only while
+    /// this host leads.
     var state: JobState?
-    /// In this epoch, this leader stays even if it lacks the job.
+    /// The epoch in which this leader does not hand over for lack of the job, because an operator
+    /// chose it or because it has had a service in that epoch.
     var settledEpoch: UInt64 = 0
-    /// In this epoch it has had units or a holder, so it stays if it has no units.
+    /// The last epoch in which this leader had units or a running job. Losing them in the same
+    /// epoch causes no hand-over.
     var hadJobIn: UInt64 = 0
-    /// After a restart within the lease, a host that answers until then was there before. The last
-    /// run did not hand over to it, perhaps because it got the job only in this epoch.
+    /// The end of the first lease after a restart in which this host kept its leadership. Hosts
+    /// that answer before then get no hand-over merely for having the job. The previous run
+    /// presumably knew them and stayed, perhaps because they got the job only in this epoch.
     var formerHostsUntil = Instant.zero
 }
 
-/// The state in the leader's heartbeats.
+/// The state of the leader's job, as a follower knows it from heartbeats.
 struct HeardJob: Hashable, Sendable {
     private let sent: JobState
-    /// The same on the clock of this host.
+    /// `sent`, with its times converted to this host's clock.
     private(set) var state: JobState
 
-    /// The times stay as they are while the leader repeats itself.
+    /// Returns nil if the heartbeat has no job state. The times are converted only when the state
+    /// changes, so that they do not jitter with the delay of each heartbeat.
     init?(_ heartbeat: Heartbeat, after last: HeardJob?, at now: Instant) {
         guard let job = heartbeat.job else { return nil }
         (sent, state) = (job, job)
@@ -69,7 +77,8 @@ extension Replica {
         return possibleLeaders.filter(lacksJob)
     }
 
-    /// Sorted by unit. A host that has units without naming them is left out of the comparison.
+    /// The leader units that some possible leaders are missing, sorted by name. A host that may
+    /// have units but has not sent their names is left out of the comparison.
     public var unitDifferences: [UnitDifference] {
         guard jobExists else { return [] }
         let hosts = possibleLeaders.map { (id: $0, units: inventory(of: $0)[.units]) }
@@ -93,7 +102,8 @@ extension Replica {
 
     func hasJob(_ node: NodeID) -> Bool? { node == me ? job.hasJob : peer(node)?.hasJob }
 
-    /// A host of an older release may have the job, so it does not lack it.
+    /// Whether the node is known to lack the job, as defined at the top of this file. A host of an
+    /// older release reports nothing, and is assumed to have it.
     func lacksJob(_ node: NodeID) -> Bool {
         (hasJob(node) == false && jobExists) || lacksService(node)
     }
@@ -103,8 +113,10 @@ extension Replica {
         return learner.decided?.quorum.voters.contains { inventory(of: $0).hasService } ?? false
     }
 
-    /// Notes a member without a service, so that installing one there does not move the leadership. For a
-    /// leader without any units, addresses are still worth a hand-over if they are the whole job.
+    /// Remembers that a member had only addresses or mounts in this epoch, so that installing a
+    /// service there later does not move the leadership. The exception is a leader without any
+    /// units in a cluster without a service: the addresses or mounts are then the whole job, and
+    /// worth a hand-over.
     mutating func passOverIfWithoutService(_ node: NodeID, in epoch: UInt64) {
         guard inventory(of: node).hasOnlyAddressesOrMounts else { return }
         if job.hasJob == true || lacksService(node) { withPeer(node) { $0.passedOverIn = epoch } }
@@ -125,7 +137,8 @@ extension Replica {
 
     mutating func update(_ local: LocalJob, at now: Instant) {
         let (old, wasHeld, wasReady) = (job.state, leader.isHeld, isReady)
-        // A leader stays if it has had the job at any time in its epoch, so the old value counts too.
+        // A leader stays if it has had the job at any time in its epoch, so the old value counts
+        // too.
         settleIfJobIsHere()
         leader.hold(local.isHeld)
         (job.unreadyReason, job.hasJob, job.state) = (
@@ -156,7 +169,8 @@ extension Replica {
         if job.inventory.lists.hasService { job.settledEpoch = decided.epoch }
     }
 
-    /// Whether this leader was elected without the job, and nothing keeps it.
+    /// Whether this leader should hand over to a host that has the job, because it was elected
+    /// without it. `OwnJob.settledEpoch` and `OwnJob.hadJobIn` record the reasons to stay.
     var seeksJob: Bool {
         let (kind, epoch) = (job.state?.kind, learner.decided?.epoch)
         guard job.settledEpoch != epoch else { return false }

@@ -18,10 +18,12 @@ extension Replica {
         }.map(\.id)
     }
 
-    /// How much later this host takes a ballot, so that every better candidate goes first.
+    /// The extra delay before a host that is unready or lacks the job takes a ballot, so that every
+    /// better candidate goes first.
     ///
-    /// The voters become free up to a heartbeat apart. A host that was named as the leader does not
-    /// wait, because the others wait for it.
+    /// The delay includes a heartbeat interval, because the voters' grants can expire that far
+    /// apart. A host that was named as the leader or successor does not wait, because the others
+    /// wait for it.
     func waitForReadyHosts(by decided: Decree, step: Span) -> Span {
         let choice = HostHealth.choice(isReady: isReady, lacksJob: yieldsToJob)
         if choice == 0 || decided.leader == me || candidate.successor == me { return .zero }

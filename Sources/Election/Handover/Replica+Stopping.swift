@@ -2,14 +2,16 @@
 
 import Paxos
 
-// SIGTERM. A leader first hands over, by a command to itself. A decree that is already proposed
-// must be chosen before that, because a ballot has only one value for a slot (R13).
+// How the replica stops on SIGTERM. A leader first hands over, by queueing a `transfer` command for
+// itself. If it has already proposed another decree, that one must be chosen first, because a
+// ballot may propose only one value for a slot (R13, proposing).
 
 extension Replica {
     mutating func stop(at now: Instant) {
         guard !isStopping else { return }
         isStopping = true
-        // Only a leader waits for its commands. A follower that lingers could be named as successor.
+        // Only a leader waits for its commands. A follower that lingers could be named as
+        // successor.
         commands.finish(by: carriesOut(at: now) ? now + settings.lease : now)
         if isHalted { return tell(.stopped) }
         // The daemon stops a leader that is still held only when it has given up waiting.
@@ -44,7 +46,7 @@ extension Replica {
     }
 
     mutating func finishStopping(at now: Instant) {
-        // A removed voter ends by itself when the new voters hold the decree (R22).
+        // A removed voter ends by itself when the new voters hold the decree (R22, leaving).
         guard isStopping, !isHalted, phase != .departing else { return }
         if leaseEnd(at: now) != nil { release(to: nil, at: now) }
         // Commands that were given here get their result from the next leader first.
@@ -56,7 +58,8 @@ extension Replica {
         if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }
     }
 
-    /// Tells the voters, once: if that is lost, the leader notices the silence.
+    /// Announces the clean stop to the voters, and halts. The message is not retransmitted: if it
+    /// is lost, the leader marks this host as down after the usual timeout.
     mutating func stopped() {
         var last = Hello(
             run: own.run,

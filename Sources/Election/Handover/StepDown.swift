@@ -2,12 +2,14 @@
 
 import Paxos
 
-/// A leader steps down when its job cannot be stopped in the usual way, and must be killed at the end
-/// of the lease. It releases no voter, so the voters would elect it again at once. Therefore it lets the
-/// other candidates go first, as long as one of them answers.
+/// Keeps a leader that has stepped down from being elected again at once.
+///
+/// A leader steps down when its job cannot be stopped in the usual way, and must be killed at the
+/// end of the lease. It sends no Release, so the voters stay bound to it and it would win the next
+/// election. Therefore it lets the other candidates go first, as long as one of them answers.
 ///
 ///     steps down ── the lease runs out ──┬── no other candidate answers ──▶ may stand at once
-///                                        └── one answers ──▶ waits for a new leader, or `yieldsUntil`
+///                                        └── one answers ──▶ waits for a leader, or `yieldsUntil`
 struct StepDown: Hashable, Sendable {
     let epoch: UInt64
     let yieldsUntil: Instant
@@ -26,8 +28,8 @@ extension Replica {
         }
     }
 
-    /// Until when this host leaves the election to others; nil if it does not. Each reply of another
-    /// candidate extends that time.
+    /// Until when this host leaves the election to others; nil if it does not. Each reply of
+    /// another candidate extends that time.
     var yieldsUntil: Instant? {
         guard let stepDown = candidate.stepDown, let decided = learner.decided,
             decided.epoch == stepDown.epoch

@@ -12,7 +12,8 @@ struct SuccessorChoice {
         case noJob
         /// The leader cannot do its work.
         case unready
-        /// `PreemptAfter=`: a host with a higher priority takes over when it has been ready so long.
+        /// `PreemptAfter=`: a host with a higher priority takes over once it has been ready for
+        /// this long.
         case priority(after: Span)
     }
 
@@ -22,10 +23,11 @@ struct SuccessorChoice {
     /// For how long the leader has held its lease.
     var ledFor = Span.zero
 
-    /// For this time, a former leader is the last choice of an unready one.
+    /// An unready leader prefers a successor that has not led within this time.
     private static var formerLeaderMemory: Span { .seconds(600) }
 
-    /// Returns nil if the leader should stay. Of equally good hosts, the first in `nodes` is chosen.
+    /// Returns nil if the leader should stay. Of equally good hosts, the first in `nodes` is
+    /// chosen.
     func successor(for motive: Motive, among nodes: [NodeID]) -> NodeID? {
         let able = nodes.compactMap(health).filter { $0.isLive && $0.understands(settings) }
         let known = able.filter { $0.readyFor != nil }
@@ -39,14 +41,17 @@ struct SuccessorChoice {
         case .unready:
             let ready = ready(among: known)
             let better = ready.isEmpty ? known.filter(isLessBrokenThanLeader) : ready
-            // Some failures show only while a host leads. Two such hosts must not take turns forever.
+            // Some failures show only while a host leads. Two such hosts must not take turns
+            // forever.
             return better.filter(isRetryDue).min { rest(of: $0) > rest(of: $1) }?.id
         case .priority(let delay):
             return ready(among: known).first { outranksLeader($0) && isSteady($0, for: delay) }?.id
         }
     }
 
-    /// A host that does not name its units may have only the same addresses as the leader.
+    /// Whether the host has more of the job than the leader. If the leader has addresses or mounts,
+    /// the host must be known to have a service, because a host that does not list its units may
+    /// have only the same ones.
     private func hasMoreThanLeader(_ host: HostHealth) -> Bool {
         health(of: leader)?.hasJob == true ? host.hasService : !host.lacksJob
     }
@@ -55,7 +60,8 @@ struct SuccessorChoice {
         health(of: leader).map(host.isLessBroken) ?? false
     }
 
-    /// A leader that has the job never hands over by itself to a host that lacks it.
+    /// The ready hosts that qualify for an automatic hand-over. A host that lacks the job qualifies
+    /// only if the leader and all other ready hosts lack it too.
     private func ready(among hosts: [HostHealth]) -> [HostHealth] {
         let ready = hosts.filter(\.isReady)
         let withJob = ready.filter { !$0.lacksJob }
@@ -67,8 +73,8 @@ struct SuccessorChoice {
             priority > decided.state.member(leader)?.priority ?? .max
         else { return false }
         guard host.hasJob == nil || !host.comparesUnits else { return true }
-        // A host of an older release would hand on to a still better one, even if that lacks the job.
-        // Release 0.3.0 does so only if that one has addresses or mounts.
+        // A host of an older release would hand on to a still better one, even if that lacks the
+        // job. Release 0.3.0 does so only if that one has addresses or mounts.
         return !decided.state.members.contains { other in
             other.isUp && other.mayLead && other.priority > priority
                 && health(of: other.id)?.lacksJob == true
@@ -79,13 +85,15 @@ struct SuccessorChoice {
     // A host that was named as the leader and never led may be reachable only from here. Each such
     // failure doubles the wait before it is named again.
 
-    /// The job is down during this wait, so it is short: 0, 1, 3, 7 and then 15 leases.
+    /// Whether the back-off for an urgent hand-over to this host has passed. The job is down
+    /// meanwhile, so the back-off is short: 0, 1, 3, 7 and then 15 leases.
     private func isRetryDue(_ host: HostHealth) -> Bool {
         let backoff = Backoff(from: settings.lease, to: settings.lease * 16)
         return ledFor >= backoff.delay(doublings: host.failedHandovers) - backoff.first
     }
 
-    /// The job runs during this wait, and each attempt interrupts it, so the wait may become long.
+    /// Whether the host has been ready for long enough to take over because of its priority. The
+    /// job runs meanwhile, and each attempt interrupts it, so this back-off may become long.
     private func isSteady(_ host: HostHealth, for delay: Span) -> Bool {
         let backoff = Backoff(from: delay, to: delay * 1024)
         return min(host.readyFor ?? .zero, ledFor) >= backoff.delay(doublings: host.failedHandovers)
