@@ -36,7 +36,8 @@ struct ChangeRules {
     var joiners: [Joiner] = []
     var needs = LeaseNeeds()
     var limits = Limits()
-    /// Whether a temporary refusal would only delay the command.
+    /// Whether the command's deadline is still ahead, so that a temporary refusal makes the leader
+    /// try again instead of answering.
     var mayWait = false
 
     func health(of node: NodeID) -> HostHealth {
@@ -51,8 +52,9 @@ struct ChangeRules {
         SuccessorChoice(decided: decided, leader: leader, hosts: hosts)
     }
 
-    /// Just after a decree, the hosts confirm it one by one. The first to do so must not be chosen if
-    /// it cannot run the job and a later one can.
+    /// The best host to take over, if any. Just after a decree, only some hosts have confirmed it
+    /// and are eligible. If a better host is about to confirm it, this throws a temporary refusal,
+    /// so that the leadership does not go to a quicker host that cannot run the job.
     private func bestSuccessor(among nodes: [NodeID]) throws(Refused) -> NodeID? {
         guard let best = choice.successor(for: .requested, among: nodes) else { return nil }
         let better = nodes.map(health).first {
@@ -176,7 +178,8 @@ struct ChangeRules {
         state.cause = .settings
     }
 
-    /// The vote of the member goes to one that waits for the same role.
+    /// Removes a member or an announcement. If an observer is waiting for the removed member's role
+    /// and is fit for it, automatic promotion fills the vacancy in the same decree.
     private func remove(_ state: inout ClusterState, _ name: String) throws(Refused) {
         if state.member(named: name) == nil, state.announced.contains(where: { $0.name == name }) {
             state.announced.removeAll { $0.name == name }
@@ -196,7 +199,8 @@ struct ChangeRules {
         state.cause = .removed
     }
 
-    /// The other member gets the place, the role and the priority.
+    /// Removes the member `name`, and gives its position in the list, its role and its priority to
+    /// the observer `other`.
     private func replace(
         _ state: inout ClusterState,
         _ name: String,
@@ -281,7 +285,8 @@ struct ChangeRules {
         state.cause = .settings
     }
 
-    /// An earlier grant lasts as long as its heartbeat said (R15).
+    /// Changes the cluster's settings. Shortening the lease is safe, because each earlier grant
+    /// keeps the length that its heartbeat asked for (R15, heartbeats and grants).
     private func set(_ state: inout ClusterState, _ change: SettingsChange) throws(Refused) {
         let new = state.settings.changed(by: change)
         // The lease may be a longer one than was set, and the other settings must fit both.
@@ -311,7 +316,7 @@ struct ChangeRules {
 
     // Rules for all changes.
 
-    /// A leader that may no longer lead names its successor in the same decree (R21).
+    /// A leader that may no longer lead names its successor in the same decree (R21, successor).
     private func nameSuccessor(in state: inout ClusterState) throws(Refused) {
         if state.leader != leader || state.member(leader)?.mayLead ?? false { return }
         // The new list shows which members may lead. Their order comes from the old list, which has
@@ -353,7 +358,9 @@ struct ChangeRules {
         }
     }
 
-    /// A host of an older release cannot lead while the job is off, and so could not switch it on.
+    /// Refuses to set `jobs=off` while a possible leader runs a release without that setting, and
+    /// to hand over to such a host afterwards. It could not lead, and so could not switch the job
+    /// on again.
     private func demandRelease(for state: ClusterState) throws(Refused) {
         let isNew = state.settings.runsJobs != decided.state.settings.runsJobs
         let leaders = state.members.filter { isNew ? $0.mayLead : $0.id == state.leader }
@@ -365,8 +372,9 @@ struct ChangeRules {
         if !older.isEmpty { throw Refused(olderHosts: older) }
     }
 
-    /// Voters without a live majority could choose no further decree (hazard 7). Without `force`,
-    /// one voter must be left to spare if there was one.
+    /// Refuses a change of voters unless a majority of the new voters is alive, because no further
+    /// decree could be chosen (hazard 7). Without `force`, it also refuses if the cluster can
+    /// survive the failure of a voter now, but could not afterwards.
     private func demandQuorum(for state: ClusterState, force: Bool) throws(Refused) {
         guard state.voters != decided.state.voters else { return }
         func heard(_ quorum: Quorum) -> Int { quorum.voters.count { health(of: $0).isHeard } }
@@ -403,8 +411,9 @@ struct ChangeRules {
         (try? demandQuorum(for: state, force: true)) != nil
     }
 
-    /// If the voters that may not lead are a majority, two others must be up. If the only one
-    /// failed, that majority would have no leader, and only a leader can undrain them.
+    /// Refuses a change that leaves only one host able to lead, while the voters that may not lead
+    /// form a majority. If that host failed, the cluster would have a quorum but no leader, and
+    /// only a leader can undrain the others.
     private func demandSuccessor(for state: ClusterState) throws(Refused) {
         let unable = state.members.filter { $0.role.votes && !$0.mayLead }
         let able = state.members.filter { $0.mayLead && $0.isUp }
@@ -443,8 +452,8 @@ struct ChangeRules {
 
     // Changes without a command. Each function returns nil if there is nothing to change.
 
-    /// Admits the hosts with new names as observers. They ask for the role that was
-    /// announced for them.
+    /// Admits the joining hosts that have new names, as observers. If an operator has announced a
+    /// host, it then waits for the announced role instead of the one that it asked for.
     func admitting(_ next: ClusterState) -> ClusterState? {
         var state = next
         var names: [String] = []
@@ -480,7 +489,7 @@ struct ChangeRules {
         return nil
     }
 
-    /// Each joining host is checked alone, because one that does not fit would otherwise
-    /// keep out all others.
+    /// Whether the state stays within the size limit of a decree. Joining hosts are checked one at
+    /// a time, so that a host that does not fit cannot keep out the others.
     func fits(_ state: ClusterState) -> Bool { limits.hasRoom(for: state, after: decided.state) }
 }

@@ -4,9 +4,9 @@ import Paxos
 
 /// The commands that recent decrees have carried out, as far as this run has learned them.
 ///
-/// A decree names only the last command that was carried out, and a host may skip decrees (R6). So
-/// the log also says how far back it is complete. Only within that range does a missing entry
-/// prove that a command has not taken effect (R26, commands).
+/// A decree names only the last command that was carried out, and a host may skip decrees
+/// (R6, jumps). So the log also says how far back it is complete. Only within that range does a
+/// missing entry prove that a command has not taken effect (R26, commands).
 struct CommandLog: Hashable, Sendable {
     private struct Entry: Hashable, Sendable {
         let id: RequestID

@@ -6,8 +6,8 @@ import Paxos
 struct Order: Hashable, Sendable {
     fileprivate(set) var ask: Ask
     let from: NodeID
-    /// Until then, the command waits for a condition that may come true, such as a late
-    /// report of a voter.
+    /// Until this time, the leader retries the command after a temporary refusal, for example
+    /// because a voter has not yet confirmed the newest decree.
     var deadline = Instant.zero
     /// Whether this host gave the command to itself, in order to stop.
     var isStop = false
@@ -22,7 +22,8 @@ struct Order: Hashable, Sendable {
 ///     ask ─▶ waiting ─▶ in hand ─▶ decree ─▶ answer
 ///               └── refused, or already in force ──┘
 struct CommandQueue: Hashable, Sendable {
-    /// The result of a command that needed no decree, so that no decree remembers it.
+    /// The result of a command that was refused or changed nothing. No decree records such a
+    /// result, so the leader keeps it in order to give the same answer to a duplicate.
     private struct Verdict: Hashable, Sendable {
         let id: RequestID
         let outcome: Outcome
@@ -32,16 +33,19 @@ struct CommandQueue: Hashable, Sendable {
     private(set) var waiting: [Order] = []
     private(set) var inHand: Order?
     private var verdicts: [Verdict] = []
-    /// The time of the newest verdict that was dropped. A command with a ticket from before then may
-    /// be a late copy of the one that got it.
+    /// The time of the newest verdict that was evicted from `verdicts`. A command whose ticket is
+    /// not newer than this is turned away, because it may be a delayed duplicate of a command whose
+    /// verdict is forgotten.
     private(set) var forgottenUntil: Instant?
-    /// Whether this host has got a decree of its own chosen since it last gave up its ballots. Until
-    /// then, a proposal of an earlier ballot may still be chosen in the open slot.
+    /// Whether this host has got a decree of its own chosen since it last gave up its ballots.
+    /// Until then, a proposal of an earlier ballot may still be chosen in the open slot.
     private(set) var hasChosen = false
-    /// Whether the present proposal is that of an earlier ballot (R13). It does not count for
-    /// `hasChosen`, because that ballot may have gone on to the next slot.
+    /// Whether the current proposal only repeats a value from an earlier ballot (R13, proposing).
+    /// Getting it chosen does not set `hasChosen`, because the earlier ballot may also have
+    /// proposed a value for the following slot.
     var proposesPendingValue = false
-    /// Whether a refusal waits for `hasChosen`.
+    /// Whether a command cannot be refused until `hasChosen` is true. The leader then proposes a
+    /// decree even if it has nothing to change.
     var needsDecree = false
 
     private static let waitingLimit = 16
@@ -54,7 +58,8 @@ struct CommandQueue: Hashable, Sendable {
         return true
     }
 
-    /// Returns whether the command is here already. Its answer then returns the newest ticket.
+    /// Returns whether the command is already queued or being proposed. If so, the newer of the two
+    /// tickets is kept, because the asker ignores answers to older ones.
     mutating func update(_ ask: Ask) -> Bool {
         func update(_ order: inout Order) {
             guard let new = ask.attempt, let old = order.ask.attempt, new.ticket > old.ticket else {
@@ -93,8 +98,9 @@ struct CommandQueue: Hashable, Sendable {
 
     mutating func begin(_ order: Order) { inHand = order }
 
-    /// Returns the command in hand if this decree has carried it out. Otherwise another proposer's
-    /// value was chosen first, and the command waits again.
+    /// Called when this host has got a decree chosen. Returns the command that was being proposed,
+    /// if the decree has carried it out. Otherwise another proposer's value was chosen first, and
+    /// the command goes back into the queue.
     mutating func settle(by decree: Decree) -> Order? {
         if !proposesPendingValue { (hasChosen, needsDecree) = (true, false) }
         guard let order = inHand else { return nil }
@@ -113,7 +119,8 @@ struct CommandQueue: Hashable, Sendable {
         for at in verdicts.indices { verdicts[at].time = .zero }
     }
 
-    /// This host has given up its ballots.
+    /// Empties the queue when this host gives up its ballots, and returns the commands that still
+    /// need an answer.
     mutating func removeAll() -> [Order] {
         defer { (waiting, inHand, hasChosen, needsDecree) = ([], nil, false, false) }
         return waiting + (inHand.map { [$0] } ?? [])

@@ -2,12 +2,13 @@
 
 package import Paxos
 
-/// A host that this host connects to, in the daemon and in the simulator:
+/// A host that this host should connect to. The daemon and the simulator both use `all`, which
+/// selects the contacts by this host's situation:
 ///
 ///      no decree, prepared by init    all founders, by address: their keys are unknown
 ///      no decree, told to join        the addresses in Join=
 ///      a decree                       its members, by key
-///      a decree, but no leader, or    also the addresses in Join=: hosts that all got new addresses
+///      a decree, but no leader, or    also the addresses in Join=: hosts that all changed address
 ///      this host is not in it         at once find each other there
 ///      the same, and displaced        also its own addresses: two hosts may have swapped theirs
 ///
@@ -17,7 +18,8 @@ package struct Contact: Hashable, Sendable {
     /// The node to connect to; nil while its key is unknown.
     package let node: NodeID?
     package let addresses: [String]
-    /// The address among them that other members have observed. The member has not announced it.
+    /// The entry of `addresses` that other members have observed, and that the member has not
+    /// announced itself.
     package let learned: String?
     /// Whether the handshake waits until there is something to send.
     package var isOnDemand = false

@@ -2,17 +2,23 @@
 
 import Paxos
 
-/// The runs and writes of a peer, which show a copy or an old image of its disk (R23).
+/// Tracks a peer's runs and write numbers, to detect that its state directory was copied or rolled
+/// back (R23, copies and old images).
+///
+/// A write number that goes back reveals an old image. A run that reappears after another run has
+/// replaced it reveals two copies. Sessions are identified by the time at which their handshake
+/// began.
 struct CopyDetector: Hashable, Sendable {
-    /// The highest known write number of its record (R23).
+    /// The highest known write number of its record (R23, copies and old images).
     private(set) var writeNumber: UInt64 = 0
     private var writeHeardAt = Instant.zero
-    /// The run that reported that write itself; nil if another host reported it, or if the run has
-    /// not greeted this host.
+    /// The run of the peer that reported `writeNumber`. Nil if the number came from another host,
+    /// or if it is not certain which run sent it.
     private(set) var writeRun: UInt64?
     /// The start of the session over which `run` has greeted this host.
     private var greetedOver = Instant.zero
-    /// Its present run, since when it is known, and the runs that it has replaced (R23b).
+    /// The peer's current run. `runSince` is when it became the current one, and `replacedRuns` are
+    /// the runs before it (R23b, copies and old images).
     private(set) var run: UInt64?
     private var runSince = Instant.zero
     private var replacedRuns: [UInt64] = []
@@ -21,23 +27,27 @@ struct CopyDetector: Hashable, Sendable {
     /// The start of the session over which it was last heard.
     private var session = Instant.zero
 
-    /// Notes a write of its record (R23). The run is nil if it is not certain.
+    /// Notes a write of its record (R23, copies and old images). The run is nil if it is not
+    /// certain.
     mutating func wrote(_ number: UInt64, in run: UInt64? = nil, at now: Instant) {
         guard number > writeNumber else { return }
         (writeNumber, writeHeardAt, writeRun) = (number, now, run)
     }
 
-    /// The run that sends over the newest session; nil if that is not certain.
+    /// The run that sent the peer's last message; nil if that is not certain.
     var speaker: UInt64? { session == greetedOver ? run : nil }
 
-    /// Two copies do not greet this host again. While messages alternate between their sessions,
-    /// both are running. A single run that sets up a new session changes only once.
+    /// Notes the session over which a message arrived. Detected copies send no further Hello, so
+    /// the sign that both still run is that messages alternate between their sessions. Each change
+    /// of session therefore extends the quarantine. A single run that reconnects extends it only
+    /// once.
     mutating func heard(over new: Instant, quiet: Span, at now: Instant) {
         if session != new, copiedUntil > now { copiedUntil = now + quiet }
         session = new
     }
 
-    /// Returns whether two copies are running. They count as running for the time of `quiet`.
+    /// Records a Hello, and returns whether it reveals two running copies of the peer. The peer is
+    /// then quarantined for the time `quiet`.
     mutating func greeted(_ hello: Hello, session: Instant, quiet: Span, at now: Instant) -> Bool {
         defer { wrote(hello.writeNumber, in: hello.run, at: now) }
         guard let last = run, last != hello.run else {
@@ -52,8 +62,8 @@ struct CopyDetector: Hashable, Sendable {
             if session == greetedOver { greetedOver = .zero }
             return false
         }
-        // A run returns that another run had replaced, over a later handshake:
-        // both are alive (R23b).
+        // A run returns that another run had replaced, over a later handshake: both are alive
+        // (R23b, copies and old images).
         let isBack = replacedRuns.contains(hello.run)
         if isBack {
             copiedUntil = now + quiet
@@ -65,9 +75,10 @@ struct CopyDetector: Hashable, Sendable {
         return isBack
     }
 
-    /// The node's first greeting may show that it runs on an old image of its disk. It learns that
-    /// from this host's greeting. A write that was heard after the handshake had begun proves
-    /// nothing: it may be newer than the greeting.
+    /// Returns an event if the first Hello of a run has a lower write number than the node has
+    /// reached before, which means that its disk was rolled back. The node itself finds out from
+    /// this host's Hello. A write that was reported after the handshake began proves nothing,
+    /// because it may be newer than the Hello.
     func olderImage(shownBy hello: Hello, of node: NodeID, session: Instant) -> Event? {
         guard run != hello.run, writeHeardAt < session, hello.writeNumber < writeNumber
         else { return nil }

@@ -5,8 +5,8 @@ import Paxos
 /// Until when the list of members on this host's disk is current.
 ///
 /// A heartbeat of a leader with a lease says that its slot is the newest one. The list is current
-/// for the rest of the lease, but only once this host has the slot on disk: a follower with a slow disk
-/// still knows the leader, but publishes an old list.
+/// for the rest of the lease, but only once this host has the slot on disk: a follower with a slow
+/// disk still knows the leader, but publishes an old list.
 struct CurrentList: Hashable, Sendable {
     private(set) var until = Instant.zero
     private var announcedSlot: Slot = 0
@@ -27,7 +27,9 @@ extension Replica {
     /// one lease ago, plus the network's delay. It is zero until this run has heard a leader.
     public var membersUntil: Instant { currentList.until }
 
-    /// A leader also hears its own heartbeats. The grace of a restart counts as one lease.
+    /// Extends `membersUntil` after a heartbeat of the leader, which also receives its own
+    /// heartbeats. The list counts as current for one ordinary lease at most, even if the leader
+    /// holds a longer one for a restart.
     mutating func noteNewestSlot(by heartbeat: Heartbeat, at now: Instant) {
         guard heartbeat.leaseLeft > .zero else { return }
         let end = now + min(heartbeat.leaseLeft, settings.lease)

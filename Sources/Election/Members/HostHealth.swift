@@ -15,12 +15,12 @@ struct HostHealth: Hashable, Sendable {
     var versions: ClosedRange<UInt8>?
     var isReady = true
     var failures = Failures()
-    /// Nil for a host of an older release, and for one that was not heard.
+    /// Whether the host has leader units; nil if it runs an older release or has not been heard.
     var hasJob: Bool?
     var lacksJob = false
     /// Whether it is known to have more than addresses and mounts.
     var hasService = false
-    /// False for a host of release 0.3.0 or older.
+    /// Whether the host's release exchanges inventories. Release 0.3.0 and older do not.
     var comparesUnits = true
     /// Whether it may have got the job only during the present epoch.
     var isJobNew = false
@@ -31,29 +31,33 @@ struct HostHealth: Hashable, Sendable {
     /// How often this leader has handed over to it without hearing it lead afterwards.
     var failedHandovers = 0
 
-    /// Whether its release is known to be older than `jobs=off`.
+    /// Whether the host is known to run a release that lacks the setting `jobs=off`.
     var isOlder: Bool { versions != nil && hasJob == nil }
 
-    /// Whether it could lead by these settings (R11).
+    /// Whether it could lead by these settings (R11, Accept).
     func understands(_ settings: Settings) -> Bool { settings.runsJobs || !isOlder }
 
-    /// The place of such a host in the choice of a leader, from 0.
+    /// Ranks a host as a possible leader, from 0 (best) to 3. Having the job matters more than
+    /// being ready.
     static func choice(isReady: Bool, lacksJob: Bool) -> Int {
         (lacksJob ? 2 : 0) + (isReady ? 0 : 1)
     }
 
     var choice: Int { Self.choice(isReady: isReady, lacksJob: lacksJob) }
 
-    /// Whether an unready leader like `other` would hand over to this host, although it is unready too.
+    /// Whether this host is a better leader than the unready host `other`, because its own failures
+    /// are milder. A host that lacks the job is never better than one that has it.
     func isLessBroken(than other: HostHealth) -> Bool {
         !other.isReady && failures.areMilder(than: other.failures) && (!lacksJob || other.lacksJob)
     }
 
-    /// Only such a host may take over leadership (R18), or count for new voters.
+    /// Whether the host has recently confirmed the newest decree. Only such a host may take over
+    /// the leadership (R18, release), or count towards the majority that a change of voters needs.
     var isLive: Bool { isUpToDate && isReportNew }
 
-    /// A host must answer this many heartbeats in a row before the leader promotes it, or gives it the
-    /// place of its old identity. An operator's `set` or `replace` by another member does not wait.
+    /// A host must answer this many heartbeats in a row before the leader promotes it, or gives it
+    /// the place of its old identity. An operator's `set` or `replace` by another member does not
+    /// wait.
     static let probation = 10
 
     func isFit(for version: UInt8) -> Bool {

@@ -8,22 +8,24 @@ package struct Limits: Hashable, Sendable {
     package var room = Decree.roomLimit
     /// How many hosts with new names may wait to be admitted.
     package var newNames = 32
-    /// How many nodes are remembered that are not members and wait for no place.
+    /// How many peers are remembered that are neither members nor waiting to join.
     package var strangers = 64
     /// How long a member keeps its place when a new identity asks for it.
     package var placeKept = Span.milliseconds(300_000)
 
     package init() {}
 
-    /// Whether a change has room. Only new members, labels, addresses and announcements need
-    /// any: a full decree must not keep a member from going down, or a leader from handing over.
+    /// Whether the new state is small enough. Above the limit, a change is still allowed if it does
+    /// not enlarge the members and announcements, because a full decree must not prevent a
+    /// hand-over or marking a member as down.
     func hasRoom(for state: ClusterState, after old: ClusterState) -> Bool {
         state.encoded.count <= room || state.load <= old.load
     }
 }
 
 extension ClusterState {
-    /// The length of the members and announcements, without the marks that come and go.
+    /// The encoded size of the state without the fields that routine operation changes, such as the
+    /// leader, the settings and the drain flags. It grows only with members and announcements.
     fileprivate var load: Int {
         var state = self
         (state.leader, state.askedBy, state.lastRequest) = (.nobody, "", nil)

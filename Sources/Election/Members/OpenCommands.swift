@@ -17,7 +17,8 @@ struct OpenCommand: Hashable, Sendable {
         case resting(until: Instant)
     }
 
-    /// What a leader may have received. While there is such a copy, the command is in doubt.
+    /// The last transmission of the command, which a leader may have received. While there is one,
+    /// this host cannot rule out that the command takes effect.
     struct Copy: Hashable, Sendable {
         let leader: NodeID
         let epoch: UInt64
@@ -27,8 +28,8 @@ struct OpenCommand: Hashable, Sendable {
 
     /// The number under which the caller gets the result.
     let id: RequestID
-    /// The number in here changes after each temporary refusal, because a leader repeats its answer
-    /// to a number that it knows.
+    /// The command as it is sent. Unlike `id`, its number changes after each temporary refusal,
+    /// because a leader would only repeat its answer to a number that it knows.
     private(set) var ask: Ask
     /// A whole list of members, in place of the command.
     let members: [Member]?
@@ -50,7 +51,7 @@ struct OpenCommand: Hashable, Sendable {
         )
     }
 
-    /// The result if the command ends now, without a word from a leader.
+    /// The result to report if this host stops waiting now, without a final answer from a leader.
     var outcomeSoFar: Outcome {
         copy != nil ? .unknown : postponement.map { .refused($0) } ?? .noLeader
     }
@@ -88,7 +89,8 @@ struct OpenCommand: Hashable, Sendable {
         if case .resting(let end) = stage, end <= now { stage = .waiting }
     }
 
-    /// A refusal is final for its number, so the command is no longer in doubt.
+    /// Schedules another attempt, under a new number, after a temporary refusal. The refused
+    /// attempt can never take effect, so its `copy` is forgotten.
     mutating func postpone(because why: String, in slot: Slot, until end: Instant) {
         (ask.id, copy, clearedThrough, postponement) = (ask.id.nextAttempt, nil, slot, why)
         rest(until: end)
@@ -120,6 +122,6 @@ struct OpenCommands: Hashable, Sendable {
 }
 
 extension RequestID {
-    /// All attempts of a command share the lower half of their number.
+    /// The number for the next attempt of a command. All attempts share the lower 32 bits.
     fileprivate var nextAttempt: RequestID { RequestID(number &+ (1 << 32)) }
 }

@@ -4,27 +4,31 @@ public import Paxos
 
 /// Decides whether this host gives way to a voter that was recovered without it (R25, recovery).
 ///
-/// Only `electctl recover` begins a later cluster. A voter of the newest decree that names such a
-/// cluster counts as a *survivor*. The recovery was a mistake if the old cluster still has a leader:
+/// `electctl recover` turns one host, the *survivor*, into a new cluster. If the other hosts
+/// return, they must not run the old cluster beside it. They recognize a survivor as one of their
+/// voters whose messages name a later cluster. However, if the old cluster still has a leader, the
+/// recovery was a mistake, and the old cluster has *outlived* the survivor:
 ///
 ///     meets a survivor ── hears a leader, or a member that has outlived it ──▶ continues
 ///                      └─ hears neither in time ─────────────────────────────▶ halts
 ///
-/// A host that was frozen, by SIGSTOP or with its virtual machine, still remembers a leader and finds
-/// old heartbeats in its socket. Neither shows that there is a leader now.
+/// A host that was frozen, by SIGSTOP or with its virtual machine, still remembers a leader and
+/// finds old heartbeats in its socket. Neither shows that there is a leader now.
 struct RecoveryWatch: Hashable, Sendable {
-    /// From then on this host counts as long without a leader. A run begins so.
+    /// From this time on, the host is *adrift*: it has had no leader for so long that a recovery
+    /// may have happened. Every run starts adrift.
     private var adriftAt = Instant.zero
     /// Until then this host waits for silent voters before it takes a ballot.
     private(set) var waitUntil = Instant.zero
-    /// The survivor that it has met, until the outcome is known.
+    /// The survivor that this host has met, while it is undecided whether to halt or to continue.
     private(set) var survivor: NodeID?
     private(set) var metAt = Instant.zero
     private var haltsFrom = Instant.zero
-    /// Whether it neither votes nor stands meanwhile. A host that had a leader lately does both,
-    /// because an election may be under way.
+    /// Whether this host neither votes nor becomes a candidate until that is decided. A host that
+    /// recently had a leader keeps doing both, because an ordinary election may be under way.
     private(set) var abstains = false
-    /// The survivors beside which this cluster has had a leader.
+    /// The survivors that this host ignores, because its cluster still had a leader after their
+    /// recovery.
     private(set) var outlived: [NodeID]
     /// Until then no lease counts as a sign of a live leader, because this host was frozen.
     private(set) var doubtsUntil = Instant.zero
@@ -35,7 +39,7 @@ struct RecoveryWatch: Hashable, Sendable {
 
     mutating func startedInRecoveredCluster(at now: Instant) { apartSince = now }
 
-    /// For `Hello.apart`.
+    /// For how long this run has been in a recovered cluster, as sent in `Hello.apart`.
     func timeApart(at now: Instant) -> Span { apartSince.map { now - $0 } ?? .zero }
 
     /// When this host halts.
@@ -46,7 +50,8 @@ struct RecoveryWatch: Hashable, Sendable {
     /// An operator needs longer than this to decide on a recovery, whatever the lease is.
     static let quickestRecovery = Span.milliseconds(10_000)
 
-    /// Longer than an election.
+    /// How long a host must be without a leader to count as adrift. An ordinary election takes
+    /// less.
     static func longTime(lease: Span) -> Span { max(lease * 5, quickestRecovery) }
 
     /// This host has been frozen. It may have missed a whole outage, and a recovery.
@@ -60,8 +65,10 @@ struct RecoveryWatch: Hashable, Sendable {
         if let survivor { outlive(survivor) }
     }
 
-    /// A second is enough for two handshakes with a host that was silent. Less than a lease usually
-    /// ends within the hold-off after a start (R7).
+    /// Starts the wait that gives a possible survivor time to reach this host before an election. A
+    /// second is enough for two handshakes with a host that was silent. The wait is also shorter
+    /// than a lease, so it usually ends while a restarted voter must wait anyway (R7, hold-off
+    /// after a start).
     mutating func metFirstVoter(lease: Span, at now: Instant) {
         waitUntil = now + min(lease * 3 / 4, .milliseconds(1000))
     }
@@ -81,8 +88,10 @@ struct RecoveryWatch: Hashable, Sendable {
 }
 
 extension Replica {
-    /// The survivors beside which this cluster has had a leader. The next run must get them as
-    /// `Recovered.outlived`: hosts that all restart cannot otherwise be told from hosts that return.
+    /// The survivors that this host ignores, because its cluster still had a leader after their
+    /// recovery. The shell must pass them to the next run as `Recovered.outlived`. Otherwise, if
+    /// all hosts restarted together, they would meet the survivor without having a leader, and
+    /// halt.
     public var outlived: [NodeID] { recovery.outlived }
 
     mutating func heardOtherCluster(_ body: Message.Body, from node: NodeID, at now: Instant) {
@@ -107,9 +116,10 @@ extension Replica {
         abandonBallots()
     }
 
-    /// A step that comes long after its deadline shows that the process was frozen while its clock ran.
-    /// The doubt lasts until the socket is empty and a survivor has been found: it takes a second to
-    /// suspect an old session, and then a handshake.
+    /// Detects that the process was frozen while its clock kept running, from a step that comes
+    /// long after its deadline. For the next 2.5 s, heartbeats are no evidence of a live leader.
+    /// That is enough to drain old messages from the socket and to find a survivor, which takes a
+    /// second to suspect the old session, and then a handshake.
     mutating func checkForFreeze(at now: Instant) {
         guard let deadline, deadline < now else { return }
         // A host that stalls again during the doubt may not have emptied its socket.
@@ -119,9 +129,11 @@ extension Replica {
         recovery.thawed(doubtingUntil: now + .milliseconds(2500), at: now)
     }
 
-    /// Notices a freeze in which this host's clock stood still: the survivor has been in its new cluster
-    /// for longer than this host has missed it. The quarter allows for clock rates, and the lease for
-    /// late messages. The doubt is long, so that the other frozen hosts meet the survivor meanwhile.
+    /// Detects a freeze during which this host's clock stood still, as in a paused virtual machine.
+    /// The sign is that the survivor has run in its new cluster for longer than this host thinks it
+    /// has been away. The comparison allows 25% for clock rates, and one lease for delayed
+    /// messages. Heartbeats are then distrusted for long enough that the other frozen hosts meet
+    /// the survivor too.
     private mutating func checkOwnClock(by hello: Hello, of node: NodeID, at now: Instant) {
         guard recovery.survivor == nil, !recovery.outlived.contains(node),
             !recovery.isAdrift(at: now), let seen = peer(node)?.seenInClusterAt,
@@ -132,8 +144,10 @@ extension Replica {
         recovery.thawed(doubtingUntil: now + RecoveryWatch.longTime(lease: settings.lease), at: now)
     }
 
-    /// A survivor that still speaks in this cluster was not recovered, but a copy of its disk was.
-    /// Messages that waited during a freeze have all been read a lease after the meeting.
+    /// Notes that the node has sent a message as part of this cluster. If this host took it for a
+    /// survivor after a freeze, then only a copy of its disk was recovered, and this host may
+    /// continue. The first lease after meeting the survivor does not count, because messages from
+    /// before the freeze may still be queued.
     mutating func heardInOwnCluster(_ node: NodeID, at now: Instant) {
         withPeer(node) { $0.seenInCluster(at: now) }
         if recovery.survivor == node, now < recovery.doubtsUntil,
@@ -143,8 +157,10 @@ extension Replica {
         }
     }
 
-    /// Hosts that return together could elect a leader before a survivor reaches them. The wait
-    /// begins with the first voter, because the network may come up long after the start.
+    /// Delays the election when this host hears its first voter after a long time without a leader.
+    /// Otherwise hosts that return together could elect a leader before a survivor reaches them.
+    /// The delay does not count from the start of the process, because the network may come up much
+    /// later.
     mutating func noteReturn(of node: NodeID, at now: Instant) {
         guard recovery.isAdrift(at: now), let voters = learner.decided?.quorum.voters,
             voters.contains(node)
@@ -154,8 +170,8 @@ extension Replica {
         recovery.metFirstVoter(lease: settings.lease, at: now)
     }
 
-    /// No ballot is taken before this time, unless all voters are heard: then none is a survivor.
-    /// After a freeze that exception does not apply, because what was heard may be old.
+    /// The earliest time for a ballot, given that a silent voter may be a survivor. There is no
+    /// wait if all voters are heard, except after a freeze, when their messages may be old.
     var silentVotersDue: Instant {
         if recovery.doubtsUntil > lastStep { return recovery.doubtsUntil }
         let isWaiting =

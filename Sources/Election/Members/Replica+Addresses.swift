@@ -4,19 +4,20 @@ import Paxos
 
 /// The addresses from which a peer and this host hear each other.
 struct ObservedAddress: Hashable, Sendable {
-    /// The address that its messages come from, if that is not one of its own.
+    /// The source address of the peer's messages, if it is not one of the peer's own addresses.
     private(set) var location: String?
     /// Since when its messages come from its own addresses; nil if they do not.
     private(set) var isHomeSince: Instant?
-    /// The address that this host's messages come from, by its last answer; nil if the
-    /// decree has that address.
+    /// The source address of this host's messages, as reported in the peer's last ack; nil if the
+    /// decree already lists that address.
     private(set) var ownLocation: String?
 
     mutating func heard(from address: String?, at now: Instant) {
         (location, isHomeSince) = (address, address == nil ? isHomeSince ?? now : nil)
     }
 
-    /// The address is text from the peer, and may become part of a decree.
+    /// Records the address from which the peer hears this host. The text is validated, because it
+    /// comes from the peer and may become part of a decree.
     mutating func hearsThisHost(from address: String?) {
         ownLocation = address.flatMap { AddressText.isPlain($0) ? $0 : nil }
     }
@@ -41,10 +42,12 @@ extension Replica {
         return address
     }
 
+    /// Updates the members' learned addresses, and returns whether any has changed.
+    ///
     /// A member that is heard from an unknown address gets it as its learned address. It loses that
-    /// address when another member is heard from there, or when it was heard from its own addresses
-    /// for a while. Only members that are heard now count: a former leader may have recorded a
-    /// newer address of the others.
+    /// address when another member is heard from there, or when it has used its own addresses for a
+    /// while. Observations of members that are silent now are ignored, because another leader may
+    /// have recorded a newer address since.
     mutating func moveMembers(_ state: inout ClusterState, after decided: Decree, at now: Instant)
         -> Bool
     {
@@ -99,8 +102,9 @@ extension Replica {
         return isHeard(node, at: now) ? peer(node)?.address.location : nil
     }
 
-    /// This host's address, as the first candidate after it sees it. A host cannot see its own
-    /// address. Hosts in different networks may see different ones, so only one counts.
+    /// The unlisted address from which other members hear this host, which it cannot observe
+    /// itself. Members in different networks may see different addresses, so only one report
+    /// counts: that of the first member in the order of succession that is currently heard.
     private func ownLocation(at now: Instant) -> String? {
         guard let decided = learner.decided,
             peers.contains(where: { $0.address.ownLocation != nil })

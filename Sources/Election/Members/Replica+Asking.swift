@@ -2,8 +2,9 @@
 
 import Paxos
 
-// The host on which a command was given follows it until it has a result, through any number of
-// leaders and restarts (R26, commands). The leader's own commands take the same path.
+// The asking side of commands (R26, commands). The host on which a command was given tracks it
+// until it has a result, even if the leader changes or restarts meanwhile. Commands that are given
+// on the leader take the same path.
 
 extension Replica {
     /// Whether this host has asked for its own removal. Such a host never joins again by itself, so
@@ -104,7 +105,9 @@ extension Replica {
         return (heard.leader, heard.ticket)
     }
 
-    /// A leader of an older release could not read `jobs=`, and would never reply.
+    /// Adapts a command for a leader whose release does not know `jobs=`, and which would never
+    /// reply to it. `jobs=on` is left out because it is already in force, and `jobs=off` is
+    /// refused.
     private func readable(_ command: Command, by leader: NodeID) throws(Refused) -> Command {
         guard case .settings(var change) = command, let jobs = change[.jobs], leader != me,
             peer(leader)?.hasJob == nil, settings.runsJobs
@@ -114,7 +117,8 @@ extension Replica {
         return .settings(change)
     }
 
-    /// Only one command at a time is retransmitted, so the oldest takes its turn.
+    /// Restarts retransmission with the oldest unanswered command. `Retransmission` holds only one
+    /// request of each kind, so commands must take turns.
     private mutating func retransmitOldest() {
         stopResending(.ask)
         let oldest = commands.all.first { $0.stage == .sent && $0.copy?.leader != me }
@@ -142,7 +146,8 @@ extension Replica {
         retransmitOldest()
     }
 
-    /// A decree names the command that it has carried out, so a lost answer does no harm.
+    /// Completes the open commands that a newly learned decree shows to be done. Each decree names
+    /// the last command that was carried out, so this works even if the leader's answer is lost.
     mutating func settleCommands(by decree: Decree) {
         for (at, command) in commands.all.enumerated().reversed() {
             if let slot = commandLog.slot(of: command.ask.id) {
@@ -168,9 +173,10 @@ extension Replica {
 
     // The end of a pause.
 
-    /// An open `resume` lets this host become a candidate in spite of a pause, because even a leader
-    /// that is still heard may have died. No message is needed: a pause restrains only candidates,
-    /// and the voter guard (R8) protects a leader that lives.
+    /// The index of an open `resume` command, which lets this host become a candidate in spite of a
+    /// pause. It does so even if a leader is still heard, because that leader may just have died.
+    /// The voters need not be told: a pause restrains only candidates, and a live leader is
+    /// protected by its grants (R8, voter guard).
     var resumingCommand: Int? {
         commands.all.firstIndex { command in
             command.ask.command == .resume && command.members == nil
@@ -178,7 +184,8 @@ extension Replica {
         }
     }
 
-    /// Lets the decree by which this host takes over carry out its open `resume`.
+    /// If a `resume` is open on this host, carries it out in the same decree that makes this host
+    /// the leader.
     mutating func resumeByElection(_ state: inout ClusterState) {
         guard state.pause != nil, let at = resumingCommand, let ballot = leader.ballots.last?.ballot
         else { return }
@@ -189,7 +196,8 @@ extension Replica {
         (state.pause, state.lastRequest) = (nil, commands.all[at].ask.id)
     }
 
-    /// Without a leader, only a host that may lead can end a pause.
+    /// Refuses a `resume` that cannot succeed here. Without a leader, a host can end a pause only
+    /// by getting elected, so it must be allowed to lead.
     private func resume(_ command: OpenCommand, hasLeader: Bool, at now: Instant) throws(Refused) {
         guard !hasLeader, command.members == nil, let decided = learner.decided,
             decided.leader != me, !mayStand(by: decided), pauseEnd(at: now) != nil

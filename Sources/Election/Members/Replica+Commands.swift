@@ -33,7 +33,9 @@ extension Replica {
         take(order, isStale: isLate || !leader.holds(ticket.ballot), at: now)
     }
 
-    /// Queues a command, unless it has had its turn already, or this host cannot rule that out.
+    /// Queues a command, making sure that it takes effect at most once. A duplicate gets the
+    /// earlier result. If this host cannot tell whether the command is a duplicate, it replies
+    /// `noLeader`, and the asker tries again.
     mutating func take(_ order: Order, isStale: Bool = false, at now: Instant) {
         if queue.update(order.ask) { return }
         if let slot = commandLog.slot(of: order.id) { return reply(to: order, .done(slot: slot)) }
@@ -47,8 +49,9 @@ extension Replica {
         refuse(order, .postponed("too many commands wait; try again in a moment"))
     }
 
-    /// A refusal promises that the command will never take effect. If an earlier ballot may have
-    /// proposed it, another decree must take that slot first, and the command is repeated meanwhile.
+    /// Refuses a command, which guarantees that it will never take effect. If an earlier ballot may
+    /// have proposed the command, that guarantee needs another decree to be chosen in that slot
+    /// first. Until then the reply is `noLeader`, so that the asker tries again.
     mutating func refuse(_ order: Order, _ refusal: Outcome) {
         guard order.ask.attempt?.mayBeProposed ?? false, !queue.hasChosen else {
             return reply(to: order, refusal)
@@ -70,12 +73,14 @@ extension Replica {
         send(to: order.from, .answer(answer), after: after)
     }
 
-    /// The askers find out from the next decree whether the command in hand was chosen after all.
+    /// Replies `noLeader` to all queued commands when this host gives up its ballots. A command
+    /// that was already proposed may still be chosen, which its asker learns from the next decree.
     mutating func turnAwayCommands() {
         for order in queue.removeAll() { reply(to: order, .noLeader) }
     }
 
-    /// A decree that changes nothing, if a refusal waits for one.
+    /// A decree that changes nothing, if `refuse` needs one to rule out an earlier proposal of a
+    /// command.
     func emptyDecree(after decided: Decree) -> Decree? {
         guard queue.needsDecree else { return nil }
         var state = nextState(after: decided)

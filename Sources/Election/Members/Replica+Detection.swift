@@ -2,7 +2,7 @@
 
 import Paxos
 
-// Detection of copied state directories and of old images of them (R23).
+// Detection of copied state directories and of old images of them (R23, copies and old images).
 
 extension Replica {
     mutating func greeted(
@@ -58,8 +58,9 @@ extension Replica {
         peer(node).map { $0.copies.copiedUntil > now } ?? false
     }
 
-    /// Halts if another host knows a later write of this host than this run has made (R23a). If two
-    /// runs have made a write with the same number, the image lacks one write.
+    /// Halts if a peer's report shows that this host's disk was rolled back (R23a, copies and old
+    /// images). That is the case if the peer knows a higher write number than this host has
+    /// reached, or if another run has already used one of this run's write numbers.
     mutating func checkImage(told number: UInt64, in run: UInt64? = nil, by node: NodeID) {
         let isMadeTwice = number >= own.firstWrite && run.map { $0 != own.run } ?? false
         guard number > recordState.written || isMadeTwice, !isHalted else { return }
@@ -67,7 +68,8 @@ extension Replica {
         halt()
     }
 
-    /// Both copies halt, because neither knows which is right (R23b).
+    /// Halts because a voter reports that two copies of this host are running. Both copies halt,
+    /// since neither can know which is the right one (R23b, copies and old images).
     mutating func toldOfCopy() {
         tell(.copied(me))
         halt()

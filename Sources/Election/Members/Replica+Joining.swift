@@ -2,12 +2,16 @@
 
 import Paxos
 
-// How a host becomes a member: it asks the leader, again and again. A host with a new name is
-// admitted at once, as an observer, unless the cluster admits only announced hosts. A host with the
-// name of a live member is refused. A member that is down keeps its place for five minutes, because
-// its disk may be missing for only one boot. Then the new identity takes the place, if it has
-// answered ten heartbeats in a row. An operator can skip the five minutes. The new identity counts
-// them, so a change of the leader does not.
+// How a host becomes a member. It keeps asking the leader, whose decision depends on the host's
+// name:
+// - A new name is admitted at once, as an observer, unless the cluster admits only announced hosts.
+// - The name of a live member is refused.
+// - The name of a member that is down is reserved for five minutes, because that member's disk may
+//   be missing for only one boot. Then the new identity takes its place, once it has answered ten
+//   heartbeats in a row.
+//
+// An operator can skip the five minutes. A failover does not restart them, because the joining host
+// reports how long it has waited.
 //
 //      n3 (old)   down ─────── its place is kept ─────────────┤ removed
 //      n3 (new)        join ─ refused, join ─ refused, … 5 min ┤ takes the place, role and priority
@@ -20,8 +24,9 @@ struct Joiner: Hashable, Sendable {
     /// The old identity whose place it will take; nil for a new name.
     var place: NodeID?
 
-    /// The role and the priority of the old identity stay. So do its labels, unless the new one has
-    /// the same keys, or needs the room. If the new labels alone do not fit, the old ones stay.
+    /// Replaces the old identity with this one, which inherits its role and priority. The labels
+    /// are merged: new values win, and old labels are dropped as far as the limits require. If even
+    /// the new labels alone do not fit, the old ones are kept instead.
     func takePlace(in state: inout ClusterState, where fits: (ClusterState) -> Bool) {
         guard let at = state.members.firstIndex(where: { $0.id == place }) else { return }
         let old = state.members[at].labels
@@ -44,7 +49,8 @@ struct Joiner: Hashable, Sendable {
 }
 
 extension Join {
-    /// A host begins as an observer that asks for its role.
+    /// The entry with which the host is admitted. Every host begins as an observer, and `asked`
+    /// records the voting role that it wants.
     var newMember: Member {
         var new = member
         if member.role.votes { (new.asked, new.role) = (member.role, .observer) }
@@ -61,7 +67,8 @@ struct Applicant: Hashable, Sendable {
 
 /// Decides when a host asks to join, and which host it asks.
 struct Joining: Hashable, Sendable {
-    /// A host that was a member and is no longer one has been removed, and does not ask.
+    /// Whether this host has been a member. If it has and the decree no longer lists it, it was
+    /// removed, and does not ask to join again.
     private(set) var wasMember: Bool
     private var nextAt = Instant.zero
     private var askedAt = Instant.zero
@@ -76,14 +83,15 @@ struct Joining: Hashable, Sendable {
     /// A refused host asks again after this time.
     private static var joinRetryInterval: Span { .milliseconds(2000) }
 
-    /// A host that no longer hears the leader asks at once: if it has moved, the other hosts learn
-    /// its address from its messages.
+    /// When to send the next request. A host that stops hearing the leader asks early, because its
+    /// address may have changed, and the other hosts can learn the new one only from its messages.
     func due(heard: HeardLeader?, interval: Span) -> Instant {
         min(nextAt, max(heard?.until ?? .never, askedAt + interval))
     }
 
-    /// Returns the leader, and the other voters in turn if it does not reply. A host with a newer
-    /// decree sends it.
+    /// Notes an attempt, and returns the host to ask: first the leader, and then the other voters
+    /// in turn if no leader replies. A voter cannot admit this host, but sends its decree if that
+    /// is newer.
     mutating func ask(by decided: Decree, interval: Span, at now: Instant) -> NodeID {
         let others = decided.quorum.voters.filter { $0 != decided.leader }
         defer { (attempts, askedAt, nextAt) = (attempts + 1, now, now + interval) }
@@ -151,8 +159,8 @@ extension Replica {
 
     // The leader.
 
-    /// Whether a new identity gets the place of the old one without a command. If each host must be
-    /// approved, a name alone is not enough.
+    /// Whether a new identity replaces the old one of the same name without a command. That is
+    /// never so if hosts need an operator's approval, because any host can claim a name.
     private var replacesByItself: Bool { settings.autoReplace && settings.admission == .open }
 
     func applicants(at now: Instant) -> [String] {
@@ -194,9 +202,13 @@ extension Replica {
         )
     }
 
-    /// The disk of a passing member is not expected back. But a host that wants another role only
-    /// reuses its name, and waits until it is forgotten. The old identities that `electctl recover`
-    /// has kept cannot return; they wait for a role, as other members of that cluster may.
+    /// Whether a new identity must wait before it replaces the member of the same name, in case the
+    /// old disk returns. There is no wait in two cases:
+    /// - The old member is ephemeral, so its disk is not expected back, and the new host wants the
+    ///   same role. A host that wants another role merely reuses the name.
+    /// - The old member was kept by `electctl recover`, so its identity cannot return. It is
+    ///   recognized by waiting for a role in a recovered cluster, although other members may do
+    ///   that too.
     private func keepsPlace(_ old: Member, from new: Member, in state: ClusterState) -> Bool {
         if state.isRecovered, old.asked != nil { return false }
         return !old.isPassing || (old.asked ?? old.role) != (new.asked ?? new.role)
@@ -255,8 +267,8 @@ extension Replica {
             + "this cluster speaks \(version); install a release that speaks it"
     }
 
-    /// Whether a member is down, and neither this host nor a member that answers
-    /// it hears the member.
+    /// Whether a member seems to be really gone: the decree marks it as down, this host does not
+    /// hear it, and no recently heard peer reports hearing it.
     private func isAbsent(_ member: Member, at now: Instant) -> Bool {
         if member.isUp || isHeard(member.id, within: settings.downAfter, at: now) { return false }
         return !peers.contains { peer in

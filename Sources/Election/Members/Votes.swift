@@ -2,12 +2,13 @@
 
 import Paxos
 
-// Which members get and lose a vote without a command (R21).
+// Decides which members get and lose a vote automatically.
 //
-// electd cannot tell a host that is down for a while from one that is gone, so each host says
-// whether it stays. A permanent host never loses its vote automatically. A passing host is
-// forgotten when it stays down, never raises the votes that three or more voters need, and votes only
-// while no permanent host waits.
+// electd cannot tell a host that is down for a while from one that is gone for good, so each host
+// declares whether it is permanent or ephemeral (*passing* in the code). A permanent member never
+// loses its vote automatically. An ephemeral member is removed, or *forgotten*, when it stays down.
+// Once there are three voters, it is promoted only if that does not enlarge the quorum. Unless it
+// leads, it also gives up its vote to a permanent member that waits for the same role.
 //
 //      observer ── asks for a vote ──▶ waits ── promoted, or a vote is vacated ──▶ voter
 //          └──────────── passing, and down for its time: forgotten ◀─────────────────┘
@@ -24,14 +25,15 @@ extension Member {
 }
 
 extension ClusterState {
-    /// The places of the members that wait for a vote, the permanent ones first. A drained member is
-    /// left out, because it is about to be shut down and would never be forgotten.
+    /// The indices of the members that wait for a vote, the permanent ones first. A drained member
+    /// is left out, because it is about to be shut down and would never be removed automatically.
     var waiting: [Int] {
         let all = members.indices.filter { members[$0].wantsVote && !members[$0].isDrained }
         return all.filter { !members[$0].isPassing } + all.filter { members[$0].isPassing }
     }
 
-    /// The members that make the next odd number of voters; empty if there are too few.
+    /// The indices of the one or two members whose promotion gives the next odd number of voters.
+    /// Empty if too few are fit, or if the settings forbid it.
     fileprivate func promotion(where isFit: (Member) -> Bool) -> [Int] {
         let count = voters.count
         let size = count.isMultiple(of: 2) ? 1 : 2
@@ -41,8 +43,9 @@ extension ClusterState {
         return able.count >= size ? Array(able.prefix(size)) : []
     }
 
-    /// A permanent member that waits, and the passing voter whose vote it takes: one that is down or
-    /// drained if possible. The leader keeps its vote, because the exchange is not worth moving the job.
+    /// Finds a permanent member that waits for a vote, and an ephemeral voter that should give up
+    /// its vote to it, preferably one that is down or drained. The leader keeps its vote, because
+    /// the exchange is not worth moving the job.
     fileprivate func exchange(where isFit: (Member) -> Bool) -> (taker: Int, giver: Int)? {
         guard settings.autoPromote else { return nil }
         for taker in waiting where !members[taker].isPassing && isFit(members[taker]) {
@@ -68,7 +71,8 @@ extension ClusterState {
         (members[at].role, members[at].asked) = (members[at].asked ?? .observer, nil)
     }
 
-    /// The members that could take a vote of this role, which is vacant in this state.
+    /// The indices of the waiting members that could be promoted to this role, after a voter that
+    /// had it was removed from this state.
     func replacements(to role: Role) -> [Int] {
         guard settings.autoPromote, voters.count < Int(settings.maxVoters) else { return [] }
         return waiting.filter { members[$0].asked == role }
@@ -87,7 +91,8 @@ extension ChangeRules {
         return hasQuorum(state) ? state : nil
     }
 
-    /// Moves a vote from a passing member to a permanent one. The passing member then waits.
+    /// Moves a vote from an ephemeral member to a permanent one. The ephemeral member becomes an
+    /// observer that waits for a vote again.
     func exchanging(_ next: ClusterState) -> ClusterState? {
         guard let (taker, giver) = next.exchange(where: { isFit($0.id) }) else { return nil }
         var state = next
@@ -99,8 +104,8 @@ extension ChangeRules {
         return state
     }
 
-    /// Removes the first of these members that `remove` would without force, unless fewer than
-    /// three voters would be left.
+    /// Removes the first of these members whose removal passes the checks of `electctl remove`
+    /// without `--force`. A voter is removed only if at least three voters remain.
     func forgetting(oneOf due: [Member], _ next: ClusterState) -> ClusterState? {
         for member in due {
             guard let state = try? change(next, by: .remove(name: member.id.name), force: false)
@@ -112,8 +117,9 @@ extension ChangeRules {
 }
 
 extension Replica {
-    /// Removes a passing member that has been down for its time. Nothing is forgotten while an
-    /// operator is at work, or if the host could not return by itself.
+    /// Removes an ephemeral member that has been down for its `forgetAfter` time. A pause or a
+    /// drain prevents that, because it shows that an operator is at work. So does admission by
+    /// approval, because the host could not rejoin by itself.
     func forgetMember(_ next: ClusterState, after decided: Decree, at now: Instant) -> ClusterState?
     {
         guard next.pause == nil, next.settings.admission == .open else { return nil }
@@ -126,8 +132,8 @@ extension Replica {
         return due.isEmpty ? nil : rules(after: decided, at: now).forgetting(oneOf: due, next)
     }
 
-    /// Whether this decree shows that this passing host was removed in its absence. Then it asks to
-    /// join again, with the same identity and all its promises.
+    /// Whether the decree shows that this host, an ephemeral member, was removed in its absence. It
+    /// then asks to join again, with the same identity and all its promises.
     func isForgotten(by decree: Decree) -> Bool {
         guard !hasAskedToLeave else { return false }
         // A founder may have missed even the first decree.
