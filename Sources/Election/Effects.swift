@@ -3,16 +3,17 @@
 public import Paxos
 
 public enum Input: Sendable {
-    /// The first input. The record has been written again before, under `Recovered.record.id`.
+    /// The first input of a run. The caller must already have written the record again, under
+    /// `Recovered.record.id`, so that each run begins with a write number of its own.
     case started(Recovered)
-    /// A new session is ready. The replica greets the node over it (R23).
+    /// A new session is ready. The replica greets the node over it (R23, copies and old images).
     case connected(NodeID)
     /// The session has authenticated the node (R2, identity). `session` is the time when
     /// its handshake began.
     case received(Message, from: NodeID, session: Instant)
     case unusablePatch(UnusablePatch, from: NodeID)
     case stored(RecordID)
-    /// A write or a sync has failed. It is never repeated: this run ends (R4).
+    /// A write or a sync has failed. It is never repeated: this run ends (R4, sync before reply).
     case storageFailed
     case deadline
     case asked(Request)
@@ -26,24 +27,26 @@ public enum Input: Sendable {
 
 public struct Recovered: Sendable {
     public var record: Record
-    /// This host's entry, for the first decree or a request to join. The name and the settings are
-    /// for the first decree.
+    /// This host's member entry, which goes into the first decree or into a request to join.
+    /// `clusterName` and `settings` matter only until there is a first decree.
     public var member: Member
     public var clusterName: String
     public var settings: Settings
     /// A random number that no other run has.
     public var run: UInt64
-    /// The end of the lease that the last run left on the lease page; nil unless that was in this
-    /// boot, under the decree of the record.
+    /// The end of the lease that the previous run left on the lease page, so that a leader can
+    /// restart without losing it. Nil unless the page was written in this boot, under the record's
+    /// decree.
     public var inherited: Instant?
-    /// The only cluster whose decree a host without one takes; nil for any.
+    /// If set, a host that has no decree yet joins only this cluster. With nil it joins any
+    /// cluster.
     public var wantedCluster: ClusterID?
     /// `Replica.outlived` of the last run in the cluster of the record.
     public var outlived: [NodeID] = []
     /// `Replica.hasAskedToLeave` of the last run.
     public var hasAskedToLeave = false
     public var versions = ProtocolVersion.supported
-    /// A simulator changes these two to run older releases.
+    /// The simulator changes `abilities` and `clocks` to imitate older releases.
     package var abilities = Abilities.all
     package var clocks = ClockBound.slewed
     package var limits = Limits()
@@ -66,13 +69,13 @@ public struct Recovered: Sendable {
 }
 
 public enum Request: Hashable, Sendable {
-    /// An operator's command. It gets exactly one `Event.answered`, and waits for a leader until then.
-    /// With `retriesIfPostponed` it also waits while the leader refuses it for now.
+    /// An operator's command. It gets exactly one `Event.answered`, and waits for a leader until
+    /// then. With `retriesIfPostponed` it also waits while the leader refuses it for now.
     case command(Ask, retriesIfPostponed: Bool = false)
     /// The caller of this command waits no longer, so the answer comes at once.
     case abandon(RequestID)
-    /// A whole list of members, checked by the same rules. Only the explorer and
-    /// the simulator use it.
+    /// Replaces the whole list of members, subject to the checks that apply to every command. Only
+    /// the explorer and the simulator use it.
     case members([Member], id: RequestID)
     case job(JobRequest)
     /// This process will be restarted (SIGUSR1), and this host keeps its leadership. A leader first
@@ -84,13 +87,14 @@ public enum Request: Hashable, Sendable {
 ///
 ///     withdraw ▶ write ▶ send ▶ publish ▶ tell
 ///
-/// A shell, the program around a replica, is a loop over this list. A message or an event that
-/// rests on a write is not in the list before that write is on disk (R4): the step for
-/// `Input.stored` returns it.
+/// The program around the replica, its *shell*, simply performs the effects one by one. It never
+/// has to hold one back: a message or an event that depends on a write is returned only by the step
+/// for `Input.stored` (R4, sync before reply).
 public struct Effects: Hashable, Sendable {
-    /// Whether the published answer says more than the present one, and must be withdrawn.
+    /// Whether the published answer claims a leadership, or a length of lease, that this host no
+    /// longer has. It must then be withdrawn before anything else is done.
     public var withdraw = false
-    /// The cause of the decree that this step made the newest one.
+    /// If this step has learned a new decree, the cause that the decree records.
     public var cause: Cause?
     /// At most one record is being written at any time.
     public var records: [Record] = []
@@ -101,8 +105,8 @@ public struct Effects: Hashable, Sendable {
 }
 
 public enum Effect: Sendable {
-    /// From the lease page first, with a full memory fence, then from the files and the socket
-    /// (R18). This waits for no disk.
+    /// Take back the published claim to lead: from the lease page first, with a full memory fence,
+    /// and then from the files and the socket (R18, release). This must not wait for the disk.
     case withdraw
     case write(Record)
     case send(Envelope)
@@ -137,14 +141,17 @@ public struct Envelope: Hashable, Sendable {
     /// have arrived before.
     public var number: UInt64
     public var attempt: Int
-    /// Whether the receiver has been silent for long.
+    /// Whether the receiver has been silent for more than a lease, and so may have lost the
+    /// session.
     public var isInDoubt = false
-    /// Whether this copy must not be held back, although the receiver is silent or has had others.
+    /// Whether the session layer should send this message at once and to all addresses, even if
+    /// they are silent or an earlier copy is still being paced.
     public var isUrgent = false
     public var message: Message
-    /// If set, it may be sent instead of the message's decree.
+    /// The message's decree as a patch, which the shell may send instead of the whole decree.
     public var patch: DecreePatch?
-    /// Set if the message has a decree, and the receiver acknowledges fragments.
+    /// The priority with which the decree's fragments are sent. It is set only if the message
+    /// carries a decree and the receiver acknowledges fragments.
     public var transfer: TransferPriority?
 
     public init(to: NodeID, number: UInt64, attempt: Int = 0, message: Message) {

@@ -16,7 +16,8 @@ public enum Event: Hashable, Sendable {
     case answered(RequestID, Outcome)
     /// This host has given up its lease and ballots, and the process may end.
     case stopped
-    /// `theirs` is empty if the founder has not sent its list.
+    /// Another founder was prepared with a different initial list. `theirs` is empty if that
+    /// founder has not sent the names on its list.
     case listsDiffer(NodeID, theirs: [String], ours: [String])
     /// A host was prepared to found a cluster, but others have founded one without it. The host and
     /// the members report this about each other. On that host, `ours` is its initial list. On a
@@ -25,7 +26,8 @@ public enum Event: Hashable, Sendable {
     case notBlank(NodeID)
     case olderImage(told: UInt64, own: UInt64, by: NodeID)
     case olderImageOf(NodeID, told: UInt64, own: UInt64)
-    /// One of the copies may be this host (R23b).
+    /// Two hosts are running with this node's identity, and this host may be one of them
+    /// (R23b, copies and old images).
     case copied(NodeID)
     /// This host is no longer a member. If it was a voter, a majority of the new voters has that
     /// decree on disk (R22, leaving).
@@ -35,8 +37,9 @@ public enum Event: Hashable, Sendable {
     case storageFailed
     /// A node of another cluster has this cluster's key.
     case otherCluster(NodeID)
-    /// On the leader, the node is the refused host. On that host, the node is the leader. Before
-    /// the first decree, it is a founder without a common protocol version.
+    /// A request to join was refused, for the given reason. Both the leader and the refused host
+    /// report this, and each names the other. Before the first decree, the event names a founder
+    /// that has no protocol version in common with another founder.
     case joinRefused(NodeID, String)
     /// Two different decrees were chosen in one slot, which must never happen. This host continues
     /// from the decree of the node.

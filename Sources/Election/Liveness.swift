@@ -40,7 +40,8 @@ struct Liveness: Hashable, Sendable {
         isRecent(reportedAt, window, now)
     }
 
-    /// Whether the peer's messages still arrived after it had answered nothing for this long.
+    /// Whether the network seems to work in one direction only: messages from the peer still
+    /// arrived after it had not replied to this host for longer than `span`.
     func isDeaf(for span: Span) -> Bool {
         guard let heardAt, let since = unansweredSince ?? repliedAt else { return false }
         return heardAt - since > span
@@ -50,8 +51,9 @@ struct Liveness: Hashable, Sendable {
         unansweredSince.map { now - $0 > span } ?? false
     }
 
-    /// Whether this ack may come from a run that has stopped since. Only a later run can answer a
-    /// later heartbeat.
+    /// Whether this ack may have been sent before the peer announced its stop, and so is no sign of
+    /// life. If the heartbeat was sent after the stop, only a new run of the peer can have answered
+    /// it.
     func isLate(_ ack: Ack) -> Bool { stoppedAt.map { ack.sentAt <= $0 } ?? false }
 
     private func isRecent(_ time: Instant?, _ window: Span, _ now: Instant) -> Bool {
@@ -88,8 +90,8 @@ struct Liveness: Hashable, Sendable {
 
     mutating func listed(isUp: Bool, at now: Instant) { downSince = isUp ? nil : downSince ?? now }
 
-    /// The peer was the leader, and its lease has expired. If it has not answered the canvass either,
-    /// its earlier replies no longer show that it is reachable.
+    /// The peer was the leader, and its lease has expired. If it has not answered the canvass
+    /// either, its earlier replies no longer show that it is reachable.
     mutating func lostLeadership() {
         if unansweredSince != nil { (repliedAt, silentSince) = (nil, heardAt) }
     }

@@ -7,7 +7,9 @@ import Paxos
 struct Outgoing: Hashable, Sendable {
     private(set) var effects = Effects()
     private(set) var toSelf: [Envelope] = []
-    /// Only for the simulator. Without a setter, each read there would copy the whole replica.
+    /// The storage of `Replica.transcript`, which only the simulator uses. It is not
+    /// `private(set)`, because without a setter each read in the simulator would copy the whole
+    /// replica.
     var transcript: Effects?
     private var lastNumber: UInt64 = 0
 
@@ -40,7 +42,8 @@ struct Outgoing: Hashable, Sendable {
         if envelope.to == me { toSelf.append(envelope) } else { effects.messages.append(envelope) }
     }
 
-    /// These events have waited for a write, so they happened before those of this step.
+    /// Reports events that have waited for a write. They go first, because they happened before the
+    /// events of this step.
     mutating func tellFirst(_ events: [Event]) { effects.events.insert(contentsOf: events, at: 0) }
 
     mutating func nextToSelf() -> Envelope? { toSelf.isEmpty ? nil : toSelf.removeFirst() }

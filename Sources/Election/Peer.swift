@@ -14,39 +14,43 @@ struct Peer: Hashable, Sendable {
 
     /// Whether its last message named another cluster.
     private(set) var isOfOtherCluster = false
-    /// It was still in this cluster at this time, by its own messages or by the leader's (R25).
+    /// The last time at which the peer is known to have belonged to this cluster, from its own
+    /// messages or from the leader's heartbeats (R25, recovery).
     private(set) var seenInClusterAt: Instant?
     private(set) var shownSlot: Slot = 0
     /// The newest slot that it holds on disk.
     private(set) var durableSlot: Slot = 0
     private var offeredSlot: Slot = 0
     private var offeredAt = Instant.zero
-    /// The slot that it showed when it began to miss a long decree, and that time.
+    /// The slot at which the peer is stuck while it waits for a long decree, and since when. See
+    /// `awaits`.
     private var missedSlot: Slot?
     private var missedAt = Instant.zero
-    /// When it was last told that this host lags.
+    /// When this host last asked the peer for its newer decree.
     private var pulledAt: Instant?
-    /// By its last Hello or ack, or by the leader's last heartbeat.
+    /// Whether the peer is ready, according to its last Hello or ack, or the leader's last
+    /// heartbeat.
     private(set) var isReady = true
-    /// From the same sources; nil for a host of an older release.
+    /// Whether the peer has leader units, from the same sources as `isReady`. Nil if that is
+    /// unknown, for example because the peer runs an older release.
     private(set) var hasJob: Bool?
     var inventory = InventoryExchange()
-    /// The last epoch in which this peer may have lacked the job. If the job is installed there later
-    /// in that epoch, a leader without the job does not hand over to it.
+    /// The last epoch in which this peer may have lacked the job. If the job is installed there
+    /// later in that epoch, a leader without the job does not hand over to it.
     var passedOverIn: UInt64 = 0
     /// When it was last heard as the leader.
     private(set) var ledAt: Instant?
-    /// How often this host made it the leader without a command, since it was last heard as the
-    /// leader.
+    /// How often this host has tried to hand over to the peer automatically since it last heard the
+    /// peer lead. Each such failure lengthens the back-off in `SuccessorChoice`.
     private(set) var failedHandovers = 0
     var heartbeatHistory = HeartbeatHistory()
-    /// The members that it hears although they are down by the decree.
+    /// The members that the peer still hears, although the decree marks them as down.
     private(set) var alsoHears: [NodeID] = []
     var joinRefusal = RepeatedNotice()
     private var contradictedAt: Instant?
 
     private(set) var versions: ClosedRange<UInt8>?
-    /// Those of its last message that this host has too.
+    /// The abilities that both hosts have, according to the peer's last message.
     var abilities: Abilities = []
     var base = PeerBase.presumed
 
@@ -65,12 +69,13 @@ struct Peer: Hashable, Sendable {
         seenInClusterAt = max(seenInClusterAt ?? time, time)
     }
 
-    /// Returns whether two copies of it are running (R23b).
+    /// Records a Hello from the peer. Returns whether it reveals that two copies of the peer are
+    /// running (R23b, copies and old images).
     mutating func greeted(_ hello: Hello, session: Instant, quiet: Span, at now: Instant) -> Bool {
         versions = hello.versions
         let before = copies.run
         let isCopy = copies.greeted(hello, session: session, quiet: quiet, at: now)
-        // A new run may have lost its last decree (R5).
+        // A new run may have lost its last decree (R5, learned decrees).
         if before != nil, copies.run != before {
             shownSlot = 0
             inventory = InventoryExchange()
@@ -122,29 +127,34 @@ struct Peer: Hashable, Sendable {
         liveness.reported(at: now)
     }
 
-    /// Whether to send it this decree now. Most of its messages that show a lower slot were sent
-    /// before the last copy arrived, and a decree can be long.
+    /// Returns whether to send the peer the decree of this slot now, which is true once per
+    /// `interval` at most. A decree can be long, and most messages that still show a lower slot
+    /// were merely sent before the previous copy arrived.
     mutating func wants(_ slot: Slot, within interval: Span, at now: Instant) -> Bool {
         if offeredSlot == slot, now - offeredAt < interval { return false }
         (offeredSlot, offeredAt) = (slot, now)
         return true
     }
 
-    /// Whether this long decree, which it lacks, may still be on its way from the leader. Only
-    /// progress renews the time, or frequent decrees would hide a member that gets none.
+    /// Returns whether a long decree that the peer lacks may still be in transit from the leader.
+    /// The timer restarts only when the peer's slot changes. If each new decree restarted it,
+    /// frequent decrees would hide a member that receives none of them.
     mutating func awaits(_ decree: Decree, at now: Instant) -> Bool {
         if missedSlot != shownSlot { (missedSlot, missedAt) = (shownSlot, now) }
         return now - missedAt < Decree.transferTime(length: decree.bytes.count)
     }
 
-    /// Whether to ask it for its decree now. If that decree was refused, the wait is at least
-    /// `backoff`, because the node would send the whole decree again at once.
+    /// Returns whether to ask the peer for its newer decree now. Requests are normally one
+    /// retransmission timeout apart. If the peer has recently sent something contradictory, they
+    /// are at least `backoff` apart, because each request would only fetch the same rejected decree
+    /// again.
     mutating func pull(backoff: Span, at now: Instant) -> Bool {
         let isDoubted = contradictedAt.map { now - $0 < .reportInterval } ?? false
         return pulledAt.note(now, after: max(isDoubted ? backoff : .zero, roundTrip.timeout))
     }
 
-    // These two return whether to report it.
+    // The next two functions return whether to report the problem, so that repeated messages do not
+    // fill the journal.
 
     mutating func namedOtherCluster(at now: Instant) -> Bool {
         isOfOtherCluster = true
@@ -169,7 +179,8 @@ struct Peer: Hashable, Sendable {
 }
 
 extension Instant? {
-    /// Sets this time to `now`, unless less than `interval` has passed since. Returns whether it did.
+    /// Limits the rate of an action whose last time is stored in this value. If the value is nil or
+    /// `interval` has passed, stores `now` and returns true.
     mutating func note(_ now: Instant, after interval: Span) -> Bool {
         if let last = self, now - last < interval { return false }
         self = now

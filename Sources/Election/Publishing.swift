@@ -2,11 +2,12 @@
 
 import Paxos
 
-/// Compares each answer with the one before: which events report the change, and whether the
-/// published answer must be withdrawn.
+/// Tracks changes of the answer to "does this host lead?". It decides which events report a change,
+/// and whether the published answer must be withdrawn.
 struct Publishing: Hashable, Sendable {
-    /// A follower answers from no slot below this one. Nil in a run that started without a decree
-    /// and has not heard a leader yet (R5, learned decrees).
+    /// The lowest slot from which this host may answer `follower`. It keeps a host that has lost
+    /// its disk from naming an outdated leader. Nil in a run that started without a decree and has
+    /// not heard a leader yet (R5, learned decrees).
     private(set) var floor: Slot?
     /// The answer that was published after the last step.
     private(set) var published = Answer.unsure
@@ -19,12 +20,14 @@ struct Publishing: Hashable, Sendable {
 
     mutating func leaderHeard(in slot: Slot) { floor = floor ?? slot }
 
-    /// A halt does not hide the release that came before it.
+    /// Notes the reason to report if this host stops leading in this step. `halted` does not
+    /// replace a more specific reason, such as a release just before the halt.
     mutating func mayCease(_ why: Event.Ceased) {
         if why != .halted || ceaseReason == .expired { ceaseReason = why }
     }
 
-    /// A renewal is not a change, and has no event.
+    /// Takes the current answer, and returns the events that report how it has changed. A mere
+    /// renewal of the lease causes no event.
     mutating func announce(_ new: Answer) -> [Event] {
         let old = announced
         defer { (announced, ceaseReason) = (new, .expired) }

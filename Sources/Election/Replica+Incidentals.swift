@@ -4,11 +4,11 @@
 // step, so that two replicas with the same future are equal.
 
 extension Replica {
-    /// Forgets what other round trips, other syncs or another seed would have changed.
+    /// Resets the state that depends only on measured round trips, sync times and the random seed.
     ///
-    /// After this the replica never repeats a message, so the explorer must keep every message. A
-    /// node that was heard in this run counts as heard forever, which decides only what decrees it
-    /// is sent.
+    /// Afterwards the replica no longer retransmits, so the explorer must keep every message
+    /// deliverable. A node that was heard once in this run counts as heard forever, which affects
+    /// only the decrees that are sent to it.
     package mutating func forgetIncidentals(at now: Instant) {
         outgoing.forgetIncidentals()
         lastStep = .zero

@@ -12,7 +12,8 @@ package struct VoterState {
     package var holdoffUntil: Instant
 }
 
-// The state that the invariant of `Tests/Formal/Proof` is about. The simulator checks its clauses here.
+// Exposes the state that the invariant in `Tests/Formal/Proof` refers to, so that the simulator can
+// check the same invariant on the real code.
 
 extension Replica {
     package var voterState: VoterState {
@@ -34,10 +35,11 @@ extension Replica {
     /// The ballots that this run holds, oldest first.
     package var proposers: [Proposer<Decree>] { leader.ballots.map(\.proposer) }
 
-    /// The end of the lease by these ballots alone.
+    /// The end of the lease that this run's ballots support, without any lease inherited from the
+    /// previous run.
     package func backed(by decree: Decree) -> Instant { leader.renewedUntil(by: decree) }
 
-    /// Until when this run counts the grants of a node.
+    /// For each ballot of this run, until when the leader counts this node's grant.
     package func counted(_ node: NodeID) -> [(ballot: Ballot, until: Instant)] {
         let alone = Quorum(of: [node])
         return leader.ballots.map { ($0.ballot, $0.grantedUntil(by: alone) ?? .zero) }

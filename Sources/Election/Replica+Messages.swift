@@ -46,8 +46,11 @@ extension Replica {
         if message.slot > learner.slot { pull(from: node, at: now) }
     }
 
-    /// Sends the newest decree to a node whose message shows that it lags. A long decree needs time
-    /// (hazard 12): more copies would crowd out the heartbeats, and `down` would take another decree.
+    /// Sends the newest decree to a node whose message shows that it lags.
+    ///
+    /// A long decree may still be in transit (hazard 12). During that time followers leave the
+    /// sending to the leader, because more copies would crowd out the heartbeats. The node also
+    /// counts as alive, because marking it as down would take yet another decree.
     private mutating func serve(_ node: NodeID, isBack: Bool, at now: Instant) {
         if let decided = learner.decided, decided.isLong {
             if isBack { ask(node, .decided, .decided(decided), isUrgent: true, at: now) }
@@ -60,15 +63,16 @@ extension Replica {
         offerDecree(to: node, at: now)
     }
 
-    /// Whether a voter has been away. Its grant may be needed soon, and it gives none before it has
-    /// the newest decree.
+    /// Whether the node is a voter that has not answered this leader's recent heartbeats. Such a
+    /// voter needs the newest decree urgently, because it cannot grant a lease without it.
     private func hasMissedHeartbeats(_ node: NodeID, at now: Instant) -> Bool {
         guard heartbeats, isElector(node) else { return false }
         return peer(node)?.liveness.isAnswering(within: settings.freshnessWindow, at: now) != true
     }
 
-    /// Sends the newest decree to a node that lags, even if it is not a member. If the node has
-    /// shown this slot before, its message was only delayed, and the decree is sent once.
+    /// Sends the newest decree to a node that lags, even if it is not a member. The decree is
+    /// retransmitted only to a member that is up and has never shown this slot; otherwise one copy
+    /// is sent.
     mutating func offerDecree(to node: NodeID, at now: Instant) {
         let interval = settings.heartbeat
         guard let decided = learner.decided, !isAsking(node, .decided),
@@ -82,8 +86,9 @@ extension Replica {
         }
     }
 
-    /// Asks a node for its newer decree. Any message that shows this host's slot would do. This one
-    /// asks for nothing else.
+    /// Asks a node for its newer decree. There is no special request for that, because a node sends
+    /// its decree in reply to any message that shows a lower slot. A refusal is used because it has
+    /// no other effect.
     private mutating func pull(from node: NodeID, at now: Instant) {
         let window = settings.livenessWindow
         let isDue = withPeer(node) { $0.pull(backoff: window, at: now) }
@@ -113,8 +118,8 @@ extension Replica {
         }
     }
 
-    /// Handles the next message from this node to itself, by the same rules as those
-    /// of other nodes (R4).
+    /// Handles the next message from this node to itself, by the same rules as those of other nodes
+    /// (R4, sync before reply).
     mutating func hearItself(at now: Instant) -> Bool {
         guard let next = outgoing.nextToSelf() else { return false }
         dispatch(next.message.body, from: me, at: now)
@@ -150,7 +155,9 @@ extension Replica {
         return envelope
     }
 
-    /// Before the first decree there are no heartbeats to protect, and a ballot has little time.
+    /// The priority with which the message's decree is sent in acknowledged fragments, or nil to
+    /// send it without receipts. Receipts are not used before the first decree, when there are no
+    /// heartbeats to protect and a ballot has little time.
     private func transfer(of body: Message.Body, to node: NodeID) -> TransferPriority? {
         guard body.decree != nil, learner.decided != nil, abilities(of: node).contains(.receipts)
         else { return nil }
@@ -175,8 +182,8 @@ extension Replica {
         if kind == .canvass { withPeer(node) { $0.liveness.canvassed(at: now) } }
     }
 
-    /// Greets a node over a new session (R23). The greeting is repeated until the node
-    /// has greeted this run.
+    /// Greets a node over a new session (R23, copies and old images). The greeting is repeated
+    /// until the node has greeted this run.
     mutating func greet(_ node: NodeID, at now: Instant) {
         let envelope = envelope(to: node, .hello(hello(to: node)))
         outgoing.deliver(envelope, from: me)
@@ -189,8 +196,8 @@ extension Replica {
     /// The first message of a session, with the highest write number that this host knows of the
     /// receiver.
     ///
-    /// That number shows the receiver that its greeting has arrived. So it is left out before that,
-    /// even if other hosts have reported it.
+    /// The number also acknowledges the receiver's own Hello. It is therefore left out until that
+    /// Hello has arrived, even if other hosts have reported the number.
     func hello(to node: NodeID) -> Hello {
         var heard: [HeardNumber] = []
         if let copies = peer(node)?.copies, copies.writeNumber > 0, copies.run != nil {
@@ -246,12 +253,14 @@ extension Replica {
 
     // Peers.
 
-    /// Before the first decree no host is a member, so there is room for all on the initial list.
+    /// How many non-members are kept in `peers`. Before the first decree every host is a
+    /// non-member, so the limit then includes room for the whole initial list.
     private var strangersLimit: Int {
         learner.decided == nil ? 64 + (founding.list?.entries.count ?? 0) : own.limits.strangers
     }
 
-    /// An index, because a peer is large and looked up often.
+    /// The node's index in `peers`. Frequent lookups use it to avoid copying the large `Peer`
+    /// value.
     func place(of node: NodeID) -> Int? {
         for at in peers.indices where peers[at].id == node { return at }
         return nil

@@ -2,20 +2,22 @@
 
 public import Paxos
 
-// Chooses the base against which a decree is sent. A wrong choice costs one round trip:
+// Chooses the earlier decree, the base, against which a new decree is sent as a patch. The sender
+// must guess which decree the receiver has, and a wrong guess costs one round trip:
 //
 //     sender ── decree 9, against 8 ──▶ member      it has only decree 6
 //     sender ◀──── refuse: behind ───── member      like every message, this shows its slot
 //     sender ── decree 9, against 6 ──▶ member      or whole, if the sender no longer has 6
 
-/// The last decrees that this run has learned.
+/// The last decrees that this run has learned, kept as bases for patches.
 struct RecentDecrees: Hashable, Sendable {
     /// The oldest first.
     private(set) var bases: [PatchBase] = []
     /// Most members get the same patch, so it is computed once.
     private var lastPatch: DecreePatch?
 
-    /// Enough for a member that restarts while a few others do.
+    /// How many decrees are kept. This covers the decrees that a restarting member misses, even if
+    /// a few other members restart at the same time.
     static let limit = 8
 
     mutating func note(_ decree: Decree) {
@@ -33,10 +35,12 @@ struct RecentDecrees: Hashable, Sendable {
 
 /// What a peer's messages say about the decree that it has.
 enum PeerBase: Hashable, Sendable {
-    /// It has said nothing since this host learned its newest decree, and probably has the one before.
+    /// The peer has sent nothing since this host learned its newest decree, so it probably has the
+    /// decree before that one.
     case presumed
     case shown(Slot)
-    /// Its decree of this slot differs from ours, as after a disk was copied (R23).
+    /// Its decree of this slot differs from ours, as after a disk was copied (R23, copies and old
+    /// images).
     case different(Slot)
 
     mutating func heard(_ message: Message) {
@@ -73,12 +77,13 @@ extension Replica {
             // also covers the decrees that it has not confirmed.
             let oldest = max(peers[at].shownSlot, recentDecrees.bases.first?.slot ?? 0)
             return recentDecrees.patch(from: min(oldest, decree.slot - 1), to: decree)
-        // A proposal is of use only to a host that has the decree before it (R11).
+        // A proposal is of use only to a host that has the decree before it (R11, Accept).
         default: return recentDecrees.patch(from: decree.slot - 1, to: decree)
         }
     }
 
-    /// Sends the open requests again whose patch no longer suits the node, according to its last message.
+    /// Sends a pending request again with another patch, or with the whole decree, if the node's
+    /// last message shows that the original patch had the wrong base.
     mutating func revisePatches(for node: NodeID, at now: Instant) {
         guard let at = place(of: node) else { return }
         for wanted in peers[at].requests.wanted where wanted.after == nil {

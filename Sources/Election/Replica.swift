@@ -42,8 +42,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     /// When `step(.deadline)` must be called at the latest; nil if it need not be.
     public internal(set) var deadline: Instant?
     var outgoing = Outgoing()
-    /// This value has no size, but the compiler does not know that here. So the compiler works on a
-    /// replica in place. Otherwise it would copy the whole replica for each call of a method.
+    /// An unused field that exists for speed. Its generic type hides the size of `Replica` from the
+    /// compiler, which then works on a replica in place instead of copying it for each method call.
     private let digests = Hash()
 
     /// The first input must be `.started`.
@@ -55,10 +55,12 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
 
     var me: NodeID { own.member.id }
 
-    /// Before the first decree, this host's own settings.
+    /// The settings of the newest decree, or this host's own settings before the first decree.
     var settings: Settings { learner.decided?.state.settings ?? own.settings }
 
-    /// False from when this host learns of `jobs=off`, until it has published `jobs=on`.
+    /// Whether the cluster's `jobs` setting lets the job run. `jobs=off` applies as soon as this
+    /// host learns of it, whereas `jobs=on` applies only once its decree is on disk and can be
+    /// published.
     public var runsJobs: Bool {
         settings.runsJobs && recordState.decided?.state.settings.runsJobs ?? true
     }
@@ -147,7 +149,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             if let due = contactDue, due <= now { retryContact(at: now) }
         case .halted: break
         }
-        // A host that was elected again at once may begin its next hand-over while it still releases.
+        // A host that was elected again at once may begin its next hand-over while it still
+        // releases.
         if handover.endsJob { stopResending(.release) }
     }
 
@@ -175,8 +178,9 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
 
     /// The answer to publish, computed at the moment of use (R16, no cached answer).
     ///
-    /// A leader may answer from any slot, because a majority supports it. A follower may not go
-    /// below `publishing.floor` (R5, learned decrees). With `unsure`, the decree may be old.
+    /// The answer always carries the decree that is on disk. A follower must also have reached
+    /// `publishing.floor` (R5, learned decrees); a leader needs no such check, because a majority
+    /// supports it. If the answer is `unsure`, its decree may be outdated.
     public func answer(at now: Instant) -> Answer {
         guard let held = recordState.decided, !isHalted else {
             return Answer(standing: .unsure, decree: recordState.decided, validUntil: .zero)
@@ -201,7 +205,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         heardLeader.flatMap { $0.until > now ? $0 : nil }
     }
 
-    /// Nil if this node does not lead (R14, who leads).
+    /// When this node's lease ends; nil if it does not lead (R14, who leads).
     func leaseEnd(at now: Instant) -> Instant? {
         guard let decided = learner.decided, decided.leader == me, !isHalted else { return nil }
         return leader.leaseEnd(by: decided, at: now)
@@ -292,7 +296,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     }
 
     /// A failed write or sync is not repeated: after a failed sync the kernel may mark the pages as
-    /// clean although the disk does not have them (R4).
+    /// clean although the disk does not have them (R4, sync before reply).
     private mutating func storageFailed(at now: Instant) {
         guard !isHalted else { return }
         // A Release waits for no disk, because it only gives something up.
@@ -345,7 +349,7 @@ enum Phase: Hashable, Sendable {
 
 /// The facts of this run, which do not change after its start.
 struct OwnHost: Hashable, Sendable {
-    /// For the first decree, or a request to join.
+    /// This host's member entry, which goes into the first decree or into a request to join.
     private(set) var member = Member(id: .nobody)
     private(set) var clusterName = ""
     private(set) var settings = Settings()
@@ -380,7 +384,8 @@ struct OwnHost: Hashable, Sendable {
     }
 }
 
-/// The leader that was last heard, and until when it counts. It is only a hint.
+/// What a follower remembers of the leader's last heartbeat, including when the leader's lease
+/// ends. This is only a hint, and no grant depends on it.
 struct HeardLeader: Hashable, Sendable {
     let leader: NodeID
     let slot: Slot

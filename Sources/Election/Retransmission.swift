@@ -12,10 +12,14 @@ struct Retransmission: Hashable, Sendable {
 
     mutating func pace(atLeast wait: Span) { shortestTimeout = wait }
 
-    /// Heartbeats measure round trips for leaders only, so a host that never led has only this
-    /// measure. It is too long if the first of several copies was lost. A handshake must succeed
-    /// within five seconds, so a longer time was an outage. A shorter outage cannot be told from a slow
-    /// path, so the sample is limited: a ballot gets six times as long (R17), even if its owner is deaf.
+    /// Takes a round-trip sample from the reply to a canvass. A host that has never led has no
+    /// other samples, because only leaders send heartbeats.
+    ///
+    /// The time counts from the first transmission, so packet loss inflates it. More than five
+    /// seconds, the limit of a handshake, must have been an outage and is ignored. A shorter outage
+    /// looks like a slow path, so the sample is also capped. Otherwise a candidate that can send
+    /// but not receive could block the voters for six times the outage (R17, a leader that hears
+    /// nothing).
     ///
     /// - Parameter transferTime: How long an answer may wait behind a decree on a narrow link.
     mutating func answeredCanvass(transferTime: Span, at now: Instant) {
@@ -25,7 +29,8 @@ struct Retransmission: Hashable, Sendable {
         roundTrip.sample(min(now - canvass.since, max(RoundTrip.longest, transferTime)))
     }
 
-    /// The node may have just started, and then it has not received the earlier copies.
+    /// Restarts the round-trip measurement of all pending requests. The peer may have just started,
+    /// in which case it never received the earlier transmissions.
     mutating func restartMeasuring(at now: Instant) {
         for at in wanted.indices { wanted[at].since = now }
     }
@@ -45,7 +50,9 @@ struct Retransmission: Hashable, Sendable {
         )
     }
 
-    /// The limit also holds for slow disks, because a sync of this host may once have hung.
+    /// The retransmission timeout for a request, which includes a sync if the peer must write
+    /// before it replies. The upper limit applies to the sum, because `sync` is measured on this
+    /// host, whose disk may once have hung.
     private func timeout(of kind: Wanted.Kind, _ sync: Span) -> Span {
         let wait = max(roundTrip.timeout, shortestTimeout)
         return min(wait + (kind.waitsForDisk ? sync : .zero), RoundTrip.longest)
@@ -72,9 +79,9 @@ struct Retransmission: Hashable, Sendable {
         return late
     }
 
-    /// The node was heard, so its open requests are due now if they were repeated more than once.
-    /// After a single repetition they are not: an answer that leaves a request open must not cause
-    /// the next copy of it.
+    /// Ends the back-off because the peer was heard, and makes pending requests due at once if they
+    /// have timed out more than once. One timeout is not enough, because a reply that leaves its
+    /// request pending would then trigger the next copy, in a tight loop.
     mutating func resendSoon(at now: Instant) {
         defer { roundTrip.heard() }
         guard roundTrip.backoff > 1 else { return }
@@ -122,9 +129,10 @@ struct Wanted: Hashable, Sendable {
     var after: RecordID?
     var due: Instant
 
-    /// After so many repetitions without an answer, a decree, a greeting, an inventory or a request to
-    /// join is given up until the peer is heard or a new session begins. Any message of the peer shows
-    /// that it still lags.
+    /// How often a decree, a Hello, an inventory or a request to join is retransmitted without an
+    /// answer. Giving up is harmless, because the request is made again when the peer is heard or a
+    /// new session begins. For example, any message from the peer shows whether it still lacks the
+    /// decree.
     private static let attemptsLimit = 8
 
     var isExhausted: Bool {
@@ -141,15 +149,16 @@ struct Wanted: Hashable, Sendable {
 package struct RoundTrip: Hashable, Sendable {
     private(set) var smoothed: Span?
     private(set) var variation = Span.zero
-    /// Falls to a shorter sample at once, and rises slowly.
+    /// An estimate of the shortest round trip. It drops to a shorter sample at once, and rises
+    /// slowly.
     private var fastest = Span.zero
     private(set) var backoff = 0
 
     static let shortest = Span.milliseconds(5)
     package static let longest = Span.milliseconds(500)
     package static let beforeAnySample = Span.milliseconds(10)
-    /// A longer round trip or sync counts as this one, because sums of them must not overflow. A
-    /// peer may send any time, and a disk may hang for hours.
+    /// The cap on a measured round trip or sync, which keeps sums of them from overflowing. It is
+    /// needed because a peer may echo any timestamp, and a disk may hang for hours.
     static let longestSample = Span.milliseconds(60_000)
 
     /// RFC 6298, 2.2 and 2.3.

@@ -14,7 +14,7 @@ extension Settings {
     /// because the successor has not yet reported the newest decree.
     var commandTimeout: Span { heartbeat * 4 }
 
-    /// The same for the hand-over of a daemon that is stopping.
+    /// Like `commandTimeout`, but for the hand-over of a daemon that is stopping.
     var stopTimeout: Span { heartbeat * 2 }
 
     /// How often a host without a leader contacts the voters while it is not a candidate.
@@ -23,7 +23,8 @@ extension Settings {
     /// The liveness window while there is no leader, and therefore no heartbeat.
     var contactWindow: Span { contactInterval * 2 }
 
-    /// How long one of two copies of a host must be silent before the other one counts (R23).
+    /// How long one of two copies of a host must be silent before the other one counts (R23, copies
+    /// and old images).
     var copyQuarantine: Span { max(lease * 2, .seconds(1)) }
 
     /// How long a member that keeps going down must answer before it is marked as up again.
@@ -31,8 +32,9 @@ extension Settings {
 }
 
 extension Backoff {
-    /// How long an unready leader waits after an aborted hand-over. The first delay is short, because
-    /// the service is down meanwhile, and a stop command often succeeds at the second attempt.
+    /// How long an unready leader waits after an aborted hand-over. The first delay is short,
+    /// because the service is down meanwhile, and a stop command often succeeds at the second
+    /// attempt.
     static var abortedHandover: Backoff { Backoff(from: .seconds(2), to: .seconds(60)) }
 }
 

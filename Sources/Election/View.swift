@@ -18,15 +18,16 @@ public struct View: Hashable, Sendable {
     public var activity: String
     public var pauseLeft: Span?
     public var applicants: [String] = []
-    /// The last refusal of this host's request to join. It is empty before the first one, and nil if
-    /// this host does not ask.
+    /// Why this host's request to join was last refused. Empty if it has not been refused, and nil
+    /// if this host is not asking to join.
     public var refusal: String?
     /// Whether this host has met a voter that was recovered without it, and does not vote.
     public var abstains = false
 
     public struct Seen: Hashable, Sendable {
         public var id: NodeID
-        /// Whether it answers this host, or the leader by the leader's last heartbeat.
+        /// Whether the member answers. Followers do not talk to each other, so for the other
+        /// followers they take this from the leader's last heartbeat.
         public var isReachable: Bool
         /// Whether its messages arrive, but it does not receive this host's messages.
         public var isDeaf = false
