@@ -119,7 +119,19 @@ def plain_podman_is_a_fault():
         eventually("a finding", lambda: "leave its control group (libpod-" in old.run("electctl", "doctor").stdout)
         expect("--cgroups=split" in old.journal("-u", "electd-switch"), "the journal does not name the safe form")
         # The container of another owner must survive.
-        old.run("systemd-run", "-u", "other", "podman", "run", "--privileged", "--network=none", "localhost/app", "/busybox", "sleep", "77")
+        old.run(
+            "systemd-run",
+            "-u",
+            "other",
+            "podman",
+            "run",
+            "--privileged",
+            "--network=none",
+            "localhost/app",
+            "/busybox",
+            "sleep",
+            "77",
+        )
         eventually("the other container", lambda: old.run("pgrep", "-fx", "/busybox sleep 77").stdout, within=60)
         old.pull_out()
         new = works_on(fleet.agreed(fleet.others(old), above=page(old).epoch))

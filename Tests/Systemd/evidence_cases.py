@@ -10,8 +10,19 @@ from fleet import expect, fleet, page
 from job_cases import WANTED
 from lease_page import boottime
 from ready_cases import afresh
-from restart_cases import REPORT, crash, instances, is_silent
-from unit_cases import INSTALL, TICKS, doctor_says, everywhere, findings, installed, is_ticking, prints, soon, transferred
+from restart_cases import REPORT, instances, is_silent
+from unit_cases import (
+    INSTALL,
+    TICKS,
+    doctor_says,
+    everywhere,
+    findings,
+    installed,
+    is_ticking,
+    prints,
+    soon,
+    transferred,
+)
 
 pytestmark = pytest.mark.order(177)
 
@@ -95,7 +106,11 @@ def routine_exits_move_nothing():
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("line", ["[Unit]\nConditionPathExists=!/run/skip", "[Service]\nExecCondition=test ! -e /run/skip"], ids=["Condition", "ExecCondition"])
+@pytest.mark.parametrize(
+    "line",
+    ["[Unit]\nConditionPathExists=!/run/skip", "[Service]\nExecCondition=test ! -e /run/skip"],
+    ids=["Condition", "ExecCondition"],
+)
 def skipped_service(line):
     """a skipped service is reported beside another service, and has failed when it is the only one"""
     files = {"job.service.d/skip.conf": f"{line}\n", "app.service": ticks.unit("app", WANTED)}
@@ -128,7 +143,7 @@ name=${{0##*/}}
 
 @pytest.mark.case
 def script_loses_its_daemon():
-    """the death of a script's daemon is noticed beside its children, a reload is harmless, and doctor knows the limit"""
+    """the death of a script's daemon is noticed beside its children, a reload is harmless, and doctor warns"""
     files = {
         "electd-leader.target.d/scripts.conf": "[Unit]\nWants=server.service nameless.service\n",
         "other.service": ticks.unit("other", WANTED),
