@@ -131,21 +131,26 @@ def skipped_service(line):
 
 
 # The daemon leaves a child, as for a client that stays connected. A reload kills it, and starts another.
+# The PID file of `nameless` belongs to another user, and so must not count.
 FORKING_SCRIPT = f"""#!/bin/sh
 usage='{{start|stop|reload}}'
 name=${{0##*/}}
 [ $1 = start ] || pkill -KILL -f "[t]icks $name"
 [ $1 = stop ] && exit 0
 (sleep 999 & exec {TICKS} $name) &
-[ $name = nameless ] || echo $! >/run/$name.pid
+echo $! >/run/$name.new
+[ $name = server ] || chown nobody /run/$name.new
+mv /run/$name.new /run/$name.pid
 """
 
 
 @pytest.mark.case
-def script_loses_its_daemon():
+@pytest.mark.parametrize("guess", ["no", "yes"])
+def script_loses_its_daemon(guess):
     """the death of a script's daemon is noticed beside its children, a reload is harmless, and doctor warns"""
     files = {
         "electd-leader.target.d/scripts.conf": "[Unit]\nWants=server.service nameless.service\n",
+        "server.service.d/guess.conf": f"[Service]\nGuessMainPID={guess}\n",
         "other.service": ticks.unit("other", WANTED),
     }
     fleet.ready()
