@@ -9,7 +9,7 @@ import ticks
 from fleet import expect, fleet, page
 from job_cases import WANTED
 from lease_page import boottime
-from ready_cases import afresh
+from ready_cases import afresh, configured
 from restart_cases import REPORT, instances, is_silent
 from unit_cases import (
     INSTALL,
@@ -91,6 +91,17 @@ def slow_start_moves_nothing():
         leader.run("sh", "-c", "systemctl kill -s KILL db; sleep 0.5; systemctl kill -s KILL app")
         is_ticking(leader, "db", "app")
         time.sleep(2)
+
+
+@pytest.mark.case
+def slow_reload_moves_nothing():
+    """a Unit= check does not fail merely because systemd is busy with a daemon-reload"""
+    generator = "/run/systemd/system-generators/slow"
+    fleet.ready()
+    with configured("[Ready]\nUnit=systemd-journald\n") as leader, keeps_leading(leader):
+        leader.run("install", "-D", "/dev/stdin", generator, given="#!/bin/sh\nsleep 3\n", check=True)
+        leader.run("sh", "-c", f"systemctl daemon-reload; rm {generator}", check=True)
+        time.sleep(3)
 
 
 @pytest.mark.case

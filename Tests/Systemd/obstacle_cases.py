@@ -166,3 +166,13 @@ def package_reenables_its_unit():
         expect({run.host for run in ticks.runs(fleet.machines, since)} == {leader.name}, "a follower has run it")
         soon("no remark", lambda: "app.service is" not in leader.run("electctl", "doctor").stdout)
         expect(page(leader).epoch == epoch, "the job has moved")
+
+
+@pytest.mark.case
+def detached_unit_on_a_follower():
+    """doctor reports a fault if a unit has lost its gate on a follower, and runs there"""
+    with installed({"app.service": f"[Service]\nExecStart=sleep infinity\n{INSTALL}"}) as leader:
+        host = fleet.others(leader)[0]
+        host.run("systemctl", "disable", "app", check=True)
+        prints(host, "systemctl start app; electctl doctor --json", "job-unit-on-follower")
+        expect(host.run("electctl", "doctor").returncode != 0, "doctor finds no fault")
