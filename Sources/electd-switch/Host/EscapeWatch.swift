@@ -24,6 +24,12 @@ struct EscapeWatch {
     private var pollAt = Instant.zero
 
     private static let pollInterval = Span.seconds(5)
+    // Other users decide how many scopes and processes there are. These limits keep them from
+    // delaying a failover, or from running electd-switch into its watchdog.
+    private static let timeForOldScopes = Span.milliseconds(50)
+    private static let processesOfNewScope = 256
+    private static let engineClients = 32
+    private static let commandLineBytes = 16384
 
     /// Returns the containers that must end with their units.
     ///
@@ -42,7 +48,9 @@ struct EscapeWatch {
             present.contains($0.key) && newScopes[$0.key] == nil
         }
 
+        let deadline = Instant.now() + Self.timeForOldScopes
         for scope in present where scopes[scope] == nil {
+            if newScopes[scope] == nil, .now() > deadline { continue }
             let starting = newScopes[scope]?.filter {
                 seen.set[$0].isOneshot && seen.set[$0].remainsAfterExit
             }
@@ -61,8 +69,10 @@ struct EscapeWatch {
 
     private func findings(_ owners: [pid_t: String]) -> [String: String] {
         var findings: [String: String] = [:]
-        for (process, unit) in owners {
-            if let way = Self.container(startedBy: process) { findings[unit] = way }
+        for process in owners.keys.sorted().filter(Self.isEngine).prefix(Self.engineClients) {
+            if let unit = owners[process], let way = Self.container(startedBy: process) {
+                findings[unit] = way
+            }
         }
         for case (let scope, let origin?) in scopes.sorted(by: { $0.key < $1.key }) {
             let place = scope.hasPrefix("session-") ? "a login session" : scope
@@ -75,20 +85,30 @@ struct EscapeWatch {
     private static func origin(of scope: String, owners: [pid_t: String], suspect: String?)
         -> Origin?
     {
-        let parents = Set(ControlGroups(of: [scope]).topProcesses.map { owners[$0.parent] })
+        let suspected =
+            scope.isContainerScope ? suspect.map { Origin(unit: $0, isProved: false) } : nil
+        guard !owners.isEmpty else { return suspected }
+        let group = ControlGroups(of: [scope])
+        guard group.processes.count <= processesOfNewScope else { return suspected }
+        let parents = Set(group.topProcesses.map { owners[$0.parent] })
         // `podman exec` also puts a child into a container, beside the processes of its real owner.
         if parents.count == 1, let unit = parents.first ?? nil {
             return Origin(unit: unit, isProved: true)
         }
-        if scope.isContainerScope { return suspect.map { Origin(unit: $0, isProved: false) } }
+        if scope.isContainerScope { return suspected }
         return parents.compactMap { $0 }.min().map { Origin(unit: $0, isProved: true) }
     }
 
+    /// Reading a command line can block on the memory of a stuck process, so the name is checked first.
+    private static func isEngine(_ process: pid_t) -> Bool {
+        contents(of: "/proc/\(process)/comm")?.words.first.map(EscapingCommand.engines.contains)
+            ?? false
+    }
+
     private static func container(startedBy process: pid_t) -> String? {
-        // Reading a command line can block on the memory of a stuck process, so check the name first.
-        guard let name = contents(of: "/proc/\(process)/comm")?.words.first,
-            EscapingCommand.engines.contains(name),
-            let line = contents(of: "/proc/\(process)/cmdline")
+        // A truncated line may have lost the option that makes it safe.
+        guard let line = untrustedContents(of: "/proc/\(process)/cmdline", limit: commandLineBytes),
+            line.utf8.count < commandLineBytes
         else { return nil }
         return EscapingCommand.container(startedBy: line.split(separator: "\0").map(String.init))
     }

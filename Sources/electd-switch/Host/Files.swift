@@ -10,21 +10,21 @@ func contents(of path: String) -> String? {
 }
 
 /// The beginning of a file that another user may have replaced with a pipe or a link.
-func untrustedContents(of path: String) -> String? {
+func untrustedContents(of path: String, limit: Int = 65536) -> String? {
     let file = unsafe open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW)
     guard file >= 0 else { return nil }
     defer { close(file) }
-    var bytes = [UInt8](repeating: 0, count: 1 << 16)
-    let count = unsafe pread(file, &bytes, 1 << 16, 0)
+    var bytes = [UInt8](repeating: 0, count: limit)
+    let count = unsafe pread(file, &bytes, limit, 0)
     return count < 0 ? nil : String(decoding: bytes[..<count], as: UTF8.self)
 }
 
 /// Returns no names if the directory cannot be read.
-func entries(of path: String, onlyDirectories: Bool = false) -> [String] {
+func entries(of path: String, onlyDirectories: Bool = false, limit: Int = .max) -> [String] {
     guard let stream = unsafe opendir(path) else { return [] }
     defer { unsafe closedir(stream) }
     var names: [String] = []
-    while let entry = unsafe readdir(stream) {
+    while names.count < limit, let entry = unsafe readdir(stream) {
         if onlyDirectories, unsafe entry.pointee.d_type != UInt8(DT_DIR) { continue }
         guard let field = unsafe entry.pointer(to: \.d_name) else { continue }
         let name = unsafe String(

@@ -88,7 +88,9 @@ struct ScriptWatch {
         let below = entries(of: "/run", onlyDirectories: true).map { "/run/\($0)" }
         let directories = (["/run"] + below).filter { owner(of: $0).map(trusted.contains) == true }
         let files = directories.flatMap { directory in
-            entries(of: directory).filter { $0.hasSuffix("pid") }.map { "\(directory)/\($0)" }
+            entries(of: directory, limit: 512).filter { $0.hasSuffix("pid") }.map {
+                "\(directory)/\($0)"
+            }
         }
         .filter { owner(of: $0).map(trusted.contains) == true }
         return files.first { process(in: $0) == guess }.map {
@@ -104,6 +106,6 @@ struct ScriptWatch {
     }
 
     private static func process(in file: String) -> pid_t? {
-        untrustedContents(of: file)?.words.first.flatMap { pid_t($0) }
+        untrustedContents(of: file, limit: 32)?.words.first.flatMap { pid_t($0) }
     }
 }
