@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 /// The members without anything that changes at a heartbeat or with the leader.
 package struct MemberList: Equatable, Sendable {
     package struct Entry: Equatable, Sendable {
@@ -12,7 +14,8 @@ package struct MemberList: Equatable, Sendable {
     package let entries: [Entry]
 
     package init(_ status: Status) {
-        entries = status.members.map { member in
+        // Scripts of root pass these names to commands, and the daemon has fewer rights than root.
+        entries = status.members.filter { HostName.isValid($0.name.utf8) }.map { member in
             var words = [member.role.rawValue, "priority=\(member.priority)"]
             if member.drained { words.append("drained") }
             if status.unready.contains(member.name) { words.append("unready") }

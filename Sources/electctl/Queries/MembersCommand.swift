@@ -65,6 +65,7 @@ struct MembersCommand: ParsableCommand {
         "this list of members may be old; run 'electctl status' to see why"
 
     private func isWanted(_ member: Member, unready: [String]) -> Bool {
+        guard HostName.isValid(member.name.utf8) else { return false }
         if up || ready, !member.up { return false }
         if ready, unready.contains(member.name) { return false }
         return label.map { member.labels[$0] != nil } ?? true
