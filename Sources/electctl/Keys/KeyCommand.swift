@@ -148,8 +148,12 @@ extension KeyCommand {
             guard let daemon else { return named }
             // It may also name the unit or the configuration of another daemon, to get that one's key.
             let runtime = configuration?.runtimeDirectory ?? SwitchFile.defaultRuntime
+            // A second daemon may get its directory from an option, so the default proves nothing.
+            let namesRuntime =
+                [nil, Configuration.defaultPath].contains(source)
+                || configuration?.places[.runtime] != nil
             let isConfigured =
-                daemon.owns(directory: runtime)
+                namesRuntime && daemon.owns(directory: runtime)
                 && (setup == nil
                     || named.path == configuration?.clusterKeyPath ?? KeyFile.defaultPath)
             let isCredential = named.unit.map {
