@@ -84,7 +84,7 @@ struct Maintenance: Hashable, Sendable {
         if now - max(since, fastEnoughAt) >= Self.leaseDoubt {
             var longer = settings
             longer.lengthenLease(to: min(needed * 5 / 4, LeaseDemand.longest))
-            return longer
+            return longer.lease > settings.lease ? longer : nil
         }
         return set != settings && now - max(since, tooSlowAt) >= Self.leaseTrial ? set : nil
     }
