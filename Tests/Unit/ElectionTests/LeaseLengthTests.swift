@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
-import Election
 import Testing
 
+@testable import Election
 @testable import Scenarios
 
 /// The set lease is the shortest one. If it cannot be held, a longer one is in force for
@@ -121,6 +121,17 @@ struct LeaseLengthTests {
         #expect(stage.leader == nil)
         stage.run("advance 2s")
         #expect(stage.leader == "n2")
+    }
+
+    @Test("a lease that is too short grows to the longest one, and then causes no more decrees")
+    func longest() throws {
+        var maintenance = Maintenance()
+        let (needed, now) = (Span.seconds(90), Instant.zero + .seconds(20))
+        let first = maintenance.adapt(Settings(), needed: needed, afterBurst: false, at: now)
+        let longer = try #require(first)
+        #expect(longer.lease == .seconds(60))
+        let second = maintenance.adapt(longer, needed: needed, afterBurst: false, at: now)
+        #expect(second == nil)
     }
 
     @Test("a lease that an operator sets replaces a longer one that is in force")
