@@ -42,6 +42,8 @@ public enum LeasePageLayout {
     package static let restartedAtOffset = 232
     /// The latest end that a reply of KeepHold has allowed, 8 bytes. Only the daemon reads it.
     package static let promisedUntilOffset = 240
+    /// Until when a page that this one has replaced may say `leader`, 8 bytes. Only the daemon reads it.
+    package static let lostPageEndOffset = 248
 
     public static let nameLength = 64
     /// The first protected word. The answer is before it.

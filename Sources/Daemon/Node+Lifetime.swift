@@ -48,14 +48,13 @@ extension Node {
         var recovered = recovered
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())
-        if decided?.leader == recovered.record.node {
+        if let longest = recovered.record.longestOwnLease {
             let run = FormerRun(
                 leaseEnd: leads ? reporter.publisher.published.validUntil : nil,
-                promisedUntil: reporter.publisher.hasNewPage
-                    ? nil : reporter.publisher.promisedUntil
+                promisedUntil: reporter.publisher.promisedUntil,
+                lostPageEndsBy: reporter.publisher.lostPageEndsBy
             )
-            let longest = max(lease, recovered.record.maxLease)
-            for effect in jobs.follow(run, longestLease: longest, at: .now()) { perform(effect) }
+            jobs.follow(run, longestLease: longest, at: .now())
         }
         followJobs()
         if let decided { checkClusterName(of: decided) }

@@ -23,7 +23,7 @@ import unittest
 import unittest.mock
 
 import pytest
-from hosts import EXPIRING_LEASE, LONG_LEASE, PATIENCE, ROOT, Cluster, eventually
+from hosts import EXPIRING_LEASE, LONG_LEASE, PATIENCE, ROOT, Cluster, bound_socket, eventually
 from module import PROGRAMS, electd, expect
 
 from electd import aio
@@ -79,13 +79,17 @@ def a_crash_is_a_loss_at_once():
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("starts", [1, 2])
-def a_lost_page_keeps_its_lease(starts):
+@pytest.mark.parametrize("starts, fails_first", [(1, False), (2, False), (1, True)])
+def a_lost_page_keeps_its_lease(starts, fails_first):
     """after a crash that took the runtime directory, no other host leads while the old page is valid"""
-    with leading("Lease=4s\nHeartbeat=100ms") as (cluster, host):
+    with leading("Lease=4s\nHeartbeat=100ms\n[Node]\nHoldLimit=500ms") as (cluster, host):
         host.kill()
         old_end = host.page().valid_until
         shutil.rmtree(host.runtime)
+        if fails_first:
+            with bound_socket(int(host.endpoint.split(":")[1])):
+                host.start()
+                assert host.ended() != 0
         for _ in range(starts):
             host.kill()
             host.start()

@@ -25,30 +25,30 @@ struct LeasePage: ~Copyable {
 
     private let mapping: SharedMapping
     let identity: Identity
-    /// Whether this run has found no page of an earlier run.
-    let isNew: Bool
     private var last: Answer?
 
     static let fileName = "lease"
 
     /// A valid page stays unchanged, because the lease of the last run may still be valid.
     ///
-    /// - Parameter formerBootID: another ID for this boot, from an older release. A page with this
-    ///   ID keeps it, for the programs that have read it.
+    /// - Parameters:
+    ///   - formerBootID: another ID for this boot, from an older release. A page with this ID keeps
+    ///     it, for the programs that have read it.
+    ///   - lostPageEndsBy: stored only in a new page, and before that page appears, so that no crash
+    ///     or failed start can lose it.
     init(
         in directory: borrowing Directory,
         identity: Identity,
-        formerBootID: [UInt8]? = nil
+        formerBootID: [UInt8]? = nil,
+        lostPageEndsBy: Instant = .zero
     ) throws(SystemError) {
         var identity = identity
         if let found = try Self.takeOver(in: directory) {
             mapping = found
-            isNew = false
             let bootID = Self.fields(of: mapping).bootID
             if bootID == formerBootID { identity.bootID = bootID }
         } else {
-            mapping = try Self.make(in: directory, identity)
-            isNew = true
+            mapping = try Self.make(in: directory, identity, lostPageEndsBy)
         }
         self.identity = identity
     }
@@ -67,12 +67,14 @@ struct LeasePage: ~Copyable {
 
     private static func make(
         in directory: borrowing Directory,
-        _ identity: Identity
+        _ identity: Identity,
+        _ lostPageEndsBy: Instant
     ) throws(SystemError) -> SharedMapping {
         let fields = fields(.unsure, as: .unsure, of: identity, at: .zero)
         let file = try directory.createAside(fileName, mode: 0o644)
         try file.write(fields.page(sequence: 0), at: 0)
         let mapping = try SharedMapping(file, count: LeasePageLayout.size, writable: true)
+        mapping.store64(UInt64(lostPageEndsBy), at: LeasePageLayout.lostPageEndOffset, .relaxed)
         try directory.moveIn(fileName)
         return mapping
     }
@@ -131,6 +133,11 @@ struct LeasePage: ~Copyable {
     var promisedUntil: Instant {
         get { Instant(mapping.load64(at: LeasePageLayout.promisedUntilOffset, .relaxed)) }
         set { mapping.store64(UInt64(newValue), at: LeasePageLayout.promisedUntilOffset, .relaxed) }
+    }
+
+    /// See `FormerRun.lostPageEndsBy`.
+    var lostPageEndsBy: Instant {
+        Instant(mapping.load64(at: LeasePageLayout.lostPageEndOffset, .relaxed))
     }
 
     /// The lease stays. A program that loses its connection can tell this from a crash.

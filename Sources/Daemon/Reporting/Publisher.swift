@@ -44,7 +44,7 @@ struct Publisher: ~Copyable {
         }
     }
 
-    var hasNewPage: Bool { page.isNew }
+    var lostPageEndsBy: Instant { page.lostPageEndsBy }
 
     /// The file `blocked` as it is now.
     var block: JobBlock? {

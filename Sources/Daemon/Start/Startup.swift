@@ -141,7 +141,8 @@ struct Startup {
                 clockShift: BootClock.offset(),
                 name: record.node.name
             ),
-            formerBootID: ownBootID
+            formerBootID: ownBootID,
+            lostPageEndsBy: record.longestOwnLease.map { now + $0 } ?? .zero
         )
         let bootID = page.identity.bootID
         let inherited = page.inherited(by: record.node, decided: record.decided, at: now)

@@ -89,3 +89,12 @@ public struct Record: Hashable, Sendable {
 
     public var cluster: ClusterID? { decided?.cluster }
 }
+
+extension Record {
+    /// An upper bound for the length of a lease that this node may have held when it last ran; nil
+    /// if the newest decree names another leader.
+    public var longestOwnLease: Span? {
+        guard let decided, decided.leader == node else { return nil }
+        return max(decided.state.settings.lease, maxLease)
+    }
+}

@@ -5,22 +5,23 @@ package import ElectTypes
 /// What a restarted daemon finds of its previous run, if this host was the leader. The restart has
 /// closed all connections, but the programs that held the leadership may still be working, so a
 /// hand-over must wait for them.
-package enum FormerRun {
-    /// The lease page still has a valid lease, which the new daemon takes over.
-    case leftLease(until: Instant, promisedUntil: Instant)
-    /// The page has no valid lease, but it still says until when programs were allowed to work.
-    case leftPage(promisedUntil: Instant)
-    /// The page is gone, for example because the runtime directory was removed after a crash.
-    /// Programs may still read the old page, and work until its lease ends.
-    case leftNothing
+package struct FormerRun {
+    /// The end of the lease that the new daemon has taken over from the lease page, if any.
+    let leaseEnd: Instant?
+    /// Until when programs were allowed to work: the latest `JobControl.Effect.promise`.
+    let promisedUntil: Instant
+    /// Until when an earlier, deleted page may still say `leader`. Programs keep such a page mapped
+    /// if the runtime directory was removed after a crash, and the daemon cannot withdraw it.
+    let lostPageEndsBy: Instant
 
-    /// - Parameter promisedUntil: The latest `JobControl.Effect.promise`; nil if the page is new.
-    package init(leaseEnd: Instant?, promisedUntil: Instant?) {
-        switch (leaseEnd, promisedUntil) {
-        case (let end?, _): self = .leftLease(until: end, promisedUntil: promisedUntil ?? .zero)
-        case (nil, let promised?): self = .leftPage(promisedUntil: promised)
-        case (nil, nil): self = .leftNothing
-        }
+    package init(
+        leaseEnd: Instant? = nil,
+        promisedUntil: Instant = .zero,
+        lostPageEndsBy: Instant = .zero
+    ) {
+        self.leaseEnd = leaseEnd
+        self.promisedUntil = promisedUntil
+        self.lostPageEndsBy = lostPageEndsBy
     }
 }
 

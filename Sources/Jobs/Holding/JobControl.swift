@@ -78,23 +78,13 @@ package struct JobControl {
         longestLease: Span,
         reconnectTimeout: Span = JobTimeout.reconnect,
         at now: Instant
-    ) -> [Effect] {
-        guard block != .stopped else { return [] }
-        let (leaseEnd, holdEnd) = (now + longestLease, now + holdLimit)
-        switch run {
-        case .leftLease(let end, let promised):
-            former.reconnectBy = now + reconnectTimeout
-            // `end` alone is not a safe bound: programs may still be reading an earlier, deleted
-            // page whose lease lasts longer than the inherited one.
-            former.workEndsBy = min(promised, max(end, leaseEnd), holdEnd)
-        case .leftPage(let promised):
-            former.workEndsBy = min(promised, leaseEnd, holdEnd)
-        case .leftNothing:
-            former.workEndsBy = min(leaseEnd, holdEnd)
-            // Record the wait in the new page, so that it survives another restart.
-            return [.promise(until: leaseEnd)]
-        }
-        return []
+    ) {
+        guard block != .stopped else { return }
+        if run.leaseEnd != nil { former.reconnectBy = now + reconnectTimeout }
+        // HoldLimit= bounds what programs may ask for, but not what a lease page has told them.
+        let end = max(min(run.promisedUntil, now + holdLimit), run.lostPageEndsBy)
+        // A page from another boot can contain any time.
+        former.workEndsBy = min(end, max(run.leaseEnd ?? .zero, now + longestLease))
     }
 
     /// A call of Hold.

@@ -130,8 +130,8 @@ struct HoldTests {
         server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         server.handsOver = true
-        _ = server.jobs.follow(
-            .leftLease(until: .never, promisedUntil: .zero),
+        server.jobs.follow(
+            FormerRun(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
@@ -154,8 +154,8 @@ struct HoldTests {
         let server = try SocketUnderTest()
         server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
-        _ = server.jobs.follow(
-            .leftLease(until: .never, promisedUntil: .zero),
+        server.jobs.follow(
+            FormerRun(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
@@ -169,8 +169,8 @@ struct HoldTests {
         server.unitsMayRun = true
         server.jobs.holdLimit = .milliseconds(1)
         server.handsOver = true
-        _ = server.jobs.follow(
-            .leftLease(until: .never, promisedUntil: .zero),
+        server.jobs.follow(
+            FormerRun(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )

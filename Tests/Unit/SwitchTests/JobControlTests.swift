@@ -101,8 +101,8 @@ import Testing
         #expect(
             kind { ($0.facts.files.hasJob, $0.facts.election.jobExists) = (false, true) } == .absent
         )
-        let run = FormerRun.leftLease(until: .never, promisedUntil: .zero)
-        #expect(kind { _ = $0.jobs.follow(run, longestLease: .zero, at: $0.now) } == .unknown)
+        let run = FormerRun(leaseEnd: .never)
+        #expect(kind { $0.jobs.follow(run, longestLease: .zero, at: $0.now) } == .unknown)
         host.pass(1000)
         var strict = ReadySettings()
         (strict.conditions, strict.isStrict) = ([.init(kind: .command, value: "x")], true)

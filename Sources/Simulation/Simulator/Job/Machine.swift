@@ -40,6 +40,7 @@ final class Machine {
     var renewedAt = Instant.zero
     /// Nil until a daemon has created the lease page.
     var promisedUntil: Instant?
+    var lostPageEndsBy = Instant.zero
     var block: JobBlock?
     var stopRequest: StopRequest?
     var files = SwitchState()

@@ -13,18 +13,20 @@ extension World {
         let (machine, clock) = (hosts[host].machine, local(host))
         process.jobs = JobControl(holdLimit: setup.holdLimit, block: machine.block)
         process.jobs.configure(setup.ready, leads: process.inherited != nil, at: clock)
-        if plan.hasJobs, let decided = record.decided, decided.leader == record.node {
+        if machine.promisedUntil == nil {
+            machine.promisedUntil = .zero
+            machine.lostPageEndsBy = record.longestOwnLease.map { clock + $0 } ?? .zero
+        }
+        if plan.hasJobs, let longest = record.longestOwnLease {
             // The worlds of the other profiles may last for less than the real limit.
             let limit = plan.profile == .jobs ? JobTimeout.reconnect : plan.settings.heartbeat
-            let effects = process.jobs.follow(
-                FormerRun(leaseEnd: process.inherited, promisedUntil: machine.promisedUntil),
-                longestLease: max(decided.state.settings.lease, record.maxLease),
-                reconnectTimeout: limit,
-                at: clock
+            let run = FormerRun(
+                leaseEnd: process.inherited,
+                promisedUntil: machine.promisedUntil ?? .zero,
+                lostPageEndsBy: machine.lostPageEndsBy
             )
-            for effect in effects { perform(effect, on: host) }
+            process.jobs.follow(run, longestLease: longest, reconnectTimeout: limit, at: clock)
         }
-        machine.promisedUntil = machine.promisedUntil ?? .zero
         wakeParts(of: host)
     }
 
