@@ -15,7 +15,9 @@ package struct DirectoryChanges: ~Copyable {
     /// kernel will not report the next ones, because of a limit or a missing directory.
     package func clear() -> Bool {
         // The name may lead to another directory now.
-        let events = UInt32(IN_CREATE | IN_MOVED_TO | IN_DELETE | IN_DELETE_SELF | IN_MOVE_SELF)
+        let events = UInt32(
+            IN_CREATE | IN_MOVED_TO | IN_MOVED_FROM | IN_DELETE | IN_DELETE_SELF | IN_MOVE_SELF
+        )
         let isWatched = unsafe inotify_add_watch(descriptor, path, events) >= 0
         var bytes = [UInt8](repeating: 0, count: 1024)
         while unsafe read(descriptor, &bytes, bytes.count) > 0 {}

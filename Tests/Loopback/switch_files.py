@@ -137,3 +137,13 @@ def a_stop_continues_when_the_list_goes():
         assert host.ended() == 0
         assert "waits for the lease" not in host.journal
         cluster.agreed(cluster.others(host), above=epoch)
+
+
+@pytest.mark.case
+def an_endless_name_is_cut():
+    """the refusal of a follower's transfer fits into a message, whatever the list of units contains"""
+    with leading() as (cluster, host):
+        write(host, "units", "x" * 20_000)
+        follower = next(one for one in cluster.hosts if one is not host)
+        assert "xxx" in transfer(follower)
+        assert cluster.agreed() is host

@@ -106,7 +106,11 @@ struct CompanionFiles: ~Copyable {
         return status.st_mtim.tv_sec &* 1_000_000_000 &+ status.st_mtim.tv_nsec
     }
 
-    private func has(_ file: SwitchFile) -> Bool { Self.exists(path(of: file)) }
+    /// If the directory cannot be searched, units may be running, so a hand-over must wait for them.
+    private func has(_ file: SwitchFile) -> Bool {
+        let path = path(of: file)
+        return Self.exists(path) || (errno == EACCES && file == .units)
+    }
 
     private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
 
