@@ -81,7 +81,10 @@ extension Replica {
     /// have units but has not sent their names is left out of the comparison.
     public var unitDifferences: [UnitDifference] {
         guard jobExists else { return [] }
-        let hosts = possibleLeaders.map { (id: $0, units: inventory(of: $0)[.units]) }
+        // A drained host counts too, because that is when its packages are usually upgraded.
+        let hosts = (learner.decided?.state.members ?? [])
+            .filter { $0.isUp && $0.role == .voter && $0.priority > 0 }
+            .map { (id: $0.id, units: inventory(of: $0.id)[.units]) }
             .filter { !$0.units.isEmpty || hasJob($0.id) == false }
         if hosts.allSatisfy({ $0.units == hosts[0].units }) { return [] }
         return Set(hosts.flatMap(\.units).map(\.name)).sorted().compactMap { unit in

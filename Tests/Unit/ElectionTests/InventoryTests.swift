@@ -42,6 +42,14 @@ import Testing
         #expect(differences(on: "n4") == ["b.service [n2]"] && !stage.tells("inventory"))
     }
 
+    @Test("a drained host is still compared")
+    func drained() {
+        install("a.service", on: "n1", "n2")
+        install(on: "n3")
+        stage.run("ask n1 drain n3", "advance 1s")
+        #expect(differences(on: "n3") == ["a.service [n3]"])
+    }
+
     @Test("a host that names no units, or too many, is not a difference")
     func unnamed() {
         stage.run("units n2")
