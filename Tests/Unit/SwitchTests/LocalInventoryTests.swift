@@ -32,6 +32,18 @@ import Testing
         #expect(host.jobs.local.units == [])
     }
 
+    @Test("a program that holds the leadership does not hide a failed address")
+    func failedAddress() {
+        var facts = JobFacts()
+        (facts.epoch, facts.hasJob, facts.jobExists) = (1, true, true)
+        (facts.lacksService, facts.hasHolder) = (true, true)
+        facts.report = UnitReport(
+            text:
+                "target electd-leader.target 1\nmissing electd-address@a.service failed exit-code\n"
+        )
+        #expect(JobState(facts, at: host.now).kind == .failed)
+    }
+
     @Test("the latest run of a timer counts, unless it is in the future")
     func timers() {
         var files = JobFiles()
