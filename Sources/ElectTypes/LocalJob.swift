@@ -34,9 +34,11 @@ public struct Failures: Hashable, Sendable {
         (self.checks, self.preventsJob) = (checks, preventsJob)
     }
 
+    package var areOnlyChecks: Bool { !checks.isEmpty && !preventsJob }
+
     /// Whether only checks fail here, and the other host has all these failures and more.
     package func areMilder(than other: Failures) -> Bool {
-        !checks.isEmpty && !preventsJob && isSubset(of: other) && !other.isSubset(of: self)
+        areOnlyChecks && isSubset(of: other) && !other.isSubset(of: self)
     }
 
     package func isSubset(of other: Failures) -> Bool {

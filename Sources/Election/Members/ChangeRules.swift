@@ -146,9 +146,11 @@ struct ChangeRules {
         let rivals = ([leader] + Succession.successors(of: decided)).filter {
             !health(of: $0).lacksJob || health(of: successor).lacksJob
         }
+        let better = rivals.filter {
+            health(of: $0).isReady || health(of: $0).isLessBroken(than: health(of: successor))
+        }
         if !force, !health(of: successor).isReady,
-            let rival = choice.successor(for: .requested, among: rivals),
-            health(of: rival).isReady || health(of: rival).isLessBroken(than: health(of: successor))
+            choice.successor(for: .requested, among: better) != nil
         {
             throw Refused("\(successor) is not ready; run 'electctl status' there to see why")
         }

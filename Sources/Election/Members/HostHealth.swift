@@ -15,6 +15,9 @@ struct HostHealth: Hashable, Sendable {
     var versions: ClosedRange<UInt8>?
     var isReady = true
     var failures = Failures()
+    /// Whether the host would name its failing checks, but names none. If it is not ready all the
+    /// same, something else keeps it from running the job.
+    var namesNoCheck = false
     /// Whether the host has leader units; nil if it runs an older release or has not been heard.
     var hasJob: Bool?
     var lacksJob = false
@@ -48,7 +51,9 @@ struct HostHealth: Hashable, Sendable {
     /// Whether this host is a better leader than the unready host `other`, because its own failures
     /// are milder. A host that lacks the job is never better than one that has it.
     func isLessBroken(than other: HostHealth) -> Bool {
-        !other.isReady && failures.areMilder(than: other.failures) && (!lacksJob || other.lacksJob)
+        guard !other.isReady, !lacksJob || other.lacksJob else { return false }
+        return other.namesNoCheck
+            ? failures.areOnlyChecks : failures.areMilder(than: other.failures)
     }
 
     /// Whether the host has recently confirmed the newest decree. Only such a host may take over
@@ -76,6 +81,7 @@ extension Replica {
 
     func health(of peer: Peer, by decided: Decree, at now: Instant) -> HostHealth {
         let history = peer.heartbeatHistory
+        let checks = peer.inventory.lists[.failedChecks].map(\.name)
         return HostHealth(
             id: peer.id,
             isHeard: peer.liveness.isHeard(within: settings.livenessWindow, at: now),
@@ -84,7 +90,8 @@ extension Replica {
             streak: history.streak,
             versions: peer.versions,
             isReady: peer.isReady,
-            failures: Failures(checks: peer.inventory.lists[.failedChecks].map(\.name)),
+            failures: Failures(checks: checks),
+            namesNoCheck: checks.isEmpty && peer.abilities.contains(.inventories),
             hasJob: peer.hasJob,
             lacksJob: lacksJob(peer.id),
             hasService: peer.inventory.lists.hasService,

@@ -178,6 +178,18 @@ import Testing
         )
     }
 
+    @Test(
+        "when a check fails everywhere, a hand-over avoids a host that cannot run the job",
+        arguments: ["ask n1 transfer", "ask n1 drain n1", "stop n1"]
+    )
+    func avoidsBrokenHost(event: String) {
+        fail("ping", on: "n2", preventsJob: true)
+        fail("ping", on: "n3")
+        fail("ping", on: "n1")
+        stage.run(event, "advance 2s")
+        #expect(stage.leader == "n3" && stage.newest?.epoch == 2)
+    }
+
     @Test("an unready host that could not run the job does not take over")
     func noBetter() {
         install("a.service", on: "n1", "n2")
