@@ -32,6 +32,13 @@ struct TransferCommand: ParsableCommand {
     func run() throws {
         let began = Instant.now()
         let reply = try transfer()
+        // The reply names the newest leader, and a stalled daemon may learn of several changes at once.
+        if let to, reply.to != to {
+            throw Failure(
+                .failure,
+                "the leadership was transferred, but has since moved to \(reply.to); see 'electctl history'"
+            )
+        }
         if wait { try waitFor(reply, taken: .now() - began) }
         if json {
             standardOutput(reply.json)

@@ -266,6 +266,8 @@ struct CommandTests {
             try run("transfer --to db2", same.reply())
                 == "db2 leads already, under epoch 419\nexit 0\n"
         )
+        let overtaken = try run("transfer --to db1", same.reply())
+        #expect(overtaken.hasSuffix("has since moved to db2; see 'electctl history'\nexit 1\n"))
         let strange = TransferReply(from: "db1", to: "db2", epoch: 0)
         let daemon = try FakeDaemon(in: directory.path) { connection, _ in
             [.send(connection == 0 ? strange.reply() : Samples.answer().reply())]
