@@ -82,11 +82,13 @@ extension JobStatus {
             return "the job cannot move: run 'electctl doctor' there"
         case .failed: break
         }
-        let hasSuccessor = status.members.contains { member in
-            !member.leader && member.mayLead && member.up
-                && !(status.unready + status.withoutJob).contains(member.name)
+        let successors = status.members.filter {
+            !$0.leader && $0.mayLead && $0.up && !status.withoutJob.contains($0.name)
         }
-        if !hasSuccessor { return "no other host can take over" }
+        if successors.isEmpty { return "no other host can take over" }
+        if successors.map(\.name).allSatisfy(status.unready.contains) {
+            return "no other host is ready"
+        }
         if status.pausedUntil > 0 { return "the pause keeps it there" }
         let isUnready = status.unready.contains { $0 == status.answer.leader }
         return isUnready || job.movesAt != nil ? moves : "it stays there without MoveAfter="

@@ -46,8 +46,8 @@ package struct Readiness {
     package private(set) var companion = CompanionWatch()
     /// Why this host is not ready; empty if it is ready.
     package private(set) var reasons: [String] = []
-    /// The first of `reasons`. While the host waits after a recovery, this still names the failure
-    /// from which it has recovered.
+    /// The main one of `reasons`. A check comes last, because it may fail on all hosts alike. While
+    /// the host waits after a recovery, this still names the failure from which it has recovered.
     package private(set) var cause: String?
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
@@ -139,7 +139,7 @@ package struct Readiness {
             preventsJob: isBlocked || reasons.count > checks.count
         )
         recent.update(to: failures, staysLeader: staysLeader, at: now)
-        cause = reasons.first ?? cause
+        cause = reasons.dropFirst(checks.count).first ?? reasons.first ?? cause
         guard reasons.isEmpty else { return fail(at: now) }
         if phase == .failing { phase = .recovering(until: now + wait) }
         if case .recovering(let until) = phase, now < until, !staysLeader {

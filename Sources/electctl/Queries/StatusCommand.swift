@@ -84,7 +84,9 @@ extension Status {
         }
         // Only the daemon's text names the hosts that wait for admission.
         let requests = text.split(separator: "; ").filter { $0.contains(" asks to join: ") }
-        return ([newest.sentence] + requests.map(String.init)).joined(separator: "; ").printable
+        // `since` also starts again after a restart, or after a time without a quorum.
+        let event = newest.sentence + (newest.time < since ? " (at \(newest.time))" : "")
+        return ([event] + requests.map(String.init)).joined(separator: "; ").printable
     }
 
     /// It has no label, because scripts take the label `Job` for a fault.

@@ -35,6 +35,7 @@ struct JobTests {
         job.movesAt = now + .seconds(18)
         #expect(line(job) == failed + "the job moves in 18s")
         #expect(line(job) { $0.pausedUntil = .max } == failed + "the pause keeps it there")
+        #expect(line(job) { $0.unready = ["db1", "db3"] } == failed + "no other host is ready")
         #expect(
             line(job) { $0.withoutJob = ["db1", "db3"] } == failed + "no other host can take over"
         )

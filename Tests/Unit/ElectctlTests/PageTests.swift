@@ -100,6 +100,9 @@ struct StatusPageTests {
         (entry.decree, entry.cause, entry.change) = (status.answer.decree, cause, change)
         entry.reason = reason.isEmpty ? nil : reason
         func line() -> String { status.page(at: now, Paint(isOn: false), newest: entry)[4] }
+        entry.time = "2026-11-20T09:00:00Z"
+        #expect(line().hasSuffix("\(sentence) (at 2026-11-20T09:00:00Z)"))
+        entry.time = status.since
         #expect(line() == "Since    2026-11-21T01:20:01Z (3min): \(sentence)")
         let request = "; db4 asks to join: run 'electctl add db4' on a member to admit it"
         status.text += request

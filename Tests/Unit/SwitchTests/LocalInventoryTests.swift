@@ -44,6 +44,13 @@ import Testing
         #expect(JobState(facts, at: host.now).kind == .failed)
     }
 
+    @Test("a failure of the job is named before a check that has long been failing")
+    func mainReason() {
+        configureChecks()
+        host.change { $0.state("electd:switch", "broken") }
+        #expect(host.jobs.local.unreadyReason == "broken")
+    }
+
     @Test("the latest run of a timer counts, unless it is in the future")
     func timers() {
         var files = JobFiles()
