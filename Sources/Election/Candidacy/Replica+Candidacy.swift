@@ -119,7 +119,7 @@ extension Replica {
             if !isDeparting || reply.durableSlot >= newest { peer.requests.stopResending(.canvass) }
             peer.holds(reply.durableSlot, at: now)
         }
-        if isDeparting { return countDeparture(at: now) }
+        if isDeparting { return countDeparture() }
         guard isElector(node) else { return }
         candidate.note(reply.promised)
         if let since = reply.endedPause, since == learner.decided?.state.pause?.since {
@@ -264,7 +264,7 @@ extension Replica {
 
     /// Gives up this host's canvass, or its lower ballot, because its own voter has just served
     /// another node under `ballot`.
-    mutating func yieldBallots(for ballot: Ballot, at now: Instant) {
+    mutating func yieldBallots(for ballot: Ballot) {
         switch phase {
         case .canvassing: abandonBallots()
         case .holdingBallot where (leader.ballots.last?.ballot ?? .zero) < ballot: abandonBallots()

@@ -13,12 +13,7 @@ extension Replica {
         commands.mayHaveLeft || commands.all.contains(where: \.isLeave)
     }
 
-    mutating func open(
-        _ ask: Ask,
-        members: [Member]? = nil,
-        retriesIfPostponed: Bool = false,
-        at now: Instant
-    ) {
+    mutating func open(_ ask: Ask, members: [Member]? = nil, retriesIfPostponed: Bool = false) {
         if let objection = ask.command.objection {
             return tell(.answered(ask.id, .refused(objection)))
         }

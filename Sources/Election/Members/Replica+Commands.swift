@@ -18,9 +18,9 @@ extension Replica {
         case .job(.stop): stop(at: now)
         case .members(let members, let id):
             // The list of members replaces the command, which has no effect here.
-            open(Ask(id: id, command: .resume, force: true), members: members, at: now)
+            open(Ask(id: id, command: .resume, force: true), members: members)
         case .command(let ask, let retriesIfPostponed):
-            open(ask, retriesIfPostponed: retriesIfPostponed, at: now)
+            open(ask, retriesIfPostponed: retriesIfPostponed)
         case .abandon(let id): abandon(id)
         }
     }

@@ -132,10 +132,10 @@ extension Replica {
         phase = .departing
         retryContact(at: now)
         for voter in electorate { offerDecree(to: voter, at: now) }
-        countDeparture(at: now)
+        countDeparture()
     }
 
-    mutating func countDeparture(at now: Instant) {
+    mutating func countDeparture() {
         guard let decided = learner.decided else { return }
         let isStored = decided.quorum.isMet { node in
             let slot = node == me ? recordState.decided?.slot : peer(node)?.durableSlot

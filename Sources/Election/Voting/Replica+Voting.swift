@@ -54,7 +54,7 @@ extension Replica {
             at: now
         )
         guard let (reply, after) = answer else { return }
-        if node != me { yieldBallots(for: reply.promise.ballot, at: now) }
+        if node != me { yieldBallots(for: reply.promise.ballot) }
         send(to: node, .promise(reply), after: after)
     }
 
@@ -88,7 +88,7 @@ extension Replica {
             at: now
         )
         guard let (reply, after) = answer else { return }
-        if node != me { yieldBallots(for: ballot, at: now) }
+        if node != me { yieldBallots(for: ballot) }
         send(to: node, .accepted(reply), after: after)
     }
 
@@ -120,7 +120,7 @@ extension Replica {
                 return send(to: node, .refuse(refusal))
             }
             after = voter.grant(heartbeat, &recordState, at: now)
-            if node != me { yieldBallots(for: heartbeat.ballot, at: now) }
+            if node != me { yieldBallots(for: heartbeat.ballot) }
         }
         var ack = Ack(
             ballot: heartbeat.ballot,
