@@ -15,7 +15,7 @@ extension World {
     mutating func checkChange(in cluster: Int) {
         guard let new = histories[cluster].newest, let old = histories[cluster].chosen(new.slot - 1)
         else { return }
-        checkCommands(old, new, in: cluster)
+        checkCommands(old, new)
         if new.state.lastRequest == old.state.lastRequest {
             permanentVotesStay(old, new)
             passingHostsRaiseNoMajority(old, new)

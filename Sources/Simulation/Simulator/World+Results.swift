@@ -108,7 +108,7 @@ extension World {
 
     // The properties.
 
-    mutating func checkCommands(_ old: Decree, _ new: Decree, in cluster: Int) {
+    mutating func checkCommands(_ old: Decree, _ new: Decree) {
         leaversStayOut(old, new)
         guard let id = new.state.lastRequest, let record = commands[id] else { return }
         // A repetition that follows at once leaves the number unchanged, but names its asker.
