@@ -96,7 +96,7 @@ final class Node {
                 withdraw(because: cause)
             case .write(let record):
                 reporter.longestGrant = record.maxLease
-                writer.write(record, at: now)
+                writer.write(record)
             case .send(let envelope): send(envelope)
             case .publish: publish()
             case .tell(let event): tell(event)

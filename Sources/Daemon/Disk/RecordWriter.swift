@@ -57,7 +57,7 @@ struct RecordWriter: ~Copyable {
 
     var deadline: Instant? { mirrorAt }
 
-    mutating func write(_ record: Record, at now: Instant) {
+    mutating func write(_ record: Record) {
         invariant(
             underWay == nil,
             "\(record.id) must not be written while \(underWay, default: "") is being written"

@@ -182,7 +182,7 @@ struct NodeTests {
         host.node.settings.diskTimeout = .milliseconds(50)
         let record = Record(id: RecordID(1 << 32), node: Samples.db1, origin: .join)
         try host.disk.gate.withLock { _ in
-            host.node.writer.write(record, at: .now())
+            host.node.writer.write(record)
             while host.node.lifetime.exit == nil { try host.turn() }
             #expect(host.node.lifetime.exit == .failure)
             #expect(host.node.leader(at: .now()).role == .unsure)

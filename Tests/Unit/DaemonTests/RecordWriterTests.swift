@@ -28,7 +28,7 @@ struct RecordWriterTests {
     @Test("a record is stored, and its copy follows after a pause")
     func stored() throws {
         var writer = try RecordWriter(to: disk)
-        writer.write(record(2), at: .now())
+        writer.write(record(2))
         let isBusy = writer.isBusy
         #expect(isBusy)
         #expect(try outcomes(&writer) == [.stored(RecordID(2))])
@@ -48,9 +48,9 @@ struct RecordWriterTests {
     @Test("a new record does not wait for the copy of the last one")
     func noMirrorBetween() throws {
         var writer = try RecordWriter(to: disk)
-        writer.write(record(2), at: .now())
+        writer.write(record(2))
         _ = try outcomes(&writer)
-        writer.write(record(3), at: .now())
+        writer.write(record(3))
         let deadline = writer.deadline
         #expect(deadline == nil)
         #expect(try outcomes(&writer) == [.stored(RecordID(3))])
@@ -62,13 +62,13 @@ struct RecordWriterTests {
     func failing() throws {
         let failure = SystemError("sync", "record", .ioError)
         var writer = try RecordWriter(to: disk)
-        writer.write(record(2), at: .now())
+        writer.write(record(2))
         _ = try outcomes(&writer)
         disk.state.withLock { $0.failure = failure }
         writer.mirrorIfDue(at: .never)
         #expect(try outcomes(&writer) == [.failed(failure)])
         var other = try RecordWriter(to: disk)
-        other.write(record(2), at: .now())
+        other.write(record(2))
         #expect(try outcomes(&other) == [.failed(failure)])
     }
 
@@ -80,7 +80,7 @@ struct RecordWriterTests {
         #expect(try outcomes(&writer) == [.lost(failure)])
         writer.doAside {}
         #expect(try outcomes(&writer).isEmpty, "a job that succeeds is not reported")
-        writer.write(record(2), at: .now())
+        writer.write(record(2))
         #expect(try outcomes(&writer) == [.stored(RecordID(2))])
     }
 
@@ -88,7 +88,7 @@ struct RecordWriterTests {
     func hanging() throws {
         var writer = try RecordWriter(to: disk)
         disk.gate.withLock { _ in
-            writer.write(record(2), at: .now())
+            writer.write(record(2))
             let (outcomes, isBusy) = (writer.takeOutcomes(), writer.isBusy)
             #expect(outcomes.isEmpty)
             #expect(isBusy)
