@@ -113,7 +113,16 @@ extension Replica {
 
     private func lacksService(_ node: NodeID) -> Bool {
         guard inventory(of: node).hasOnlyAddressesOrMounts else { return false }
-        return learner.decided?.quorum.voters.contains { inventory(of: $0).hasService } ?? false
+        let voters = learner.decided?.quorum.voters ?? []
+        return voters.contains { inventory(of: $0).hasService } && allLeadersCompareUnits
+    }
+
+    /// To release 0.3.0, an address alone is the job. If hosts disagreed about who has the job, they
+    /// could pass the leadership around forever, so all use that definition while one of them does.
+    private var allLeadersCompareUnits: Bool {
+        possibleLeaders.allSatisfy {
+            peer($0)?.versions == nil || abilities(of: $0).contains(.inventories)
+        }
     }
 
     /// Remembers that a member had only addresses or mounts in this epoch, so that installing a

@@ -72,13 +72,12 @@ struct SuccessorChoice {
         guard let priority = decided.state.member(host.id)?.priority,
             priority > decided.state.member(leader)?.priority ?? .max
         else { return false }
-        guard host.hasJob == nil || !host.comparesUnits else { return true }
+        guard host.hasJob == nil else { return true }
         // A host of an older release would hand on to a still better one, even if that lacks the
-        // job. Release 0.3.0 does so only if that one has addresses or mounts.
+        // job.
         return !decided.state.members.contains { other in
             other.isUp && other.mayLead && other.priority > priority
                 && health(of: other.id)?.lacksJob == true
-                && (host.hasJob == nil || health(of: other.id)?.hasJob == true)
         }
     }
 

@@ -23,8 +23,6 @@ struct HostHealth: Hashable, Sendable {
     var lacksJob = false
     /// Whether it is known to have more than addresses and mounts.
     var hasService = false
-    /// Whether the host's release exchanges inventories. Release 0.3.0 and older do not.
-    var comparesUnits = true
     /// Whether it may have got the job only during the present epoch.
     var isJobNew = false
     /// For how long it has answered this leader as a ready host; nil before its first answer.
@@ -95,7 +93,6 @@ extension Replica {
             hasJob: peer.hasJob,
             lacksJob: lacksJob(peer.id),
             hasService: peer.inventory.lists.hasService,
-            comparesUnits: peer.abilities.contains(.inventories),
             isJobNew: peer.passedOverIn == decided.epoch,
             readyFor: history.answeredAt == nil ? nil : now - history.readySince,
             ledAgo: peer.ledAt.map { now - $0 },

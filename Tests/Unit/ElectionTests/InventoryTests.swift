@@ -66,6 +66,16 @@ import Testing
         #expect(stage.tells("n2 -> n1 inventory") && !stage.tells("n2 -> n3 inventory"))
     }
 
+    @Test("an address counts as the job while a host of an older release may lead")
+    func olderDefinition() throws {
+        install("a.service", on: "n1", "n3")
+        install(address, on: "n2")
+        #expect(stage["n2"].replica?.membersWithoutJob.map(\.name) == ["n2"])
+        let at = try #require(stage["n2"].replica?.place(of: stage["n3"].member.id))
+        stage["n2"].replica?.peers[at].abilities = []
+        #expect(stage["n2"].replica?.membersWithoutJob == [])
+    }
+
     @Test("an inventory arrives after a long outage, and after a restart of either host")
     func repeated() {
         install("a.service", on: "n1", "n2", "n3")
