@@ -55,8 +55,7 @@ struct TransferCommand: ParsableCommand {
     private func transfer() throws -> TransferReply {
         var electd = try socket.connect()
         let path = socket.path
-        electd.replyGrace = electd.timeout
-        electd.delayNotice = (silence, { reportWait(for: "the decree", at: path) })
+        electd.prepareForChange(at: path)
         do {
             return try electd.transfer(to: to, timeout: timeoutOption.limit(at: path))
         } catch {

@@ -143,8 +143,7 @@ struct ChangeOptions: ParsableArguments {
     func make(_ change: Change, force: Bool = false, done: String) throws(Failure) {
         var electd = try socket.connect()
         let path = socket.path
-        electd.replyGrace = electd.timeout
-        electd.delayNotice = (silence, { reportWait(for: "the cluster to agree", at: path) })
+        electd.prepareForChange(at: path)
         let reply: ChangeReply
         do {
             reply = try electd.make(change, force: force, timeout: timeoutOption.limit(at: path))
@@ -198,6 +197,14 @@ func riskOfVoters(_ change: String) -> String {
 /// After this time a command reports what it waits for: a name may be mistyped, or electd may be
 /// stopped.
 let silence = Span.seconds(3)
+
+extension Electd {
+    /// Tells the user if a change takes long. After a timeout, it waits for the daemon's explanation.
+    mutating func prepareForChange(at socket: String) {
+        replyGrace = timeout
+        delayNotice = (silence, { reportWait(for: "the cluster to agree", at: socket) })
+    }
+}
 
 func reportWait(for wanted: String, at socket: String, host: String? = nil) {
     standardError("electctl: waiting for \(wanted): \(state(at: socket, host))")

@@ -84,8 +84,7 @@ struct LeaveCommand: ParsableCommand {
         }
         do throws(ClientError) {
             var electd = try Electd(socket: socket)
-            electd.replyGrace = electd.timeout
-            electd.delayNotice = (silence, { reportWait(for: "the decree", at: socket) })
+            electd.prepareForChange(at: socket)
             let change = Control.Change.removeMember(name: state.name)
             _ = try electd.make(change, force: force, timeout: timeoutOption.limit(at: socket))
             return true
