@@ -63,6 +63,16 @@ def chained_tasks_run_once():
 
 
 @pytest.mark.case
+def death_in_a_reload():
+    """a service that dies of its reload is restarted, although systemd calls the reload a success"""
+    lines = "ExecStart=sleep infinity\nExecReload=kill -HUP $MAINPID\nRestart=on-failure"
+    with installed({"app.service": f"[Service]\n{lines}\n{INSTALL}"}) as leader:
+        old = leader.run("systemctl", "show", "-P", "MainPID", "app").stdout
+        leader.run("systemctl", "reload", "app")
+        soon("a restart", lambda: leader.run("systemctl", "show", "-P", "MainPID", "app").stdout not in (old, "0\n"))
+
+
+@pytest.mark.case
 def withheld_events():
     """a crash is noticed although systemd holds its events back, because one of its clients does not read"""
     other = "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nExecStart=true\n"
@@ -147,7 +157,7 @@ FORKING_SCRIPT = f"""#!/bin/sh
 usage='{{start|stop|reload}}'
 name=${{0##*/}}
 [ $1 = start ] || pkill -KILL -f "[t]icks $name"
-[ $1 = stop ] && exit 0
+[ $1 = stop ] || rm /run/fatal && exit 0
 (sleep 999 & exec {TICKS} $name) &
 echo $! >/run/$name.new
 [ $name = server ] || chown nobody /run/$name.new
@@ -156,8 +166,16 @@ mv /run/$name.new /run/$name.pid
 
 
 @pytest.mark.case
-@pytest.mark.parametrize("guess", ["no", "yes"])
-def script_loses_its_daemon(guess):
+@pytest.mark.parametrize(
+    "guess, death",
+    [
+        ("no", "kill -KILL $(cat /run/server.pid)"),
+        ("yes", "kill $(cat /run/server.pid)"),
+        ("no", "touch /run/fatal; systemctl reload server"),
+    ],
+    ids=["killed", "guessed", "in-reload"],
+)
+def script_loses_its_daemon(guess, death):
     """the death of a script's daemon is noticed beside its children, a reload is harmless, and doctor warns"""
     files = {
         "electd-leader.target.d/scripts.conf": "[Unit]\nWants=server.service nameless.service\n",
@@ -173,11 +191,13 @@ def script_loses_its_daemon(guess):
             is_ticking(leader, "server", "nameless")
             doctor_says(leader, "unit-no-main-process: the main process of nameless.service")
             soon("the other daemon is known", lambda: "server.service" not in findings(leader))
-            leader.run("systemctl", "reload", "server", check=True)
+            # systemd's own guess does not survive this reload.
+            if guess == "no":
+                leader.run("systemctl", "reload", "server", check=True)
             since = boottime()
             time.sleep(6)
             expect([run.name for run in ticks.runs([leader], since)].count("server") == 1, "the reload has ended it")
-            leader.run("sh", "-ec", "kill -KILL $(cat /run/server.pid)", check=True)
+            leader.run("sh", "-ec", f"{death}; sleep 1", check=True)
             is_ticking(leader, "server")
         finally:
             everywhere("systemctl stop server nameless; pkill -fx 'sleep 999' || :; cd /etc/init.d; rm server nameless")

@@ -18,7 +18,7 @@ package struct JobHistory: Equatable {
 /// Derives each `JobHistory` from the events of systemd.
 ///
 /// The events do not give the type of a job, so a job counts as a stop if it succeeds, leaves its unit
-/// down, and has not started it in between. Nor do they say who has asked for it. However, systemd
+/// down, and has not started or reloaded it in between. Nor do they say who has asked for it. However, systemd
 /// numbers the requested job before those that follow from it, so the oldest of several overlapping
 /// stops is the cause of the others.
 package struct JobLog {
@@ -32,12 +32,15 @@ package struct JobLog {
     /// The states through which a job has taken its unit.
     private enum Course {
         case unknown, up, wentDown, stayedDown, started
+        /// systemd calls a reload job done even if the service has died of it.
+        case reloaded
 
         mutating func add(isDown: Bool) {
             switch self {
             case .unknown: self = isDown ? .stayedDown : .up
             case .up: if isDown { self = .wentDown }
             case .wentDown, .stayedDown, .started: if !isDown { self = .started }
+            case .reloaded: break
             }
         }
     }
@@ -47,6 +50,7 @@ package struct JobLog {
     /// because it may explain why other units have stopped.
     private var lastStops: [String: Job] = [:]
     private var histories: [String: JobHistory] = [:]
+    private var reloading: Set<String> = []
 
     package init() {}
 
@@ -59,12 +63,23 @@ package struct JobLog {
     }
 
     /// - Parameter job: The ID of the unit's queued job; 0 if it has none.
-    package mutating func noteState(of unit: String, isDown: Bool, job: UInt64) {
+    package mutating func noteState(
+        of unit: String,
+        isDown: Bool,
+        isReloading: Bool = false,
+        job: UInt64
+    ) {
         if job != 0 {
             noteQueued(job, for: unit)
             queued[unit]?.course.add(isDown: isDown)
         }
         if !isDown { histories[unit] = nil }
+        // Only the job under which a reload begins is a reload job, because a stop can replace it.
+        if !isReloading {
+            reloading.remove(unit)
+        } else if reloading.insert(unit).inserted, job != 0 {
+            queued[unit]?.course = .reloaded
+        }
     }
 
     /// - Parameter result: as in the signal JobRemoved of org.freedesktop.systemd1(5).

@@ -15,6 +15,8 @@ struct ScriptWatch {
         var file: String
         /// `UnitState.reloads` when it was last seen.
         var reloads: Int
+        /// The processes of the unit at that time.
+        var siblings: Set<pid_t>
         var isMissing = false
     }
 
@@ -60,13 +62,16 @@ struct ScriptWatch {
                 daemons[unit] = Daemon(
                     process: living,
                     file: daemon.file,
-                    reloads: seen[unit].reloads
+                    reloads: seen[unit].reloads,
+                    siblings: Set(groups.processes)
                 )
             } else if groups.processes.isEmpty {
                 // systemd sees this by itself.
                 continue
-            } else if daemon.reloads != seen[unit].reloads {
-                // A reload has replaced it, and the successor may take any time to write the file.
+            } else if daemon.reloads != seen[unit].reloads,
+                !daemon.siblings.isSuperset(of: groups.topProcesses.map(\.process))
+            {
+                // A reload has left a new process, which may take any time to write the file.
                 replaced.insert(unit)
             } else if daemon.isMissing, isDue {
                 dead.append(unit)
@@ -87,14 +92,14 @@ struct ScriptWatch {
         let trusted = [0, owner(of: "/proc/\(guess)") ?? 0]
         let below = entries(of: "/run", onlyDirectories: true).map { "/run/\($0)" }
         let directories = (["/run"] + below).filter { owner(of: $0).map(trusted.contains) == true }
-        let files = directories.flatMap { directory in
-            entries(of: directory, limit: 512).filter { $0.hasSuffix("pid") }.map {
-                "\(directory)/\($0)"
-            }
+        let paths = directories.flatMap { directory in
+            entries(of: directory, limit: 512).map { "\(directory)/\($0)" }
         }
-        .filter { owner(of: $0).map(trusted.contains) == true }
+        let files = paths.filter {
+            $0.hasSuffix("pid") && owner(of: $0).map(trusted.contains) == true
+        }
         return files.first { process(in: $0) == guess }.map {
-            Daemon(process: guess, file: $0, reloads: reloads)
+            Daemon(process: guess, file: $0, reloads: reloads, siblings: Set(groups.processes))
         }
     }
 

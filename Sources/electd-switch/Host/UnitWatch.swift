@@ -180,7 +180,12 @@ struct UnitWatch: ~Copyable {
                         starting.remove(unit)
                     }
                     if state == "reloading" { reloads[unit, default: 0] += 1 }
-                    log.noteState(of: unit, isDown: UnitState(active: state).isDown, job: job)
+                    log.noteState(
+                        of: unit,
+                        isDown: UnitState(active: state).isDown,
+                        isReloading: state == "reloading",
+                        job: job
+                    )
                 case .exited(let unit, let isClean, let runTime):
                     guard noteChange(of: unit) else { continue }
                     let isComplete = isClean && .microseconds(runTime) >= JobTimeout.steadyRun

@@ -65,4 +65,18 @@ import Testing
         #expect(history(of: "app")?.wasStopped == false)
         #expect(history(of: "app")?.lostDependency == (result == "dependency"))
     }
+
+    @Test(
+        "a death during a reload is no stop, unless a stop job has replaced the reload",
+        arguments: [1, 2] as [UInt64]
+    )
+    func fatalReload(lastJob: UInt64) {
+        var (log, states) = (JobLog(), ["a": UnitState(active: "inactive")])
+        log.noteState(of: "a", isDown: false, isReloading: true, job: 1)
+        log.noteState(of: "a", isDown: false, isReloading: true, job: lastJob)
+        log.noteState(of: "a", isDown: true, job: lastJob)
+        log.noteEnd(of: lastJob, for: "a", result: "done")
+        log.complete(&states)
+        #expect(states["a"]?.jobs.wasStopped == (lastJob == 2))
+    }
 }
