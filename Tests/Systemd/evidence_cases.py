@@ -73,6 +73,33 @@ def death_in_a_reload():
 
 
 @pytest.mark.case
+def clean_exit_of_a_database_stays():
+    """a database that was shut down with its own tool is not started elsewhere because its client then fails"""
+    files = {
+        "db.service": ticks.unit("db", WANTED),
+        "db.service.d/restart.conf": "[Service]\nRestart=on-failure\n",
+        "app.service": ticks.unit("app", WANTED, more="Requires=db.service\nAfter=db.service"),
+        "app.service.d/restart.conf": "[Service]\nRestart=no\n",
+    }
+    with installed(files, switch="MoveAfter=2s") as leader, keeps_leading(leader):
+        is_ticking(leader, "db", "app")
+        leader.run("sh", "-c", "systemctl kill db; sleep 1; systemctl kill -s KILL app")
+        is_silent(leader, "db", seconds=5)
+
+
+@pytest.mark.case
+def working_task_moves_nothing():
+    """a skipped daemon is no failure while a long oneshot is at work"""
+    files = {
+        "task.service": f"[Service]\nType=oneshot\nExecStart={TICKS} task\n{INSTALL}",
+        "job.service.d/skip.conf": "[Unit]\nConditionPathExists=!/run/skip\n",
+    }
+    with installed(files, switch="MoveAfter=2s", waits=False) as leader, keeps_leading(leader):
+        is_ticking(leader, "task")
+        leader.run("sh", "-c", "touch /run/skip; systemctl restart job; sleep 5; rm /run/skip; systemctl start job")
+
+
+@pytest.mark.case
 def withheld_events():
     """a crash is noticed although systemd holds its events back, because one of its clients does not read"""
     other = "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nExecStart=true\n"

@@ -82,10 +82,14 @@ extension Observation {
         !set[unit].isTask && recordedReason(of: unit, side)?.needsAdministrator == true
     }
 
-    /// Whether an administrator has stopped this dependency. One that has merely finished its work,
-    /// or that has `StopWhenUnneeded=yes`, may be started again.
+    /// Whether an administrator has stopped this dependency. A script outside the job that has finished
+    /// its work may be started again, and so may a unit with `StopWhenUnneeded=yes`. For a service of
+    /// the job, however, a clean exit is a deliberate stop, as with `pg_ctl stop`.
     private func mustStayDown(_ dependency: String, _ side: Side) -> Bool {
-        let isDone = self[dependency].hasEndedItself && self[dependency].mainExit == .clean
+        let state = self[dependency]
+        let isDone =
+            state.hasEndedItself && state.mainExit == .clean
+            && !set[side].expected.contains(dependency)
         return !isDone && !set[dependency].stopsWhenUnneeded && isStoppedOnPurpose(dependency, side)
     }
 
@@ -111,13 +115,13 @@ extension Observation {
     /// Whether no other leader unit can do the job's work when a condition has skipped this one.
     /// The skip is then treated as a failure. Another service counts as able to work even while it
     /// is down, because its failure is handled separately. A socket or path that triggers the
-    /// skipped unit does not count, and a oneshot task cannot stand in for a skipped daemon.
+    /// skipped unit does not count, and a finished task cannot stand in for a skipped daemon.
     private func isJobMissing(without skipped: String) -> Bool {
         guard !isStoppedOnPurpose(set.leader.target, .leader) else { return false }
         return !set.leader.expected.contains { unit in
             let facts = set[unit]
             guard facts.load == "loaded", self[unit].refusal != .condition else { return false }
-            if facts.isTask, !set[skipped].isTask { return false }
+            if facts.isTask, self[unit].hasEnded, !set[skipped].isTask { return false }
             if unit.isService { return unit.floatingAddress == nil && !facts.isPlaceholder }
             let isTrigger = unit.hasSuffix(".socket") || unit.hasSuffix(".path")
             return unit.isTimer || (isTrigger && !set[skipped].triggeredBy.contains(unit))
