@@ -42,8 +42,8 @@ public struct Inventory: Hashable, Sendable {
     /// Whether a unit does work of its own, or starts some. Addresses and mounts only support a job.
     package var hasService: Bool {
         self[.units].contains { unit in
-            !unit.name.hasPrefix("electd-address@") && !unit.name.hasSuffix(".mount")
-                && !unit.name.hasSuffix(".automount")
+            !unit.name.hasPrefix("electd-address@")
+                && ![".mount", ".automount", ".target"].contains { unit.name.hasSuffix($0) }
         }
     }
 

@@ -87,7 +87,7 @@ extension JobState {
         } else if facts.awaitsHolders {
             self.init(.unknown, reason: "electd has just restarted")
         } else if facts.jobExists {
-            self.init(.absent, reason: facts.lacksService ? "it has only addresses or mounts" : "")
+            self.init(.absent, reason: facts.lacksService ? "it has no service" : "")
         } else {
             self.init(block == nil ? .none : .failed, reason: block ?? "")
         }

@@ -78,7 +78,7 @@ def an_address_hides_no_missing_service():
         leader.kill()
         eventually("the host with the service leads", lambda: cluster.agreed([lacking, complete], epoch) is complete)
         eventually("a transfer", lambda: complete.electctl("transfer", "--to", lacking.name)[0] == 0)
-        eventually("the job is absent", lambda: "it has only addresses or mounts" in complete.electctl("job")[1])
+        eventually("the job is absent", lambda: "it has no service" in complete.electctl("job")[1])
         install(lacking, ADDRESS, "app.service")
         all_say([lacking, complete], "missing_units", None)
 

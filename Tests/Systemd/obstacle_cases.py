@@ -152,6 +152,23 @@ def address_hides_no_missing_service():
 
 
 @pytest.mark.case
+def group_hides_no_missing_service():
+    """a host that has only a unit like postgresql.service, but no instance, is named and passed over"""
+    files = {
+        "group.service": f"[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n{INSTALL}",
+        "app.service": ticks.unit("app", "WantedBy=group.service", more="PartOf=group.service"),
+    }
+    with installed(files) as leader:
+        host = fleet.others(leader)[0]
+        try:
+            host.run("systemctl", "disable", "app", "job", check=True)
+            prints(leader, f"electctl doctor | grep app.service | grep {host.name}", "job-unit-missing")
+            is_passed_over(host, leader)
+        finally:
+            host.run("systemctl", "enable", "job")
+
+
+@pytest.mark.case
 def package_reenables_its_unit():
     """the recommended Wants= keeps the gate when a package's script runs `systemctl reenable` on a follower"""
     files = {

@@ -87,7 +87,8 @@ extension Replica {
             .map { (id: $0.id, units: inventory(of: $0.id)[.units]) }
             .filter { !$0.units.isEmpty || hasJob($0.id) == false }
         if hosts.allSatisfy({ $0.units == hosts[0].units }) { return [] }
-        return Set(hosts.flatMap(\.units).map(\.name)).sorted().compactMap { unit in
+        let names = Set(hosts.flatMap(\.units).map(\.name)).filter { !$0.hasSuffix(".target") }
+        return names.sorted().compactMap { unit in
             let lacking = hosts.filter { !$0.units.contains { $0.name == unit } }.map(\.id)
             return lacking.isEmpty ? nil : UnitDifference(unit: unit, missingOn: lacking)
         }

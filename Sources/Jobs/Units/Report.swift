@@ -25,7 +25,11 @@ extension Observation {
     ///
     /// - Parameter lastRuns: When each persistent timer last fired.
     package func memberLines(lastRuns: [String: UInt64] = [:]) -> [UnitReport.Line] {
-        let members = self.set.leader.members.filter { self.set[$0].load == "loaded" }
+        let loaded = self.set.leader.expected.filter { self.set[$0].load == "loaded" }
+        // A unit that only groups others does no work. If nothing else is left, the target stands for
+        // the empty job, because a host without a list is left out of the comparison.
+        var members = loaded.filter { !$0.isTarget && !self.set[$0].isPlaceholder }
+        if members.isEmpty, !loaded.isEmpty { members = [self.set.leader.target] }
         return members.union(lastRuns.keys).sorted().map {
             .init($0, is: .member(lastRun: lastRuns[$0]))
         }

@@ -42,6 +42,14 @@ import Testing
         #expect(differences(on: "n4") == ["b.service [n2]"] && !stage.tells("inventory"))
     }
 
+    @Test("a host whose units only group others lacks the job")
+    func emptyGroup() {
+        install("pg@main.service", on: "n1", "n3")
+        install("electd-leader.target", on: "n2")
+        #expect(differences(on: "n1") == ["pg@main.service [n2]"])
+        #expect(stage["n1"].replica?.membersWithoutJob.map(\.name) == ["n2"])
+    }
+
     @Test("a drained host is still compared")
     func drained() {
         install("a.service", on: "n1", "n2")
