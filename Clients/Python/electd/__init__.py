@@ -28,7 +28,7 @@ from ._page import now
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
 __all__ += ["leader", "now", "set_ready", "status", "wait_leader", "watch"]
 
-__version__ = "0.3.0"
+__version__ = "0.4.0"
 
 SOCKET = "/run/electd/electd.sock"
 PAGE = "/run/electd/lease"
