@@ -145,7 +145,7 @@ def address_hides_no_missing_service():
             everywhere(f"systemctl enable {address}")
             host.run("systemctl", "disable", "app", "job", check=True)
             for machine in fleet.machines:
-                prints(machine, f"electctl doctor | grep app.service | grep {host.name}", "job-unit-missing")
+                prints(machine, f"electctl doctor | grep app.service | grep {host.name}", "is missing from the job")
             is_passed_over(host, leader)
         finally:
             everywhere(f"systemctl disable --now {address}; systemctl enable job")
@@ -162,7 +162,7 @@ def group_hides_no_missing_service():
         host = fleet.others(leader)[0]
         try:
             host.run("systemctl", "disable", "app", "job", check=True)
-            prints(leader, f"electctl doctor | grep app.service | grep {host.name}", "job-unit-missing")
+            prints(leader, f"electctl doctor | grep app.service | grep {host.name}", "is missing from the job")
             is_passed_over(host, leader)
         finally:
             host.run("systemctl", "enable", "job")
@@ -188,8 +188,11 @@ def package_reenables_its_unit():
 @pytest.mark.case
 def detached_unit_on_a_follower():
     """doctor reports a fault if a unit has lost its gate on a follower, and runs there"""
-    with installed({"app.service": f"[Service]\nExecStart=sleep infinity\n{INSTALL}"}) as leader:
+    with installed(APP | {"packaged.service": "[Service]\nExecStart=sleep infinity\n"}) as leader:
         host = fleet.others(leader)[0]
-        host.run("systemctl", "disable", "app", check=True)
-        prints(host, "systemctl start app; electctl doctor --json", "job-unit-on-follower")
-        expect(host.run("electctl", "doctor").returncode != 0, "doctor finds no fault")
+        try:
+            everywhere("systemctl add-wants electd-leader.target packaged", fleet.others(host))
+            prints(host, "systemctl start packaged; electctl doctor --json", "job-unit-on-follower")
+            expect(host.run("electctl", "doctor").returncode != 0, "doctor finds no fault")
+        finally:
+            everywhere("systemctl disable packaged")

@@ -314,6 +314,10 @@ struct OutageTests {
             }
             host.end(as: "inactive", result: "success")
             host.seen.units[job]?.refusal = .condition
+            if other == "task.service" {
+                #expect(host.seen.failure == nil, "the task is still at work")
+                host.end(other, as: "inactive", result: "success")
+            }
             return host.seen.failure != nil
         }
         #expect(failing == Array(others.prefix(4)))
