@@ -47,6 +47,14 @@ extension Observation {
         files.gates[.leader] == nil ? nil : UnitReport(states).firstFailure
     }
 
+    /// Whether only a working service pulls the unit in, as unbound does with `unbound-resolvconf`.
+    /// Nobody has attached such a unit to the job, so a condition that skips it is no cause for alarm.
+    private func isHelper(_ unit: String, _ side: Side) -> Bool {
+        let groups = set[side].expected.filter { $0.isTarget || self.set[$0].isPlaceholder }
+        return !set[side].members.contains(unit)
+            && !groups.contains { self.set[$0].needs.contains(unit) }
+    }
+
     private func isMasked(_ unit: String) -> Bool {
         self.set[unit].load == "masked" && self[unit].isDown
     }
@@ -92,7 +100,7 @@ extension Observation {
         case .failed: failed(wordForFailure(of: unit))
         case .awaits(let dependency): statement(on: unit, awaiting: dependency, side)
         case _ where facts.isTask: .idle
-        case .skipped: .skipped
+        case .skipped: isHelper(unit, side) ? .idle : .skipped
         case .unobserved: .unobserved
         case .stopped: .stoppedByHand
         }

@@ -323,6 +323,21 @@ struct OutageTests {
         #expect(failing == Array(others.prefix(4)))
     }
 
+    @Test(
+        "a skipped instance is reported, but not the skipped helper of a service",
+        arguments: [false, true]
+    )
+    func skippedHelper(isInstance: Bool) {
+        var host = Leader {
+            $0[Leader.target] = UnitFacts(needs: ["all.service", "b.service"])
+            $0["b.service"] = UnitFacts()
+            $0["all.service"]?.isPlaceholder = isInstance
+        }
+        host.end(as: "inactive", result: "success")
+        host.seen.units[job]?.refusal = .condition
+        #expect(host.seen.states.contains(.init(job, is: isInstance ? .skipped : .idle)))
+    }
+
     @Test("reset-failed does not turn a crash into a stop")
     func reset() {
         var host = Leader()
@@ -338,7 +353,7 @@ struct OutageTests {
     func refused() {
         for (refusal, hasCrashed, detail) in [
             (UnitState.Refusal.assertion, false, "inactive assertion"),
-            (.condition, true, "inactive condition"), (.condition, false, "skipped"),
+            (.condition, true, "inactive condition"), (.condition, false, ""),
         ] {
             var host = Leader()
             _ = host.starts()
