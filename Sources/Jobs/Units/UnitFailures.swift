@@ -21,6 +21,8 @@ package struct UnitFailures {
     private var verdict: (reason: String, length: Span, until: Instant)?
     /// When the failing unit last came back up, and how many short runs it has had in a row.
     private var runs: (since: Instant?, short: Int) = (nil, 0)
+    /// How often systemd has restarted that unit since it was last active.
+    private var failedStarts = 0
     /// Whether that unit is between two failures of a crash loop.
     private var isLooping = false
     /// Since when all units have been running without a failure.
@@ -61,6 +63,7 @@ package struct UnitFailures {
             if let before = restarts[unit], seen[unit].restarts > before,
                 !seen.isRestartRoutine(unit)
             {
+                if unit == series?.unit { failedStarts += 1 }
                 failure = failure ?? .init(unit, is: .failed(state: "restarting", reason: ""))
             }
             // A unit that has not started since the gate opened may still show the counter of an
@@ -115,7 +118,9 @@ package struct UnitFailures {
             // A task is `activating` for as long as it runs.
             runs.since = runs.since ?? now
         }
-        isLooping = runs.short >= 2 && isShort && seen.failure == nil
+        // A service of Type=notify can fail again and again without ever becoming active.
+        if series == nil || runs.since != nil { failedStarts = 0 }
+        isLooping = (runs.short >= 2 || failedStarts > 2) && isShort && seen.failure == nil
     }
 
     private func lengthOfVerdict(failingSince since: Instant, at now: Instant) -> Span {

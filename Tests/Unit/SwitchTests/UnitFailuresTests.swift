@@ -24,6 +24,23 @@ import Testing
         }
     }
 
+    @Test("a service that keeps failing before it becomes active is in a crash loop")
+    func neverActive() {
+        var (failures, seen) = (UnitFailures(moveAfter: .zero), Observation())
+        seen.set = UnitSet([
+            Side.leader.target: UnitFacts(needs: ["job.service"]), "job.service": UnitFacts(),
+        ])
+        (seen.files.gates[.leader], seen.isCurrent) = (OpenGate(epoch: 1, since: 0), true)
+        let looping = (0..<8).filter { time in
+            var state = UnitState(active: time < 6 ? "activating" : "active")
+            state.restarts = UInt64(min(time, 5))
+            seen.units["job.service"] = state
+            _ = failures.step(seen, at: .zero + .seconds(time))
+            return UnitReport(failures.lines).firstFailure != nil
+        }
+        #expect(looping == [4, 5])
+    }
+
     @Test("a failed unit makes the host unready for ten times MoveAfter=")
     func failed() {
         #expect(unready { _ in UnitState(active: "failed") } == Array(3..<33))
