@@ -100,6 +100,20 @@ def a_lost_page_keeps_its_lease(starts, fails_first):
 
 
 @pytest.mark.case
+def a_running_program_is_listed_later():
+    """Program= and a reload make a hold count that is already open"""
+    with leading() as (cluster, leader):
+        host = next(one for one in cluster.hosts if one is not leader)
+        with electd.Hold(str(host.runtime / "electd.sock"), program="app") as hold:
+            assert hold.next(1) is None
+            host.configuration.write_text(f"{host.configuration.read_text()}\n[Ready]\nProgram=app\nProgram=absent\n")
+            host.send(signal.SIGHUP)
+            eventually("the reload", lambda: "Program=absent" in host.electctl("status")[1])
+            assert "Program=app" not in host.electctl("status")[1]
+        eventually("the program is missed", lambda: "Program=app" in host.electctl("status")[1])
+
+
+@pytest.mark.case
 def a_child_neither_keeps_nor_ends_a_hold():
     """a child's `close` leaves its parent's hold, and a pool does not delay a hand-over"""
     with leading() as (_, host), electd.Hold() as hold:

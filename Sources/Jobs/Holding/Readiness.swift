@@ -25,6 +25,11 @@ package struct Readiness {
         /// Whether the statement has expired, and `until` has been extended because this host
         /// leads.
         var isLate = false
+
+        /// The name of a check contains `=`, and only an administrator may report under it.
+        var isOfConnectedProgram: Bool {
+            connection != nil && !name.utf8.contains(UInt8(ascii: "="))
+        }
     }
 
     private enum Phase: Equatable {
@@ -36,6 +41,9 @@ package struct Readiness {
     private var settings = ReadySettings()
     package private(set) var configuredAt = Instant.zero
     private var statements: [Statement] = []
+    /// The statements of connected programs that no `Program=` names. A program reports only once, so
+    /// they are kept for a reload that adds its name.
+    private var unlisted: [Statement] = []
     private var phase = Phase.failing
     private var wait = Span.zero
     private var failedAt: Instant?
@@ -59,6 +67,9 @@ package struct Readiness {
     /// because clients cannot reach the virtual IP in the meantime.
     package static let carrierLimit = Span.seconds(2)
 
+    /// How many `unlisted` statements are kept for one connection, and the longest name among them.
+    private static let unlistedLimit = (count: 8, bytes: 255)
+
     /// A failure within this time after the last one is a relapse.
     static let memory = Span.seconds(600)
 
@@ -81,7 +92,9 @@ package struct Readiness {
             statements.append(Statement(name: condition.name, until: now + grace))
         }
         (settings, configuredAt) = (new, now)
-        statements = statements.filter { counts($0.name) }
+        let all = statements + unlisted
+        statements = all.filter { counts($0.name) }
+        unlisted = all.filter { !counts($0.name) && $0.isOfConnectedProgram }
     }
 
     package func counts(_ name: String) -> Bool {
@@ -103,18 +116,23 @@ package struct Readiness {
         from connection: UInt64,
         at now: Instant
     ) {
-        guard counts(name) else { return }
         if name == CompanionWatch.name {
             return companion.take(failure: failure, moveAfter: time, from: connection, at: now)
         }
         statements.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
         var statement = Statement(name: name, connection: connection, failure: failure)
         if let time { (statement.connection, statement.until) = (nil, now + time) }
-        statements.append(statement)
+        if counts(name) { return statements.append(statement) }
+        unlisted.removeAll { $0.connection == connection && $0.name == name }
+        let hasRoom =
+            name.utf8.count <= Self.unlistedLimit.bytes
+            && unlisted.count { $0.connection == connection } < Self.unlistedLimit.count
+        if hasRoom, statement.isOfConnectedProgram { unlisted.append(statement) }
     }
 
     mutating func close(_ connection: UInt64) {
         statements.removeAll { $0.connection == connection }
+        unlisted.removeAll { $0.connection == connection }
         companion.close(connection)
     }
 

@@ -51,6 +51,24 @@ import Testing
         #expect(host.jobs.local.unreadyReason == "broken")
     }
 
+    @Test(
+        "an earlier statement counts for a new Program=, unless its program has gone, but never for a check"
+    )
+    func listedLater() {
+        var (readiness, settings) = (Readiness(), ReadySettings())
+        settings.conditions = [
+            .init(kind: .program, value: "app"), .init(kind: .program, value: "gone"),
+            .init(kind: .link, value: "eth0"),
+        ]
+        for (connection, condition) in settings.conditions.enumerated() {
+            readiness.take(condition.name, failure: nil, from: UInt64(connection), at: .zero)
+        }
+        readiness.close(1)
+        readiness.configure(settings, isWorking: false, at: .zero)
+        readiness.update(JobControl.Facts(), staysLeader: false, at: .zero)
+        #expect(readiness.reasons.map { $0.prefix { $0 != ":" } } == ["Program=gone", "Link=eth0"])
+    }
+
     @Test("the latest run of a timer counts, unless it is in the future")
     func timers() {
         var files = JobFiles()
