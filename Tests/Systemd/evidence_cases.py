@@ -197,10 +197,11 @@ mv /run/$name.new /run/$name.pid
     "guess, death",
     [
         ("no", "kill -KILL $(cat /run/server.pid)"),
+        ("yes", "kill -KILL $(cat /run/server.pid)"),
         ("yes", "kill $(cat /run/server.pid)"),
         ("no", "touch /run/fatal; systemctl reload server"),
     ],
-    ids=["killed", "guessed", "in-reload"],
+    ids=["killed", "guessed-killed", "guessed-exited", "in-reload"],
 )
 def script_loses_its_daemon(guess, death):
     """the death of a script's daemon is noticed beside its children, a reload is harmless, and doctor warns"""
@@ -226,5 +227,7 @@ def script_loses_its_daemon(guess, death):
             expect([run.name for run in ticks.runs([leader], since)].count("server") == 1, "the reload has ended it")
             leader.run("sh", "-ec", f"{death}; sleep 1", check=True)
             is_ticking(leader, "server")
+            processes = leader.run("systemd-cgls", "--unit", "server.service").stdout
+            expect(processes.count("sleep 999") == 1, f"an orphan is left: {processes}")
         finally:
             everywhere("systemctl stop server nameless; pkill -fx 'sleep 999' || :; cd /etc/init.d; rm server nameless")

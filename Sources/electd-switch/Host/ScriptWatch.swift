@@ -30,8 +30,12 @@ struct ScriptWatch {
 
     /// Returns the units whose daemon has died.
     mutating func update(_ seen: Observation, at now: Instant) -> [String] {
+        // With the administrator's `GuessMainPID=`, systemd restarts the script beside the orphans, which
+        // may keep the new daemon from binding its port.
+        var dead = daemons.keys.filter { seen[$0].awaitsRestart && seen[$0].result != "success" }
+            .sorted()
         // A daemon is remembered during a reload, because its orphans would prevent another guess. With
-        // the administrator's `GuessMainPID=`, a unit that has lost its daemon is `exited`.
+        // `GuessMainPID=`, a unit whose daemon has exited cleanly is `exited`.
         daemons = daemons.filter { unit, _ in
             ["running", "exited"].contains(seen[unit].sub) || seen[unit].active == "reloading"
         }
@@ -47,10 +51,10 @@ struct ScriptWatch {
         let isNew = scripts.contains { unit in
             daemons[unit] == nil && !lines.contains { $0.unit == unit }
         }
-        guard isDue || isNew else { return [] }
+        guard isDue || isNew else { return dead }
         pollAt = now + Self.pollInterval
 
-        var (dead, replaced) = ([String](), Set<String>())
+        var replaced: Set<String> = []
         for unit in scripts {
             let groups = ControlGroups(of: [unit])
             guard let daemon = daemons[unit] else {
