@@ -104,7 +104,7 @@ def a_running_program_is_listed_later():
     """Program= and a reload make a hold count that is already open"""
     with leading() as (cluster, leader):
         host = next(one for one in cluster.hosts if one is not leader)
-        with electd.Hold(str(host.runtime / "electd.sock"), program="app") as hold:
+        with electd.Hold(socket=host.runtime / "electd.sock", program="app") as hold:
             assert hold.next(1) is None
             host.configuration.write_text(f"{host.configuration.read_text()}\n[Ready]\nProgram=app\nProgram=absent\n")
             host.send(signal.SIGHUP)
