@@ -100,6 +100,25 @@ def working_task_moves_nothing():
 
 
 @pytest.mark.case
+@pytest.mark.parametrize("other", ["helper.service", "electd-leader.target"])
+def crash_returns_as_a_stop(other):
+    """a crash is repaired although it stops a bound unit, whose stop cancels the restart; a real stop stays"""
+    files = {
+        "app.service": ticks.unit("app", WANTED, more="Requires=helper.service\nAfter=helper.service"),
+        "app.service.d/slow.conf": "[Service]\nRestart=always\nExecStopPost=sleep 0.5\n",
+        "helper.service": ticks.unit("helper", WANTED),
+        f"{other}.d/bound.conf": "[Unit]\nBindsTo=app.service\n",
+    }
+    with installed(files) as leader:
+        is_ticking(leader, "app", "helper")
+        leader.run("sh", "-ec", "kill -KILL $(systemctl show -P MainPID app); sleep 2", check=True)
+        is_ticking(leader, "app", "helper")
+        leader.run("sh", "-ec", f"systemctl stop {other}; sleep 2", check=True)
+        is_silent(leader, "app")
+    leader.run("systemctl", "start", "electd-leader.target", check=True)
+
+
+@pytest.mark.case
 def withheld_events():
     """a crash is noticed although systemd holds its events back, because one of its clients does not read"""
     other = "[Unit]\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nExecStart=true\n"

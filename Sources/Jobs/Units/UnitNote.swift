@@ -120,7 +120,7 @@ extension Observation {
     private func kindOfEnd(of unit: String, _ side: Side, _ note: UnitNote) -> UnitNote.End.Kind {
         let state = self[unit]
         let ownEnd: UnitNote.End.Kind = note.end == nil && hasFinished(unit) ? .stopped : .failed
-        if hasStoppedTarget(unit, side) { return ownEnd }
+        if hasCausedOwnStop(unit, side) { return ownEnd }
         if isTargetStopped(side), !set[side].dependencies.contains(unit) { return .stopped }
         if let refusal = state.refusal {
             // A condition may be meant to skip the unit on this host, but it does not excuse a crash.
@@ -157,27 +157,33 @@ extension Observation {
             && cause(ofStopOf: target, side) == nil
     }
 
-    /// Whether this unit ended by itself and took the target down, through the target's `BindsTo=`.
-    /// The target's stop then cancels the unit's restart, which looks like a deliberate stop. The
-    /// order tells them apart: if an administrator stops the unit, the target goes down first.
-    private func hasStoppedTarget(_ unit: String, _ side: Side) -> Bool {
-        let target = set[side].target
-        return set[target].boundTo.contains(unit) && isTargetStopped(side)
-            && self[unit].active != "active" && !self[target].jobs.earlierStops.contains(unit)
-            && (self[target].job == "stop" || self[unit].leftAt < self[target].leftAt)
+    /// Whether this unit ended by itself and took down another one, which has `BindsTo=` on it, and
+    /// whose stop has come back to this unit. That stop cancels the restart, and looks deliberate.
+    private func hasCausedOwnStop(_ unit: String, _ side: Side) -> Bool {
+        let state = self[unit]
+        guard state.active != "active" else { return false }
+        // For the target, the order is proof enough: when an administrator stops it, it goes down first.
+        let others = state.hasEndedItself ? search(from: [unit]) { set[$0].dependsOn }.units : []
+        return ([set[side].target] + others).contains { name in
+            let other = self[name]
+            let hasFollowed =
+                other.job == "stop" || (other.jobs.wasStopped && state.leftAt < other.leftAt)
+            return set[name].boundTo.contains(unit) && hasFollowed
+                && !other.jobs.earlierStops.contains(unit)
+        }
     }
 
     /// The dependency from which systemd has passed a stop on to this unit; nil if the stop was
     /// meant for the unit itself or for its target.
     private func cause(ofStopOf unit: String, _ side: Side) -> String? {
         let state = self[unit]
-        guard state.refusal == nil else { return nil }
+        guard state.refusal == nil, !hasCausedOwnStop(unit, side) else { return nil }
         let chain = search(from: [unit]) { set[$0].dependsOn }.units
         // First look for a dependency that went down without a stop job, for example in a crash.
         // Only `BindsTo=` propagates that.
         let ended = ([unit] + chain).flatMap { set[$0].boundTo }.first { name in
             let other = self[name]
-            if hasStoppedTarget(name, side) { return true }
+            if hasCausedOwnStop(name, side) { return true }
             guard name != unit, set[side].observed.contains(name), other.job != "stop",
                 !other.jobs.wasStopped, state.job == "stop" || state.triedAt < state.leftAt
             else { return false }
