@@ -115,3 +115,11 @@ def failed_run_is_reported():
         prints(leader, "electctl status", "the last run of nightly.service has failed")
         settles_at("nightly")
         expect(page(leader).epoch == epoch, "the job has moved")
+
+
+@pytest.mark.case
+def timer_without_a_first_run():
+    """doctor reports a timer that would never fire on a new leader"""
+    with timers({"idle": "OnUnitActiveSec=1h", "good": "OnUnitActiveSec=1h\nOnActiveSec=1h"}) as leader:
+        doctor_says(leader, "unit-timer-idle: idle.timer")
+        expect("good.timer counts" not in leader.run("electctl", "doctor").stdout, "a working timer is reported")

@@ -98,6 +98,8 @@ package struct UnitReport: Equatable, Sendable {
         case unordered
         /// This socket or path is active on every host, and starts the unit in the detail.
         case trigger
+        /// This timer counts from the last run, but nothing makes the first run on a new leader.
+        case neverFires = "never-fires"
 
         // Known limitations that apply to a unit; see electd-limits(7).
         case outside, repeats, unfenced, mount

@@ -68,6 +68,11 @@ extension UnitSet {
         if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
         if let escape = facts.escape { lines.append(.init(.escapes, unit, escape)) }
         if let repetition = facts.repetition { lines.append(.init(.repeats, unit, repetition)) }
+        if facts.awaitsFirstRun,
+            !leader.expected.contains(where: { self[$0].triggeredBy.contains(unit) })
+        {
+            lines.append(.init(.neverFires, unit))
+        }
         let isUsed = leader.expected.contains(unit) || !facts.triggeredBy.isEmpty
         if facts.isPromotion, isUsed, fence.isEmpty { lines.append(.init(.unfenced, unit)) }
         if unit.isMount { lines.append(.init(.mount, unit)) }

@@ -63,6 +63,8 @@ package struct UnitFacts: Equatable {
     package var escape: String?
     /// The setting, such as `OnBootSec=`, that makes a timer fire again on each new leader, if any.
     package var repetition: String?
+    /// Whether a timer only counts from its service's last run, as with `OnUnitActiveSec=` alone.
+    package var awaitsFirstRun = false
 
     /// Nil unless it is a timer with `OnCalendar=`.
     package var missedRuns: MissedRuns?

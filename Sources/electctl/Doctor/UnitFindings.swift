@@ -37,6 +37,7 @@ struct ReportedUnit: Finding {
         case .trigger: "unit-trigger"
         case .outside: "unit-outside"
         case .repeats: "unit-timer-repeats"
+        case .neverFires: "unit-timer-idle"
         case .unfenced: "unit-no-fence"
         case .mount: "unit-mount"
         case .failedRun: "unit-run-failed"
@@ -50,7 +51,7 @@ struct ReportedUnit: Finding {
     var isFault: Bool {
         switch kind {
         case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
-            .badFence, .idleFence, .unordered, .link, .trigger, .stuck, .failedRun:
+            .badFence, .idleFence, .unordered, .link, .trigger, .stuck, .failedRun, .neverFires:
             true
         case .target, .member, .failing, .running, .idle, .starting, .stopping, .outside, .repeats,
             .unfenced, .mount,
@@ -98,6 +99,8 @@ struct ReportedUnit: Finding {
             "\(detail) needs \(unit), which is not a leader unit and can be active on every "
                 + "host"
         case .repeats: "\(unit) has \(detail), so each new leader can repeat its last run"
+        case .neverFires:
+            "\(unit) counts from the last run on the same host, so it never fires on a new leader"
         case .unfenced:
             "only its stop command undoes \(unit); if that command fails or is late in a "
                 + "failover, two hosts can act as the primary"
@@ -144,6 +147,7 @@ struct ReportedUnit: Finding {
         case .repeats:
             "make the job safe to repeat; see Timers in electd-switch(8) and SCHEDULED JOBS in "
                 + "electd-limits(7)"
+        case .neverFires: "run 'systemctl edit \(unit)', and add OnActiveSec= to [Timer]"
         case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
         case .mount: "use storage that can lock the old leader out; see DATA in electd-limits(7)"
         case .alsoEnabled:

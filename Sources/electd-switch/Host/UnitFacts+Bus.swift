@@ -74,10 +74,14 @@ extension UnitFacts {
         if value("PAMName").text != "" { escape = "PAMName=" }
         if value("SourcePath").text.hasSuffix(".kube") { escape = "podman kube" }
 
-        repetition = value("TimersMonotonic").list.map {
+        let intervals = value("TimersMonotonic").list.map {
             "\($0[0].text.dropLast("USec".count))Sec="
         }
-        .first { ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0) }
+        repetition = intervals.first {
+            ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0)
+        }
+        awaitsFirstRun =
+            !intervals.isEmpty && repetition == nil && value("TimersCalendar").list.isEmpty
         if !value("TimersCalendar").list.isEmpty {
             missedRuns = own.isTrue("Persistent") ? .madeUp : .skipped
             // The generator has not seen this timer, so systemd ignores its stamp.
