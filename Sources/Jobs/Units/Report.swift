@@ -47,12 +47,15 @@ extension Observation {
         files.gates[.leader] == nil ? nil : UnitReport(states).firstFailure
     }
 
-    /// Whether only a working service pulls the unit in, as unbound does with `unbound-resolvconf`.
+    /// Whether only daemons want the unit, as unbound wants `unbound-resolvconf`.
     /// Nobody has attached such a unit to the job, so a condition that skips it is no cause for alarm.
     private func isHelper(_ unit: String, _ side: Side) -> Bool {
-        let groups = set[side].expected.filter { $0.isTarget || self.set[$0].isPlaceholder }
+        let parents = set[side].expected.filter { self.set[$0].needs.contains(unit) }
         return !set[side].members.contains(unit)
-            && !groups.contains { self.set[$0].needs.contains(unit) }
+            && parents.allSatisfy { parent in
+                parent.isService && !self.set[parent].isOneshot && !self.set[parent].isPlaceholder
+                    && !self.set[parent].requires.contains(unit)
+            }
     }
 
     private func isMasked(_ unit: String) -> Bool {

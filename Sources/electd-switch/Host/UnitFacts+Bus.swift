@@ -67,7 +67,8 @@ extension UnitFacts {
         variableFiles = value("EnvironmentFiles").list.map { $0[0].text }
 
         let programs = commands("ExecStart").compactMap { $0.first?.fileName }
-        isPlaceholder = programs == ["true"]
+        isPlaceholder =
+            programs == ["true"] && (commands("ExecStartPre") + commands("ExecStartPost")).isEmpty
         // A promotion may use these to talk to a service that runs on every host.
         if !isPromotion { escape = programs.first(where: ["su", "docker"].contains) }
         escape = commands("ExecStart").compactMap(EscapingCommand.container).first ?? escape

@@ -331,7 +331,7 @@ struct OutageTests {
         var host = Leader {
             $0[Leader.target] = UnitFacts(needs: ["all.service", "b.service"])
             $0["b.service"] = UnitFacts()
-            $0["all.service"]?.isPlaceholder = isInstance
+            $0["all.service"]?.isOneshot = isInstance
         }
         host.end(as: "inactive", result: "success")
         host.seen.units[job]?.refusal = .condition
