@@ -105,7 +105,11 @@ package struct JobLog {
         histories = histories.filter { units.contains($0.key) }
     }
 
-    package func complete(_ states: inout [String: UnitState]) {
+    package mutating func complete(_ states: inout [String: UnitState]) {
+        // A service can reload by itself while its stop job waits for other units.
+        for (unit, state) in states where state.job == "stop" && queued[unit]?.course == .reloaded {
+            queued[unit]?.course = .up
+        }
         let stops = lastStops.merging(queued.filter { states[$0.key]?.job == "stop" }) { $1 }
         for (unit, state) in states {
             var history = histories[unit] ?? JobHistory()

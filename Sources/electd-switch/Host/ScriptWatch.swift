@@ -17,7 +17,7 @@ struct ScriptWatch {
         var reloads: Int
         /// The processes of the unit at that time.
         var siblings: Set<pid_t>
-        var isMissing = false
+        var missingSince: Instant?
     }
 
     /// The scripts whose main process is unknown.
@@ -27,6 +27,8 @@ struct ScriptWatch {
 
     /// A daemon must be missing in two polls, so that a successor has time to write the file.
     private static let pollInterval = Span.seconds(2)
+    /// How long a new process may take to write the PID file after a reload.
+    private static let successorTimeout = Span.seconds(60)
 
     /// Returns the units whose daemon has died.
     mutating func update(_ seen: Observation, at now: Instant) -> [String] {
@@ -69,18 +71,18 @@ struct ScriptWatch {
                     reloads: seen[unit].reloads,
                     siblings: Set(groups.processes)
                 )
-            } else if groups.processes.isEmpty {
-                // systemd sees this by itself.
                 continue
-            } else if daemon.reloads != seen[unit].reloads,
-                !daemon.siblings.isSuperset(of: groups.topProcesses.map(\.process))
-            {
-                // A reload has left a new process, which may take any time to write the file.
-                replaced.insert(unit)
-            } else if daemon.isMissing, isDue {
+            }
+            // systemd sees an empty unit by itself.
+            if groups.processes.isEmpty { continue }
+            let since = daemon.missingSince ?? now
+            daemons[unit]?.missingSince = since
+            let mayBeReplaced =
+                daemon.reloads != seen[unit].reloads
+                && !daemon.siblings.isSuperset(of: groups.topProcesses.map(\.process))
+            if mayBeReplaced { replaced.insert(unit) }
+            if now - since >= (mayBeReplaced ? Self.successorTimeout : Self.pollInterval) {
                 dead.append(unit)
-            } else {
-                daemons[unit]?.isMissing = true
             }
         }
         lines = scripts.filter { daemons[$0] == nil || replaced.contains($0) }.sorted().map {

@@ -79,4 +79,17 @@ import Testing
         log.complete(&states)
         #expect(states["a"]?.jobs.wasStopped == (lastJob == 2))
     }
+
+    @Test("a stop job stays a stop although the service reloads while it waits")
+    func reloadBeforeStop() {
+        var (log, states) = (
+            JobLog(), ["a": UnitState(active: "active", sub: "running", job: "stop")]
+        )
+        log.noteState(of: "a", isDown: false, isReloading: true, job: 1)
+        log.complete(&states)
+        log.noteState(of: "a", isDown: true, job: 1)
+        log.noteEnd(of: 1, for: "a", result: "done")
+        log.complete(&states)
+        #expect(states["a"]?.jobs.wasStopped == true)
+    }
 }
