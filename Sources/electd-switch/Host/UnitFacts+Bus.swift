@@ -18,7 +18,8 @@ extension UnitFacts {
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName",
             "TimersCalendar", "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart",
-            "RestartUSec", "Persistent", "PIDFile", "StopWhenUnneeded",
+            "RestartUSec", "Persistent", "PIDFile", "StopWhenUnneeded", "ExecStartPre",
+            "ExecStartPost",
         ]
     )
 

@@ -18,7 +18,7 @@ import Testing
     }
 
     private func history(of unit: String) -> JobHistory? {
-        var states = ["app": UnitState(), "db": UnitState()]
+        var (log, states) = (log, ["app": UnitState(), "db": UnitState()])
         log.complete(&states)
         return states[unit]?.jobs
     }
