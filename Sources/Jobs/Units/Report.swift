@@ -50,11 +50,17 @@ extension Observation {
     /// Whether only daemons want the unit, as unbound wants `unbound-resolvconf`.
     /// Nobody has attached such a unit to the job, so a condition that skips it is no cause for alarm.
     private func isHelper(_ unit: String, _ side: Side) -> Bool {
-        let parents = set[side].expected.filter { self.set[$0].needs.contains(unit) }
+        let expected = set[side].expected
+        let daemons = expected.filter {
+            $0.isService && $0.floatingAddress == nil && !self.set[$0].isOneshot
+        }
+        let parents = expected.filter { self.set[$0].needs.contains(unit) }
         return !set[side].members.contains(unit)
             && parents.allSatisfy { parent in
-                parent.isService && !self.set[parent].isOneshot && !self.set[parent].isPlaceholder
-                    && !self.set[parent].requires.contains(unit)
+                let facts = self.set[parent]
+                // `nfs-server` is a oneshot, but stands for the daemons that it requires.
+                return parent.isService && !facts.isPlaceholder && !facts.requires.contains(unit)
+                    && !daemons.isDisjoint(with: [parent] + facts.requires)
             }
     }
 

@@ -325,17 +325,23 @@ struct OutageTests {
 
     @Test(
         "a skipped instance is reported, but not the skipped helper of a service",
-        arguments: [false, true]
+        arguments: [false, true],
+        [[], ["b.service"]]
     )
-    func skippedHelper(isInstance: Bool) {
+    func skippedHelper(isOneshot: Bool, required: [String]) {
         var host = Leader {
             $0[Leader.target] = UnitFacts(needs: ["all.service", "b.service"])
             $0["b.service"] = UnitFacts()
-            $0["all.service"]?.isOneshot = isInstance
+            $0["all.service"]?.isOneshot = isOneshot
+            $0["all.service"]?.requires = required
         }
         host.end(as: "inactive", result: "success")
         host.seen.units[job]?.refusal = .condition
-        #expect(host.seen.states.contains(.init(job, is: isInstance ? .skipped : .idle)))
+        #expect(
+            host.seen.states.contains(
+                .init(job, is: isOneshot && required.isEmpty ? .skipped : .idle)
+            )
+        )
     }
 
     @Test("reset-failed does not turn a crash into a stop")
