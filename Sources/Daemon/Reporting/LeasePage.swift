@@ -75,6 +75,8 @@ struct LeasePage: ~Copyable {
         try file.write(fields.page(sequence: 0), at: 0)
         let mapping = try SharedMapping(file, count: LeasePageLayout.size, writable: true)
         mapping.store64(UInt64(lostPageEndsBy), at: LeasePageLayout.lostPageEndOffset, .relaxed)
+        // After a downgrade, release 0.3.0 reads only this field.
+        mapping.store64(UInt64(lostPageEndsBy), at: LeasePageLayout.promisedUntilOffset, .relaxed)
         try directory.moveIn(fileName)
         return mapping
     }
