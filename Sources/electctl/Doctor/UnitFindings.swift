@@ -156,7 +156,7 @@ struct ReportedUnit: Finding {
         case .failedRun:
             "read 'journalctl -u \(unit)', then repeat the run with 'systemctl start \(unit)'"
         case .unwatched:
-            "run 'systemctl edit \(unit)', and add PIDFile= and RemainAfterExit=no to [Service]"
+            "run 'systemctl edit \(unit)', and add PIDFile=, RemainAfterExit=no and KillMode=control-group to [Service]"
         case .notEnabled: "run 'systemctl enable \(unit)'"
         }
     }
