@@ -191,7 +191,7 @@ def detached_unit_on_a_follower():
     with installed(APP | {"packaged.service": "[Service]\nExecStart=sleep infinity\n"}) as leader:
         host = fleet.others(leader)[0]
         try:
-            everywhere("systemctl add-wants electd-leader.target packaged", fleet.others(host))
+            leader.run("systemctl", "add-wants", "electd-leader.target", "packaged", check=True)
             prints(host, "systemctl start packaged; electctl doctor --json", "job-unit-on-follower")
             expect(host.run("electctl", "doctor").returncode != 0, "doctor finds no fault")
         finally:
