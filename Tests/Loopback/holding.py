@@ -17,11 +17,13 @@ import socket
 import struct
 import subprocess
 import sys
+import textwrap
 import threading
 import time
 import unittest
 import unittest.mock
 
+import pages
 import pytest
 from hosts import EXPIRING_LEASE, LONG_LEASE, PATIENCE, ROOT, Cluster, bound_socket, eventually
 from module import PROGRAMS, electd, expect
@@ -30,6 +32,9 @@ from electd import aio
 
 raises = unittest.TestCase().assertRaises
 forks = multiprocessing.get_context("fork")
+
+ASYNCIO_LOOP = re.findall(r"```python\n(.*?)```", (ROOT / "Clients/Python/README.md").read_text(), re.S)[2]
+[THREAD_LOOP] = [text for page, text in pages.examples() if page == "README.md" and text.startswith("import electd")]
 
 
 @contextlib.contextmanager
@@ -183,7 +188,7 @@ def values_and_errors_cross_processes():
 def works_with_asyncio():
     """cancelled waits leave nothing behind, and the task of the README lets go when it fails or at a hand-over"""
     example = {}
-    exec(re.findall(r"```python\n(.*?)```", (ROOT / "Clients/Python/README.md").read_text(), re.S)[2], example)
+    exec(ASYNCIO_LOOP, example)
 
     async def main(host):
         before = len(os.listdir("/proc/self/fd")), threading.active_count()
@@ -222,6 +227,68 @@ def works_with_asyncio():
 
     with leading() as (_, host):
         asyncio.run(asyncio.wait_for(main(host), PATIENCE))
+
+
+# The clean-up lasts until the test sends a line, and fails if standard input is closed instead.
+WORK = """
+def start(epoch):
+    print("started")
+
+def stop():
+    print("stopping")
+    input()
+    print("stopped")
+
+async def work(epoch):
+    start(epoch)
+    try:
+        await asyncio.Event().wait()
+    finally:
+        await asyncio.to_thread(stop)
+        await asyncio.sleep(0.1)
+        print("task ended")
+"""
+LOOPS = {THREAD_LOOP: "stopped\n", ASYNCIO_LOOP + "asyncio.run(lead(work))": "stopped\ntask ended\n"}
+
+
+@contextlib.contextmanager
+def cleaning_up(loop, cause):
+    """A program with this loop, whose work has begun to stop because of a `transfer` or `SIGTERM`."""
+    words = [sys.executable, "-Buc", f"import signal; signal.alarm({int(PATIENCE)})\n{WORK}{loop}"]
+    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+    with leading() as (_, host), subprocess.Popen(words, cwd=ROOT / "Clients/Python", text=True, **pipes) as program:
+        operator = threading.Thread(target=program.terminate if cause == "SIGTERM" else lambda: hand_over(host))
+        expect(program.stdout.readline() == "started\n", "the work does not start")
+        operator.start()
+        try:
+            expect(program.stdout.readline() == "stopping\n", f"no clean-up after {cause}")
+            yield program
+        finally:
+            program.kill()
+            operator.join()
+
+
+@pytest.mark.case
+def examples_clean_up_at_sigterm():
+    """SIGTERM makes the documented loops run their clean-up, and does not interrupt one that has begun"""
+    in_help = textwrap.indent(THREAD_LOOP.split("\n", 1)[1], "    ")
+    expect(in_help in pathlib.Path(electd.__file__).read_text(), "help(Hold) has another loop")
+    for loop, ending in LOOPS.items():
+        for cause in ("SIGTERM", "transfer"):
+            with cleaning_up(loop, cause) as program:
+                program.terminate()
+                said = program.communicate("\n")
+                expect((program.returncode, *said) == (0, ending, ""), f"{cause}: {program.returncode}, {said}")
+
+
+@pytest.mark.case
+def examples_report_a_failed_clean_up():
+    """an exception while the work stops ends the documented loops with a traceback"""
+    for loop in LOOPS:
+        for cause in ("transfer", "SIGTERM"):
+            with cleaning_up(loop, cause) as program:
+                errors = program.communicate()[1]
+                expect(program.returncode == 1 and "EOFError" in errors, f"{cause}: {program.returncode}, {errors}")
 
 
 @pytest.mark.case

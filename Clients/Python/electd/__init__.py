@@ -51,7 +51,10 @@ class Leader:
 
     @property
     def leads(self) -> bool:
-        """Whether this answer says `leader` and has not expired. Only a `Lease` also notices a hand-over."""
+        """Whether this answer says `leader` and has not expired.
+
+        The answer is a snapshot, so this can still be true after a hand-over. Control work with a `Hold` or a `Lease`.
+        """
         return self.role == "leader" and now() < self.valid_until
 
 
@@ -68,7 +71,11 @@ class Event:
 
 @dataclass(frozen=True)
 class Notice:
-    """A message to a program that holds leadership: `held`, `let_go` or `lost`."""
+    """A message to a program that holds leadership: `held`, `let_go` or `lost`.
+
+    The state `let_go` asks you to stop for a hand-over; call the method `Hold.let_go` when you have stopped.
+    `let_go_by` is the time, on the clock of `now`, at which that hand-over stops waiting for you.
+    """
 
     state: str
     epoch: int
@@ -124,6 +131,8 @@ def set_ready(
 
     Call it every second: a program that has stopped calling is not ready, and electd forgets the statement at a
     restart. Returns whether it counts, that is, whether `Program=` in electd.conf(5) lists the name.
+
+    Use a different name from that of your `Hold`, because an open hold keeps its own name ready.
     """
     return run(_set_ready(socket, timeout, duration, name=name, ready=ready, reason=reason))
 
@@ -418,16 +427,23 @@ class Hold(_Holder):
     """Runs a job only while this host leads. electd waits for this program before a planned hand-over.
 
     with electd.Hold(program="app") as hold:
-        notices = iter(hold)
-        for held in notices:
-            start(held.epoch)
-            try:
-                next(notices, None)  # let_go or lost
-            finally:
-                stop()
-            hold.let_go()
+        sigterm = threading.Event()
+        signal.signal(signal.SIGTERM, lambda *_: sigterm.set())
+        while not sigterm.is_set():
+            if held := hold.next(timeout=0.1):
+                start(held.epoch)   # starts your work in the background
+                try:
+                    while not (sigterm.is_set() or hold.next(timeout=0.1)):
+                        pass        # until the work must stop
+                finally:
+                    stop()          # returns when the work has ended
+                hold.let_go()
 
     Leaving `with` lets another host begin, so `finally` stops the job first, even after Ctrl-C or `sys.exit`.
+    The SIGTERM handler only sets a flag, because an exception could interrupt `stop` during a hand-over.
+
+    `held` starts the job, and the notice after it, `let_go` or `lost`, ends it. You can also iterate over a hold
+    to get its notices.
 
     With `program`, the hold waits for an electd that has not started yet, and states that this program is ready
     until the hold is closed. Add `Program=app` to `[Ready]` in electd.conf, so that leadership moves to another

@@ -53,7 +53,8 @@ def python(*parts, module=MODULE):
 
 
 def loop_of_the_docstring(source):
-    return "import electd\n" + textwrap.dedent(re.search(r"(?m)^    with electd.Hold\(.*:\n(        .*\n)+", source)[0])
+    loop = re.search(r"(?m)^    with electd.Hold\(.*:\n(        .*\n)+", source)[0]
+    return "import electd, signal, threading\n" + textwrap.dedent(loop)
 
 
 GEVENT = "import gevent.monkey; gevent.monkey.patch_all()"
