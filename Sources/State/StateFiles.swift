@@ -52,8 +52,8 @@ public struct Tombstone: Hashable, Sendable {
         self.survivor = survivor
         text =
             survivor.map {
-                "\($0) was recovered without \(name), which learned that in the cluster \(cluster) "
-                    + "at \(time)"
+                "\(name) learned at \(time) that the cluster \(cluster) "
+                    + "was recovered on \($0) without it"
             }
             ?? "\(name) was removed from the cluster \(cluster), as it learned by decree "
             + "\(decree?.slot ?? 0) at \(time)"

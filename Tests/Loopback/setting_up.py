@@ -86,12 +86,12 @@ def three_commands_make_a_cluster():
     with new_hosts() as (first, second, third):
         created = set_up(first, "create prod")
         token = created.stdout
-        assert created.stderr.endswith("no host may fail yet; failover needs 2 more hosts\n"), created
+        assert created.stderr.endswith("not fault-tolerant yet; failover needs 2 more hosts\n"), created
         assert "lease 2000 ms, heartbeat 200 ms" in first.electctl("timing")[1]
         assert run(first, "token").stdout == token
         second.configuration.write_text("[Node]\nPriority=7\n")
         said = set_up(second, "join", token).stderr
-        assert said.endswith("n2 is an observer of prod: no host may fail yet; failover needs 1 more host\n"), said
+        assert said.endswith("n2 is an observer of prod: not fault-tolerant yet; failover needs 1 more host\n"), said
         assert second.configuration.read_text() == "[Node]\nPriority=7\n"
         (third.directory / "token").write_text(run(second, "token").stdout)
         said = set_up(third, f"join --witness --token-file {third.directory}/token").stderr

@@ -84,7 +84,7 @@ struct ReplaceCommand: ParsableCommand {
         try options.make(
             .replaceMember(name: name, by: by),
             force: risk.force,
-            done: "\(by) has replaced \(name)"
+            done: "\(by) has replaced the former member \(name)"
         )
     }
 }

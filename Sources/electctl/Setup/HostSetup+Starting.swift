@@ -111,6 +111,6 @@ extension Status {
             case 2: "failover needs 1 more host"
             default: "see 'electctl status'"
             }
-        return "\(place): no host may fail yet; \(step)"
+        return "\(place): not fault-tolerant yet; \(step)"
     }
 }

@@ -161,7 +161,9 @@ struct HostSetup: ~Copyable {
     mutating func wantToMove() {
         guard keys == nil, usesFiles, configuration.places[.moveAfter] == nil else { return }
         additions.append((.moveAfter, "30s"))
-        standardError("with MoveAfter=30s, a job that keeps failing here moves to another host")
+        standardError(
+            "configuring MoveAfter=30s: if a leader unit keeps failing that long, the job moves"
+        )
     }
 
     /// Adds a setting unless the configuration has it. Another value there is refused.

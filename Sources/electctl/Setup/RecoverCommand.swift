@@ -199,7 +199,7 @@ extension Record {
         return """
             A host that returns and reaches \(node) stops voting. But if a majority of the old voters has \
             a leader now, or returns and cannot reach \(node), or has a release before 0.3.0, \(twice). \
-            Hosts that are only cut off, and have no leader when they first reach \(node), stop too.
+            A host that was only cut off also stops voting when it first reaches \(node), unless it has a leader.
             """
     }
 

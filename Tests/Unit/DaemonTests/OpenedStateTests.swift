@@ -141,7 +141,7 @@ struct OpenedStateTests {
         try Tombstone(of: "db1", by: nil, survivor: "db2", time: "noon").write(in: directory)
         #expect(
             try refusal()?.sentence
-                == "db2 was recovered without db1, which learned that in the cluster unknown at noon: "
+                == "db1 learned at noon that the cluster unknown was recovered on db2 without it: "
                 + "it no longer votes; to follow, run 'electctl token' on db2 and 'electctl join' "
                 + "here; if the recovery was a mistake, stop electd on db2, delete \(path)/tombstone, "
                 + "and start electd here"

@@ -51,7 +51,7 @@ struct ChangingTests {
             ("remove db3", .removeMember(name: "db3"), "db3 is removed"),
             (
                 "replace db3 --by db4", .replaceMember(name: "db3", by: "db4"),
-                "db4 has replaced db3"
+                "db4 has replaced the former member db3"
             ),
             ("drain", .drain(name: nil), "this host is drained"),
             ("drain db2", .drain(name: "db2"), "db2 is drained"),

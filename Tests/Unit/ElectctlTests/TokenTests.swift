@@ -88,10 +88,10 @@ struct TokenTests {
     @Test("a host may fail only if a majority and another leader remain")
     func outcome() {
         var status = Samples.status(Samples.answer())
-        #expect(status.outcome.contains("no host may fail"))
+        #expect(status.outcome.contains("not fault-tolerant yet"))
         status.quorum.reachable = 3
         #expect(status.outcome == "db1 is a voter of prod-db: 1 of 3 hosts may fail")
         status.members[0].role = .witness
-        #expect(status.outcome.contains("no host may fail"))
+        #expect(status.outcome.contains("not fault-tolerant yet"))
     }
 }
