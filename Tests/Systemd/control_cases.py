@@ -72,13 +72,14 @@ def history_has_the_reason():
             leader.write(DROP_IN, f"{ignored}[Ready]\nUnit=absent\nFailures=1\nInterval=200ms\n")
             leader.run("systemctl", "reload", "electd", check=True)
             eventually("another leader", lambda: fleet.agreed() is not leader)
+            eventually("the reason", lambda: "leader was not ready: Unit=absent" in electctl(third, "status"))
             expect(f"set {leader.name} address=10.88.0.77" in warnings(leader), warnings(leader))
             named = [line for line in warnings(leader).splitlines() if "Priority=" in line][-1]
             doctor = " ".join(leader.run("electctl", "doctor").stdout.split())
             expect(named[named.index("if the file") :] in doctor, doctor)
             electctl(leader, *advice(named))
             expect("Priority=" not in leader.run("electctl", "doctor").stdout, "the advice has no effect")
-            for text in (electctl(third, "history"), electctl(third, "status"), third.journal("-u", "electd")):
+            for text in (electctl(third, "history"), third.journal("-u", "electd")):
                 expect("(unready: Unit=absent" in text, text)
         finally:
             leader.run("sh", "-c", f"rm {DROP_IN}; systemctl reload electd; electctl set {leader.name} priority=100")

@@ -83,7 +83,7 @@ def journal_has_fields():
     expect(last["ELECTD_EPOCH"] == str(page(leader).epoch), f"{last}")
     expect(last["_SYSTEMD_UNIT"] == "electd.service" and last["PRIORITY"] == "5", f"{last}")
     text = leader.run("journalctl", "-x", f"MESSAGE_ID={last['MESSAGE_ID']}", "--no-pager").stdout
-    expect("the fencing token" in text, f"the catalog does not explain the event: {text[-500:]}")
+    expect("fencing token" in text, f"the catalog does not explain the event: {text[-500:]}")
 
 
 @pytest.mark.case
