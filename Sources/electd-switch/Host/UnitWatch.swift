@@ -173,12 +173,13 @@ struct UnitWatch: ~Copyable {
                 case .reload: forget()
                 case .changed(let unit, let state, let job):
                     if unit.hasSuffix(".scope") { noteScope(unit, state: state) }
-                    guard noteChange(of: unit), let state else { continue }
+                    // After `systemctl enable --now`, a unit starts before it is known to be watched.
                     if state == "activating" {
                         starting.insert(unit)
-                    } else {
+                    } else if state != nil {
                         starting.remove(unit)
                     }
+                    guard noteChange(of: unit), let state else { continue }
                     if state == "reloading" { reloads[unit, default: 0] += 1 }
                     log.noteState(
                         of: unit,
