@@ -23,7 +23,10 @@ extension ProcessTests {
             _ = try cluster.startAll()
             for host in cluster.hosts {
                 let (status, text) = try doctor(host)
-                #expect(text.contains("ways           6 network paths, with round trips of "), "\(text)")
+                #expect(
+                    text.contains("ways           6 network paths, with round trips of "),
+                    "\(text)"
+                )
                 #expect(text.contains(" ppm of 2 other hosts, ±"), "\(text)")
                 #expect(text.contains("\nno fault, "), "\(text)")
                 #expect(status == 0, "\(text)")
