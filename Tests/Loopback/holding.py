@@ -87,7 +87,7 @@ def a_crash_is_a_loss_at_once():
 @pytest.mark.parametrize("starts, fails_first", [(1, False), (2, False), (1, True)])
 def a_lost_page_keeps_its_lease(starts, fails_first):
     """after a crash that took the runtime directory, no other host leads while the old page is valid"""
-    with leading("Lease=4s\nHeartbeat=100ms\n[Node]\nHoldLimit=500ms") as (cluster, host):
+    with leading("[Node]\nHoldLimit=500ms\n[Election]\nLease=4s\nHeartbeat=100ms") as (cluster, host):
         host.kill()
         old_end = host.page().valid_until
         shutil.rmtree(host.runtime)
