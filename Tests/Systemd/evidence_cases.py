@@ -105,16 +105,19 @@ def crash_returns_as_a_stop(other):
     """a crash is repaired although it stops a bound unit, whose stop cancels the restart; a real stop stays"""
     files = {
         "app.service": ticks.unit("app", WANTED, more="Requires=helper.service\nAfter=helper.service"),
-        "app.service.d/slow.conf": "[Service]\nRestart=always\nExecStopPost=sleep 0.5\n",
+        "app.service.d/slow.conf": "[Service]\nRestart=always\nRestartSec=5s\nExecStopPost=sleep 0.5\n",
         "helper.service": ticks.unit("helper", WANTED),
         f"{other}.d/bound.conf": "[Unit]\nBindsTo=app.service\n",
     }
     with installed(files) as leader:
         is_ticking(leader, "app", "helper")
-        leader.run("sh", "-ec", "kill -KILL $(systemctl show -P MainPID app); sleep 2", check=True)
-        is_ticking(leader, "app", "helper")
-        leader.run("sh", "-ec", f"systemctl stop {other}; sleep 2", check=True)
-        is_silent(leader, "app")
+        crash = "kill -KILL $(systemctl show -P MainPID app); sleep 2"
+        leader.run("sh", "-ec", crash, check=True)
+        for stop in (f"systemctl stop {other}", f"{crash}; systemctl stop app", f"{crash}; systemctl stop {other}"):
+            is_ticking(leader, "app", "helper")
+            leader.run("sh", "-ec", f"{stop}; sleep 2", check=True)
+            is_silent(leader, "app", seconds=6)
+            leader.run("systemctl", "start", "app", other, check=True)
     leader.run("systemctl", "start", "electd-leader.target", check=True)
 
 

@@ -12,6 +12,9 @@ package struct JobHistory: Equatable {
     /// Whether its last start was given up because a dependency failed.
     package var lostDependency = false
 
+    /// Whether someone stopped this very unit when it was already down.
+    var wasStoppedWhileDown: Bool { wasStoppedAgain && earlierStops.isEmpty }
+
     package init() {}
 }
 

@@ -94,7 +94,7 @@ extension Observation {
             let hasCause = kind == .stopped || (kind == .unobserved && note.end == nil)
             note.cause = hasCause ? note.cause ?? cause(ofStopOf: unit, side) : nil
             note.end = .init(start: state.triedAt, kind: note.cause == nil ? kind : .stopped)
-        } else if (state.jobs.wasStoppedAgain && state.jobs.earlierStops.isEmpty)
+        } else if state.jobs.wasStoppedWhileDown
             || isStoppedWithTarget(unit, side)
         {
             note.cause = nil
@@ -160,16 +160,19 @@ extension Observation {
     /// Whether this unit ended by itself and took down another one, which has `BindsTo=` on it, and
     /// whose stop has come back to this unit. That stop cancels the restart, and looks deliberate.
     private func hasCausedOwnStop(_ unit: String, _ side: Side) -> Bool {
-        let state = self[unit]
-        guard state.active != "active" else { return false }
+        let (state, target) = (self[unit], set[side].target)
+        guard state.active != "active", !state.jobs.wasStoppedWhileDown else { return false }
+        let isJobStopped = isTargetStopped(side) && self[target].jobs.earlierStops.isEmpty
         // For the target, the order is proof enough: when an administrator stops it, it goes down first.
-        let others = state.hasEndedItself ? search(from: [unit]) { set[$0].dependsOn }.units : []
-        return ([set[side].target] + others).contains { name in
+        let others =
+            state.hasEndedItself && !isJobStopped
+            ? search(from: [unit]) { set[$0].dependsOn }.units : []
+        return ([target] + others).contains { name in
             let other = self[name]
             let hasFollowed =
                 other.job == "stop" || (other.jobs.wasStopped && state.leftAt < other.leftAt)
             return set[name].boundTo.contains(unit) && hasFollowed
-                && !other.jobs.earlierStops.contains(unit)
+                && !other.jobs.earlierStops.contains(unit) && !other.jobs.wasStoppedWhileDown
         }
     }
 
