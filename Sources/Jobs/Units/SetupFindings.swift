@@ -68,7 +68,7 @@ extension UnitSet {
         if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
         if let escape = facts.escape { lines.append(.init(.escapes, unit, escape)) }
         if let repetition = facts.repetition { lines.append(.init(.repeats, unit, repetition)) }
-        if facts.awaitsFirstRun,
+        if facts.awaitsFirstRun, leader.expected.contains(unit),
             !leader.expected.contains(where: { self[$0].triggeredBy.contains(unit) })
         {
             lines.append(.init(.neverFires, unit))
