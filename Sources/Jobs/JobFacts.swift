@@ -116,6 +116,8 @@ extension JobState {
             // An init script that only loads firewall rules looks the same as one whose daemon has
             // failed to start, so report it as running but add a remark.
             self.init(.running, reason: "\(script.unit) has left no process")
+        } else if let helper = report.first(.skippedHelper) {
+            self.init(.running, reason: "\(helper.unit) is skipped by its condition")
         } else {
             // Oneshot units that have finished and are inactive again do not count as a running
             // job.

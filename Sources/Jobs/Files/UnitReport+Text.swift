@@ -37,7 +37,8 @@ extension UnitReport.Line {
 extension UnitReport.Statement {
     private static let withFixedText: [Self] = [
         .target(.closed), .target(.ending), .running, .runningWithoutProcess, .starting, .idle,
-        .masked, .skipped, .frozen, .unobserved, .stoppedByHand, .stopping(.awaitsOtherUnit),
+        .masked, .skipped, .skippedHelper, .frozen, .unobserved, .stoppedByHand,
+        .stopping(.awaitsOtherUnit),
         .stopping(.mount),
         .stopping(.processes), .stopping(.address), .stopping(.queuedJob),
     ]
@@ -54,6 +55,7 @@ extension UnitReport.Statement {
         case .idle: (.idle, "")
         case .masked: (.idle, "masked")
         case .skipped: (.idle, "skipped")
+        case .skippedHelper: (.idle, "skipped-helper")
         case .stoppedByHand: (.missing, "inactive stopped")
         case .stoppedWith(let dependency): (.missing, "inactive stopped \(dependency)")
         case .unobserved: (.missing, "inactive unobserved")

@@ -29,6 +29,8 @@ package struct UnitReport: Equatable, Sendable {
         case masked
         /// One of the unit's own conditions has prevented its start.
         case skipped
+        /// The same for a unit that only a running daemon wants.
+        case skippedHelper
         case stoppedByHand
         /// The unit is down because an administrator has stopped the named dependency.
         case stoppedWith(String)

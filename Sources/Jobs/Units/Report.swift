@@ -109,7 +109,7 @@ extension Observation {
         case .failed: failed(wordForFailure(of: unit))
         case .awaits(let dependency): statement(on: unit, awaiting: dependency, side)
         case _ where facts.isTask: .idle
-        case .skipped: isHelper(unit, side) ? .idle : .skipped
+        case .skipped: isHelper(unit, side) ? .skippedHelper : .skipped
         case .unobserved: .unobserved
         case .stopped: .stoppedByHand
         }

@@ -69,6 +69,15 @@ import Testing
         #expect(readiness.reasons.map { $0.prefix { $0 != ":" } } == ["Program=gone", "Link=eth0"])
     }
 
+    @Test("a skipped helper is named, although the job runs")
+    func skippedHelper() {
+        var facts = JobFacts()
+        (facts.epoch, facts.hasJob) = (1, true)
+        facts.report = UnitReport(text: "target t 1\nrunning a\nidle b skipped-helper\n")
+        let state = JobState(facts, at: host.now)
+        #expect(state.kind == .running && state.reason == "b is skipped by its condition")
+    }
+
     @Test("the latest run of a timer counts, unless it is in the future")
     func timers() {
         var files = JobFiles()

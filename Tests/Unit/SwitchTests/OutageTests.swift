@@ -339,7 +339,7 @@ struct OutageTests {
         host.seen.units[job]?.refusal = .condition
         #expect(
             host.seen.states.contains(
-                .init(job, is: isOneshot && required.isEmpty ? .skipped : .idle)
+                .init(job, is: isOneshot && required.isEmpty ? .skipped : .skippedHelper)
             )
         )
     }
@@ -359,7 +359,7 @@ struct OutageTests {
     func refused() {
         for (refusal, hasCrashed, detail) in [
             (UnitState.Refusal.assertion, false, "inactive assertion"),
-            (.condition, true, "inactive condition"), (.condition, false, ""),
+            (.condition, true, "inactive condition"), (.condition, false, "skipped-helper"),
         ] {
             var host = Leader()
             _ = host.starts()
