@@ -68,6 +68,10 @@ def checks_follow_readiness():
 
         passes(follower, "/follower")
         passes(leader, "/", "/primary", "/read-only", "/leader")
+        # Otherwise a host without Strict=yes would take over, because it may still run the job.
+        for host in site.cluster.others(leader):
+            code, text = leader.electctl("set", host.name, "priority=0", "--force", "--yes")
+            expect(code == 0, text)
         leader.configuration.write_text(leader.configuration.read_text().replace("[Ready]", "[Ready]\nStrict=yes"))
         leader.send(signal.SIGHUP)
         passes(leader, "/leader")
