@@ -178,7 +178,19 @@ extension World {
             isOver = true
             return
         }
+        if waive(.givingWay, if: isGivingWay) { return queue.plan(.deadline, at: now + bound) }
         boundedElection()
+    }
+
+    /// A host that meets a survivor just after a stall cannot tell how old its queued messages are. It
+    /// abstains for ten seconds or five leases, and then gives way (R25, recovery).
+    private var isGivingWay: Bool {
+        guard histories.count > 1, now < (calmSince ?? 0) + 13_000_000_000 + plan.lease * 8 else {
+            return false
+        }
+        return hosts.contains {
+            $0.process?.replica.view(at: $0.clock.now(at: now)).abstains == true
+        }
     }
 
     private mutating func boundedElection() {
