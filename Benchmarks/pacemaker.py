@@ -4,9 +4,9 @@
     .venv/bin/python Benchmarks/pacemaker.py [ROUNDS]
 
 Each program has three machines. Both clusters run at the same time, and get each fault at the same moment.
-Both probe nginx every second, with a limit of 2 s. `MoveAfter=1500ms` moves the job at its first failed restart, as
-Pacemaker does. The machines have neither a fencing device nor a watchdog. Pacemaker's agent for nginx waits ten seconds
-before it kills a hung server.
+Both probe nginx every second, with a limit of 2 s. `MoveAfter=1500ms` comes close to Pacemaker, which moves the job
+at its first failed restart. The machines have neither a fencing device nor a watchdog. Pacemaker's agent for nginx
+waits ten seconds before it kills a hung server.
 """
 
 import concurrent.futures
