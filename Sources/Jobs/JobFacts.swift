@@ -58,7 +58,6 @@ extension JobState {
         let block = facts.block.map { "Strict=yes forbids it: \($0)" }
         let end = facts.isOff ? "jobs=off" : facts.handsOver ? "hand-over" : block
         let awaited = facts.hasJob ? facts.report.awaitedUnit : nil
-        let hasUnitDown = facts.report.firstFailure != nil || facts.report.stoppedUnit != nil
 
         if facts.hasJob, let silence = facts.silence {
             self.init(.unknown, unit: Self.companion, reason: silence)
@@ -72,7 +71,7 @@ extension JobState {
             self.init(withoutUnits: facts, block: block)
         } else if let end {
             self.init(facts.handsOver ? .stopping : .failed, reason: end)
-        } else if facts.lacksService, !facts.hasHolder || !hasUnitDown {
+        } else if facts.lacksService, !facts.hasHolder || !facts.report.hasUnitDown {
             self.init(withoutUnits: facts, block: block)
         } else if let epoch = facts.epoch, gate == .open(epoch: epoch) {
             self.init(behindOpenGate: facts.report, hasHolder: facts.hasHolder, at: now)

@@ -127,6 +127,8 @@ package struct UnitReport: Equatable, Sendable {
         return nil
     }
 
+    var hasUnitDown: Bool { firstFailure != nil || stoppedUnit != nil }
+
     static let dependencyFailure = "dependency"
 
     /// The unit to blame if the job does not run. Units whose dependency has failed, or that were

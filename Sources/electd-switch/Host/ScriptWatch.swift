@@ -63,18 +63,19 @@ struct ScriptWatch {
                 daemons[unit] = Self.daemon(in: groups, reloads: seen[unit].reloads)
                 continue
             }
+            let processes = Set(groups.processes)
             let candidates = [Self.process(in: daemon.file), daemon.process].compactMap { $0 }
-            if let living = candidates.first(where: groups.processes.contains) {
+            if let living = candidates.first(where: processes.contains) {
                 daemons[unit] = Daemon(
                     process: living,
                     file: daemon.file,
                     reloads: seen[unit].reloads,
-                    siblings: Set(groups.processes)
+                    siblings: processes
                 )
                 continue
             }
             // systemd sees an empty unit by itself.
-            if groups.processes.isEmpty { continue }
+            if processes.isEmpty { continue }
             let since = daemon.missingSince ?? now
             daemons[unit]?.missingSince = since
             let mayBeReplaced =
