@@ -142,8 +142,11 @@ def a_stop_continues_when_the_list_goes():
 @pytest.mark.case
 def an_endless_name_is_cut():
     """the refusal of a follower's transfer fits into a message, whatever the list of units contains"""
-    with leading() as (cluster, host):
-        write(host, "units", "x" * 20_000)
+    with Cluster(PROGRAMS, election=f"{LONG_LEASE}\n[Node]\nHoldLimit=1s") as cluster:
+        # A running daemon would find a new directory only at its next poll.
+        for host in cluster.hosts:
+            write(host, "units", "x" * 20_000)
+        host = cluster.start()
         follower = next(one for one in cluster.hosts if one is not host)
         assert "xxx" in transfer(follower)
         assert cluster.agreed() is host
