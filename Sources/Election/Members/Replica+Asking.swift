@@ -72,6 +72,8 @@ extension Replica {
             return
         }
         guard command.isDue(under: ticket.ballot) else { return }
+        // After a crash, a host whose disk does not know of its admission would ask to join again.
+        if command.isLeave, !recordState.keepsMembership(of: me) { return }
         // A decree that this host has skipped may have carried the command out.
         guard command.clearedThrough == decided.slot, command.members == nil || leader == me else {
             return close(at)

@@ -56,6 +56,12 @@ struct RecordState: Hashable, Sendable {
 
     func number(_ after: RecordID?) -> UInt64 { after?.number ?? written }
 
+    /// Whether the record would list this member after a crash, with or without the write that is
+    /// under way.
+    func keepsMembership(of node: NodeID) -> Bool {
+        [decided, writing?.decided ?? decided].allSatisfy { $0?.state.member(node) != nil }
+    }
+
     var due: RecordID? {
         guard writing == nil, heldBy.contains(where: { $0 > written }) else { return nil }
         return RecordID(next)

@@ -168,6 +168,15 @@ import Testing
         #expect(restarts || stage.tells("n4 done"))
     }
 
+    @Test("a new member leaves only after it has stored its admission")
+    func leaveBeforeAdmissionIsStored() {
+        stage.run("founded n1 n2 n3", "spare n4", "disk n4 slow", "start n4", "advance 1s")
+        stage.run("ask n4 remove n4", "advance 1s")
+        #expect(stage.newest?.member(named: "n4") != nil)
+        stage.run("disk n4 good", "advance 1s")
+        #expect(stage.tells("n4 done") && stage.newest?.member(named: "n4") == nil)
+    }
+
     @Test("a host that was removed just before it asks to leave succeeds, and stays out")
     func leaveAfterRemoval() {
         stage.run("founded n1 n2 n3 n4:passing", "cut *>n4 decided", "cut *>n4 accept")
