@@ -105,6 +105,19 @@ def a_lost_page_keeps_its_lease(starts, fails_first):
 
 
 @pytest.mark.case
+def an_unlisted_program_is_reported():
+    """the journal names a program that lacks its Program=, but only once"""
+    with leading() as (_, host):
+        path = str(host.runtime / "electd.sock")
+        for name in ("app", "app", "other"):
+            assert not electd.set_ready(name, socket=path)
+        with electd.Hold(path, program="holder") as hold:
+            hold.next(1)
+            eventually("the warning", lambda: "add Program=holder" in host.journal)
+        assert host.journal.count("add Program=app") == host.journal.count("add Program=other") == 1
+
+
+@pytest.mark.case
 def a_running_program_is_listed_later():
     """Program= and a reload make a hold count that is already open"""
     with leading() as (cluster, leader):

@@ -8,6 +8,7 @@ internal import Linux
 
 extension ControlServer {
     private static let reasonLimit = 200
+    private static let unlistedLimit = 32
 
     func setReady(_ call: SetReady, of connection: Connection) {
         guard host.jobs.readiness.isOpen(call.name) || allows(connection) else { return }
@@ -23,7 +24,21 @@ extension ControlServer {
             counts: host.jobs.readiness.counts(call.name),
             configuredAt: call.name.contains("=") ? UInt64(host.jobs.readiness.configuredAt) : nil
         )
+        if !reply.counts, !call.name.contains("="), mayChange(connection.stream) {
+            warnOfUnlisted(call.name)
+        }
         say(reply.reply(), to: connection)
+    }
+
+    /// Without this warning, a forgotten `Program=` would only show when a failover does not happen.
+    private func warnOfUnlisted(_ program: String) {
+        let name = String(decoding: program.utf8.prefix(Self.reasonLimit), as: UTF8.self).printable
+        guard unlistedPrograms.count < Self.unlistedLimit, unlistedPrograms.insert(name).inserted
+        else { return }
+        host.warn(
+            "a failure of the program '\(name)' would not cause a failover; if it should, add "
+                + "Program=\(name) to [Ready] in electd.conf on each host, and reload electd"
+        )
     }
 
     func reply(_ news: HoldNews, to token: UInt64) {

@@ -28,6 +28,8 @@ final class ControlServer {
     var acceptAgainAt: Instant?
     /// When the warning about a lack of descriptors may be repeated.
     var quietUntil = Instant.zero
+    /// The programs whose missing `Program=` the journal has already reported.
+    var unlistedPrograms: Set<String> = []
 
     /// How long a command is still delivered after its one-way caller has left.
     static let onewayTime = Span.seconds(5)
