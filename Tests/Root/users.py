@@ -13,7 +13,7 @@ import subprocess
 import tempfile
 
 import pytest
-from hosts import Cluster, Failed, eventually
+from hosts import LONG_LEASE, Cluster, Failed, eventually
 from limits import leads_on
 from machine import need
 from strangers import resident
@@ -98,7 +98,7 @@ def daemon_gets_no_key_of_root():
 @pytest.mark.case
 def daemon_gets_no_key_of_another():
     """`key rotate` by root does not use the key of a configuration that belongs to another runtime directory"""
-    with prepared_for(someone()) as (cluster, host), tempfile.TemporaryDirectory(dir="/run") as safe:
+    with prepared_for(someone()) as (cluster, host), tempfile.TemporaryDirectory(dir="/var/lib") as safe:
         os.chmod(safe, 0o755)
         own, key, file = cluster.directory / "cluster.key", pathlib.Path(safe, "key"), pathlib.Path(safe, "electd.conf")
         subprocess.run(["cp", "-p", own, key], check=True)
@@ -112,9 +112,11 @@ def daemon_gets_no_key_of_another():
         cluster.agreed()
         # The daemon keeps naming these files, as a lying one would.
         os.chown(key, 0, 0)
-        for runtime, succeeds in ((f"Runtime={safe}\n", False), ("", True)):
-            file.write_text(re.sub(r"Runtime=.*\n", runtime, text) if runtime else text)
-            code, said = host.electctl("key", "rotate", inside=())
+        # A file without Runtime= may belong to a daemon with --runtime-dir, so owning the default proves nothing.
+        owns_default = 'mount -t tmpfs -o mode=755 run /run; install -d -o nobody /run/electd; exec "$@"'
+        for runtime, succeeds in ((f"Runtime={safe}\n", False), ("", False), (f"Runtime={host.runtime}\n", True)):
+            file.write_text(re.sub(r"Runtime=.*\n", runtime, text))
+            code, said = host.electctl("key", "rotate", inside=["unshare", "--mount", "sh", "-ec", owns_default, "sh"])
             if (code == 0) != succeeds:
                 raise Failed(f"with {runtime!r}, key rotate exits with {code}: {said}")
 
@@ -336,3 +338,22 @@ def socket_that_another_user_left():
         host.socket.unlink()
         host.start()
         cluster.agreed()
+
+
+@pytest.mark.case
+def unreadable_units_delay_a_transfer():
+    """a daemon that may not search the directory of electd-switch assumes that units are running"""
+    user = someone()
+    with Cluster(PROGRAMS, election=f"{LONG_LEASE}\n[Node]\nHoldLimit=1s") as cluster:
+        cluster.prepare()
+        subprocess.run(["chown", "-R", str(user.pw_uid), cluster.directory], check=True)
+        for host in cluster.hosts:
+            (host.directory / "run-switch").mkdir(mode=0o700)
+            host.inside = become(user)
+            host.start()
+        leader = cluster.agreed()
+        code, said = leader.electctl("transfer")
+        assert code != 0 and "did not stop" in said and cluster.agreed() is leader, said
+        (leader.directory / "run-switch").chmod(0o755)
+        code, said = leader.electctl("transfer")
+        assert code == 0, said

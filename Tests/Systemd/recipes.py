@@ -395,6 +395,11 @@ def nginx_upstreams():
             machine.write("/etc/nginx/conf.d/test.conf", f'server {{ listen 8080; return 200 "{machine.name} "; }}')
         everywhere("rm -f /etc/nginx/sites-enabled/default; systemctl restart nginx")
         eventually("both servers answer", lambda: servers() == {"h2", "h3"})
+        everywhere("electctl set h3 label=web=10.0.0.3:99999", [h1])
+        eventually("nginx rejects the list", lambda: "invalid port" in h1.journal("-u", "upstreams"))
+        eventually("the old list is back", lambda: h1.run("nginx", "-t").returncode == 0)
+        expect(servers() == {"h2", "h3"}, "a wrong label has broken nginx")
+        everywhere(f"electctl set h3 label=web={h3.address}:8080", [h1])
         # Their web servers continue, so only the list decides.
         everywhere("systemctl stop electd", [h3])
         eventually("only h2 answers", lambda: servers() == {"h2"})

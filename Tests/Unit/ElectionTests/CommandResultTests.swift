@@ -168,6 +168,15 @@ import Testing
         #expect(restarts || stage.tells("n4 done"))
     }
 
+    @Test("a transfer that is chosen cannot be refused, even if the job then fails to end")
+    func abortAfterChoice() {
+        stage.run("founded n1 n2 n3", "ask n1 transfer n2", "held n1", "advance 100ms")
+        stage.run("calloff n1", "advance 1s", "giveup n1")
+        #expect(stage.tells("n1 outcome unknown") && stage.newest?.leader.name == "n1")
+        stage.run("letgo n1", "advance 61s")
+        #expect(stage.newest?.leader.name == "n2")
+    }
+
     @Test("a new member leaves only after it has stored its admission")
     func leaveBeforeAdmissionIsStored() {
         stage.run("founded n1 n2 n3", "spare n4", "disk n4 slow", "start n4", "advance 1s")
