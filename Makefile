@@ -159,7 +159,7 @@ clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an h
 
 hung-disk: root deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
 	@Packaging/need.sh e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
-	$(PYTHON) Tests/Systemd/kernel.py $(PACKAGE)
+	$(PYTHON) Tests/Systemd/hung_disk.py $(PACKAGE)
 
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
