@@ -11,6 +11,7 @@ RELEASE = ELECTD_STATIC=1 $(SWIFT) build -c release --static-swift-stdlib \
 BUILD_NEEDS = binutils binutils-gold ca-certificates g++ git libcurl4 libedit2 libncurses6 \
 	libsqlite3-0 libsystemd-dev libxml2 pkg-config tzdata zlib1g-dev
 TEST_NEEDS = iproute2 jq python3 python3-venv socat strace util-linux
+GUEST_NEEDS = e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
 VENV = .venv
 PYTHON = $(VENV)/bin/python -B
 DAEMON = release-electd release-electctl
@@ -158,8 +159,12 @@ clean-root: ## README's commands in a minimal Debian 12 and 13; needs root (an h
 	for suite in $(or $(SUITES),bookworm trixie); do Tests/Systemd/Packages/clean-root.sh $$suite || exit 1; done
 
 hung-disk: root deb $(VENV)/ready ## in a virtual machine whose root disk hangs, the job must end in time; needs root; PACKAGE=
-	@Packaging/need.sh e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
+	@Packaging/need.sh $(GUEST_NEEDS)
 	$(PYTHON) Tests/Systemd/hung_disk.py $(PACKAGE)
+
+power-cut: root deb $(VENV)/ready ## a virtual machine loses power during changes, and must keep those it has confirmed; needs root; CUTS=4
+	@Packaging/need.sh $(GUEST_NEEDS)
+	$(PYTHON) Tests/Systemd/power_cut.py $(CUTS)
 
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh

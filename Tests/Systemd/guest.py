@@ -52,14 +52,22 @@ class Guest:
         return boottime() - self.last_tick < 1e9
 
     def run(self, line):
+        """Runs a line of shell, and returns what the serial port has shown meanwhile."""
+        eventually("the shell of the guest", self._has_shell, PATIENCE)
         mark = len(self.lines)
         print(f"{line}; echo DONE$((6 * 7))", file=self._qemu.stdin, flush=True)
         eventually(line, lambda: time.sleep(0.1) or "DONE42" in "".join(self.lines[mark:]), PATIENCE)
+        return "\n".join(self.lines[mark:])
+
+    def _has_shell(self):
+        # What is typed during the boot is lost.
+        print("echo SHELL$((6 * 7))", file=self._qemu.stdin, flush=True)
+        time.sleep(0.5)
+        return "SHELL42" in "".join(self.lines)
 
 
-@contextlib.contextmanager
-def on_its_own_kernel(machine):
-    """Boots the disk of a container in qemu. Yields the guest, and the server of its disk."""
+def make_image(machine):
+    """Switches a container off, and gives it the disk image and the cable of a virtual machine."""
     machine.write("/etc/modules-load.d/lab.conf", "virtio_pci\nvirtio_net\n")
     network = f"ip link set lo up; ip address add {machine.address}/24 dev eth0; ip link set eth0 up"
     machine.write(
@@ -70,10 +78,17 @@ def on_its_own_kernel(machine):
     machine.run("systemctl", "stop", "electd", check=True)
     machine.run("ln", "-sf", "/dev/ttyS0", ticks.LOG, check=True)
     machine.cut()
-    image, socket, switch = machine.directory / "image", machine.directory / "disk.sock", machine.lab.switch
+    image, switch = machine.directory / "image", machine.lab.switch
     command("mke2fs", "-q", "-t", "ext4", "-E", "lazy_itable_init=0", "-d", machine.root, image, "1G")
     command("ip", "-n", switch, "tuntap", "add", machine.name, "mode", "tap")
     command("ip", "-n", switch, "link", "set", machine.name, "master", "br0", "up")
+
+
+@contextlib.contextmanager
+def powered(machine):
+    """Boots the image, and cuts the power at the end. Yields the guest, and the server of its disk."""
+    image, socket, switch = machine.directory / "image", machine.directory / "disk.sock", machine.lab.switch
+    socket.unlink(missing_ok=True)
     with running("qemu-nbd", "--format=raw", "--cache=unsafe", f"--socket={socket}", image) as disk:
         eventually("the server of the disk", socket.exists)
         words = f"""ip netns exec {switch} qemu-system-x86_64 -accel tcg -cpu Westmere -m 256 -nodefaults

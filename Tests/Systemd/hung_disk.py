@@ -14,7 +14,7 @@ import time
 
 import ticks
 from fleet import expect, fleet, page
-from guest import PACKAGES, PATIENCE, on_its_own_kernel
+from guest import PACKAGES, PATIENCE, make_image, powered
 from hosts import eventually
 from lease_page import boottime
 
@@ -31,7 +31,8 @@ def trial():
         machine.run("systemctl", "disable", "--now", "job", check=True)
         machine.run("systemctl", "enable", "--now", "ticking", check=True)
 
-    with on_its_own_kernel(first) as (guest, disk):
+    make_image(first)
+    with powered(first) as (guest, disk):
 
         def leads():
             if page(others[0]).leader != first.name:
