@@ -253,3 +253,34 @@ def script_loses_its_daemon(guess, death):
             expect(processes.count("sleep 999") == 1, f"an orphan is left: {processes}")
         finally:
             everywhere("systemctl stop server nameless; pkill -fx 'sleep 999' || :; cd /etc/init.d; rm server nameless")
+
+
+# Each script leaves evidence of an escape, of the size $1, and then creates the file $2.
+ESCAPES = {
+    "scope": 'systemd-run --scope -u crowd$1 sh -c "seq $1 | while read n; do sleep 999 & done; touch $2; sleep 999"\n',
+    "line": 'ln -s /bin/sh /run/crowd/docker\n/run/crowd/docker -c "touch $2; sleep 999; :" run $(seq $1)\n',
+}
+
+
+@pytest.mark.case
+def search_for_escapes_is_bounded():
+    """electd-switch examines neither a huge scope nor a huge command line, but still reports their small twins"""
+    sizes = {"small-scope": 3, "huge-scope": 300, "small-line": 3, "huge-line": 5000}
+    files = {f"/usr/local/bin/{kind}": script for kind, script in ESCAPES.items()}
+    for name, size in sizes.items():
+        start = f"sh /usr/local/bin/{name.split('-')[1]} {size} /run/crowd/{name}"
+        files[f"{name}.service"] = f"[Service]\nRuntimeDirectory=crowd\nExecStart={start}\n{INSTALL}"
+    with installed(files) as leader:
+        try:
+            for name in sizes:
+                prints(leader, "ls /run/crowd", name)
+            # A scope is examined only once, and the running process may have seen it while it was small.
+            leader.run("systemctl", "restart", "electd-switch", check=True)
+
+            def reported():
+                found = findings(leader)
+                return {name for name in sizes if f"processes of {name}.service leave" in found}
+
+            soon("only the small ones are reported", lambda: reported() == {"small-scope", "small-line"})
+        finally:
+            leader.run("systemctl", "stop", "crowd*.scope")
