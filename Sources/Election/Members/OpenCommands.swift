@@ -35,8 +35,9 @@ struct OpenCommand: Hashable, Sendable {
     let members: [Member]?
     /// Whether the caller wants to wait while the leader refuses the command for now.
     let retriesIfPostponed: Bool
-    /// Whether the command removes this host from the cluster.
-    let isLeave: Bool
+    /// Whether the command removes this host from the cluster. If it was given while the host was
+    /// still joining, this becomes true at the admission.
+    var isLeave = false
     private(set) var stage = Stage.waiting
     private(set) var copy: Copy?
     /// No decree up to this slot has carried out the command.
@@ -44,11 +45,9 @@ struct OpenCommand: Hashable, Sendable {
     /// The sentence of the last temporary refusal.
     private var postponement: String?
 
-    init(_ ask: Ask, members: [Member]?, retriesIfPostponed: Bool, isLeave: Bool, in slot: Slot) {
+    init(_ ask: Ask, members: [Member]?, retriesIfPostponed: Bool, in slot: Slot) {
         (id, self.ask, self.members) = (ask.id, ask, members)
-        (self.retriesIfPostponed, self.isLeave, clearedThrough) = (
-            retriesIfPostponed, isLeave, slot
-        )
+        (self.retriesIfPostponed, clearedThrough) = (retriesIfPostponed, slot)
     }
 
     /// The result to report if this host stops waiting now, without a final answer from a leader.

@@ -18,13 +18,11 @@ extension Replica {
             return tell(.answered(ask.id, .refused(objection)))
         }
         guard !isHalted, commands.takesMore else { return tell(.answered(ask.id, .noLeader)) }
-        let isLeave = ask.command == .remove(name: me.name) && isMember(me)
         commands.all.append(
             OpenCommand(
                 ask,
                 members: members,
                 retriesIfPostponed: retriesIfPostponed,
-                isLeave: isLeave,
                 in: learner.slot
             )
         )
@@ -64,6 +62,8 @@ extension Replica {
     }
 
     private mutating func advanceCommand(_ at: Int, at now: Instant) throws(Refused) {
+        let removesThisHost = commands.all[at].ask.command == .remove(name: me.name)
+        if removesThisHost, isMember(me) { commands.all[at].isLeave = true }
         let command = commands.all[at]
         let target = commandTarget(at: now)
         if command.ask.command == .resume { try resume(command, hasLeader: target != nil, at: now) }
@@ -72,7 +72,8 @@ extension Replica {
             return
         }
         guard command.isDue(under: ticket.ballot) else { return }
-        // After a crash, a host whose disk does not know of its admission would ask to join again.
+        // A host that does not know of its admission, or forgets it in a crash, would join again.
+        if removesThisHost, isJoining { throw Refused(nonMember: me) }
         if command.isLeave, !recordState.keepsMembership(of: me) { return }
         // A decree that this host has skipped may have carried the command out.
         guard command.clearedThrough == decided.slot, command.members == nil || leader == me else {

@@ -146,7 +146,7 @@ extension Replica {
             {
                 return state
             }
-            throw Refused("\(order.from) is not a member of this cluster; ask on a host that is")
+            throw Refused(nonMember: order.from)
         }
         var rules = rules(after: decided, at: now)
         rules.mayWait = now < order.deadline
@@ -175,5 +175,11 @@ extension Replica {
         queue.extendStop(until: now + settings.stopTimeout)
         guard let order = queue.settle(by: decree) else { return }
         reply(to: order, .done(slot: decree.slot))
+    }
+}
+
+extension Refused {
+    init(nonMember node: NodeID) {
+        self.init("\(node) is not a member of this cluster; ask on a host that is")
     }
 }

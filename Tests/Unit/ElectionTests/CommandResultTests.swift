@@ -177,13 +177,21 @@ import Testing
         #expect(stage.newest?.leader.name == "n2")
     }
 
-    @Test("a new member leaves only after it has stored its admission")
-    func leaveBeforeAdmissionIsStored() {
-        stage.run("founded n1 n2 n3", "spare n4", "disk n4 slow", "start n4", "advance 1s")
+    @Test("a new member leaves only after it has stored its admission", arguments: [false, true])
+    func leaveBeforeAdmissionIsStored(asksWhileJoining: Bool) {
+        stage.run("founded n1 n2 n3", "spare n4", "disk n4 slow", "start n4")
+        if !asksWhileJoining { stage.run("advance 1s") }
         stage.run("ask n4 remove n4", "advance 1s")
         #expect(stage.newest?.member(named: "n4") != nil)
         stage.run("disk n4 good", "advance 1s")
         #expect(stage.tells("n4 done") && stage.newest?.member(named: "n4") == nil)
+    }
+
+    @Test("a host that has missed its admission cannot leave, because it would join again")
+    func leaveBeforeAdmissionIsLearned() {
+        stage.run("founded n1 n2 n3", "spare n4", "hold n4>* join", "start n4", "advance 20ms")
+        stage.run("cut *>n4 decided", "unhold", "advance 500ms", "ask n4 remove n4", "advance 1s")
+        #expect(stage.tells("n4 refused") && stage.newest?.member(named: "n4") != nil)
     }
 
     @Test("a host that was removed just before it asks to leave succeeds, and stays out")
