@@ -111,7 +111,7 @@ def an_unlisted_program_is_reported():
         path = str(host.runtime / "electd.sock")
         for name in ("app", "app", "other"):
             assert not electd.set_ready(name, socket=path)
-        with electd.Hold(path, program="holder") as hold:
+        with electd.Hold(socket=path, program="holder") as hold:
             hold.next(1)
             eventually("the warning", lambda: "add Program=holder" in host.journal)
         assert host.journal.count("add Program=app") == host.journal.count("add Program=other") == 1

@@ -24,9 +24,7 @@ extension ControlServer {
             counts: host.jobs.readiness.counts(call.name),
             configuredAt: call.name.contains("=") ? UInt64(host.jobs.readiness.configuredAt) : nil
         )
-        if !reply.counts, !call.name.contains("="), mayChange(connection.stream) {
-            warnOfUnlisted(call.name)
-        }
+        if !reply.counts, !call.name.contains("=") { warnOfUnlisted(call.name) }
         say(reply.reply(), to: connection)
     }
 
@@ -36,8 +34,8 @@ extension ControlServer {
         guard unlistedPrograms.count < Self.unlistedLimit, unlistedPrograms.insert(name).inserted
         else { return }
         host.warn(
-            "a failure of the program '\(name)' would not cause a failover; if it should, add "
-                + "Program=\(name) to [Ready] in electd.conf on each host, and reload electd"
+            "electd.conf does not list the program '\(name)', so its failure causes no failover; "
+                + "if it runs permanently, add Program=\(name) to [Ready] on each host"
         )
     }
 
