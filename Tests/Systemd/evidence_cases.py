@@ -260,12 +260,13 @@ ESCAPES = {
     "scope": 'systemd-run --scope -u crowd$1 sh -c "seq $1 | while read n; do sleep 999 & done; touch $2; sleep 999"\n',
     "line": 'ln -s /bin/sh /run/crowd/docker\n/run/crowd/docker -c "touch $2; sleep 999; :" run $(seq $1)\n',
 }
+ESCAPES["container"] = ESCAPES["scope"].replace("-u crowd", "-u libpod-crowd")
 
 
 @pytest.mark.case
 def search_for_escapes_is_bounded():
-    """electd-switch examines neither a huge scope nor a huge command line, but still reports their small twins"""
-    sizes = {"small-scope": 3, "huge-scope": 300, "small-line": 3, "huge-line": 5000}
+    """electd-switch skips a huge scope and a huge command line, but not their small twins or the job's container"""
+    sizes = {"small-scope": 3, "huge-scope": 300, "small-line": 3, "huge-line": 5000, "huge-container": 300}
     files = {f"/usr/local/bin/{kind}": script for kind, script in ESCAPES.items()}
     for name, size in sizes.items():
         start = f"sh /usr/local/bin/{name.split('-')[1]} {size} /run/crowd/{name}"
@@ -281,6 +282,6 @@ def search_for_escapes_is_bounded():
                 found = findings(leader)
                 return {name for name in sizes if f"processes of {name}.service leave" in found}
 
-            soon("only the small ones are reported", lambda: reported() == {"small-scope", "small-line"})
+            soon("three are reported", lambda: reported() == {"small-scope", "small-line", "huge-container"})
         finally:
-            leader.run("systemctl", "stop", "crowd*.scope")
+            leader.run("systemctl", "stop", "*crowd*.scope")

@@ -27,7 +27,7 @@ struct EscapeWatch {
     // Other users decide how many scopes and processes there are. These limits keep them from
     // delaying a failover, or from running electd-switch into its watchdog.
     private static let timeForOldScopes = Span.milliseconds(50)
-    private static let processesOfNewScope = 256
+    private static let processesOfScope = 256
     private static let engineClients = 32
     private static let commandLineBytes = 16384
 
@@ -89,7 +89,12 @@ struct EscapeWatch {
             scope.isContainerScope ? suspect.map { Origin(unit: $0, isProved: false) } : nil
         guard !owners.isEmpty else { return suspected }
         let group = ControlGroups(of: [scope])
-        guard group.processes.count <= processesOfNewScope else { return suspected }
+        if case let processes = group.processes, processes.count > processesOfScope {
+            // The job's own container must be found at any size, or it could run on two hosts.
+            guard scope.isContainerScope, let sample = processes.min(),
+                ancestors(of: sample).contains(where: { owners[$0] != nil })
+            else { return suspected }
+        }
         let parents = Set(group.topProcesses.map { owners[$0.parent] })
         // `podman exec` also puts a child into a container, beside the processes of its real owner.
         if parents.count == 1, let unit = parents.first ?? nil {
@@ -97,6 +102,10 @@ struct EscapeWatch {
         }
         if scope.isContainerScope { return suspected }
         return parents.compactMap { $0 }.min().map { Origin(unit: $0, isProved: true) }
+    }
+
+    private static func ancestors(of process: pid_t) -> some Sequence<pid_t> {
+        sequence(first: process) { ProcessStatus(of: $0)?.parent }.prefix(processesOfScope)
     }
 
     /// Reading a command line can block on the memory of a stuck process, so the name is checked first.
