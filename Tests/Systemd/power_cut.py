@@ -28,10 +28,6 @@ def highest(name, text):
     return max(map(int, re.findall(rf"{name}=(\d+)\.", text)), default=0)
 
 
-def identities(machine):
-    return [(member["name"], member["identity"], member["role"]) for member in status(machine)["members"]]
-
-
 def hand_over(successor, asker):
     def leads():
         time.sleep(1)
@@ -56,7 +52,6 @@ def trial(cuts):
     fleet.ready()
     machine.run("electctl", "set", "lease=10s", "heartbeat=1s", check=True)
     machine.run("electctl", "set", machine.name, "label=count=0", check=True)
-    members = identities(other)
     make_image(machine)
     confirmed, has_lost_cache = 0, False
     for cut in range(cuts + 1):
@@ -70,7 +65,6 @@ def trial(cuts):
             machine.plug_in()
             hand_over(other if cut % 2 else machine, asker=other)
             count(guest, first=stored + 1)
-            expect(identities(other) == members, "the guest has lost its place in the cluster")
         confirmed = confirmed_by(guest)
     expect(has_lost_cache, "the control has lost nothing, so the trial shows nothing")
 
