@@ -187,11 +187,12 @@ import Testing
         #expect(stage.tells("n4 done") && stage.newest?.member(named: "n4") == nil)
     }
 
-    @Test("a host that has missed its admission cannot leave, because it would join again")
+    @Test("a host that waits for its old place cannot leave, because it may miss its admission")
     func leaveBeforeAdmissionIsLearned() {
-        stage.run("founded n1 n2 n3", "spare n4", "hold n4>* join", "start n4", "advance 20ms")
-        stage.run("cut *>n4 decided", "unhold", "advance 500ms", "ask n4 remove n4", "advance 1s")
-        #expect(stage.tells("n4 refused") && stage.newest?.member(named: "n4") != nil)
+        stage.run("founded n1 n2 n3 n4:observer", "wipe n4", "start n4", "advance 6s")
+        stage.run("cut *>n4 decided", "ask n1 replace n4 n4", "advance 10ms")
+        stage.run("ask n4 remove n4", "advance 1s")
+        #expect(stage.tells("n4 refused") && stage.newest?.member(stage["n4"].member.id) != nil)
     }
 
     @Test("a host that was removed just before it asks to leave succeeds, and stays out")
