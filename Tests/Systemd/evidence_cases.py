@@ -257,7 +257,7 @@ def script_loses_its_daemon(guess, death):
 
 # Each script leaves evidence of an escape, of the size $1, and then creates the file $2.
 ESCAPES = {
-    "scope": 'systemd-run --scope -u crowd$1 sh -c "seq $1 | while read n; do sleep 999 & done; touch $2; sleep 999"\n',
+    "scope": 'systemd-run --scope -u crowd$1 sh -c "for n in \\$(seq $1); do sleep 999 & done; touch $2; sleep 999"\n',
     "line": 'ln -s /bin/sh /run/crowd/docker\n/run/crowd/docker -c "touch $2; sleep 999; :" run $(seq $1)\n',
 }
 ESCAPES["container"] = ESCAPES["scope"].replace("-u crowd", "-u libpod-crowd")
