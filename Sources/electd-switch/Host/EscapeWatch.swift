@@ -28,6 +28,7 @@ struct EscapeWatch {
     // delaying a failover, or from running electd-switch into its watchdog.
     private static let timeForOldScopes = Span.milliseconds(50)
     private static let processesOfScope = 256
+    private static let samplesOfContainer = 8
     private static let engineClients = 32
     private static let commandLineBytes = 16384
 
@@ -91,9 +92,10 @@ struct EscapeWatch {
         let group = ControlGroups(of: [scope])
         if case let processes = group.processes, processes.count > processesOfScope {
             // The job's own container must be found at any size, or it could run on two hosts.
-            guard scope.isContainerScope, let sample = processes.min(),
-                ancestors(of: sample).contains(where: { owners[$0] != nil })
-            else { return suspected }
+            let samples = scope.isContainerScope ? processes.prefix(samplesOfContainer) : []
+            guard samples.flatMap(ancestors).contains(where: { owners[$0] != nil }) else {
+                return suspected
+            }
         }
         let parents = Set(group.topProcesses.map { owners[$0.parent] })
         // `podman exec` also puts a child into a container, beside the processes of its real owner.
