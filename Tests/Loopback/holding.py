@@ -109,12 +109,17 @@ def an_unlisted_program_is_reported():
     """the journal names a program that lacks its Program=, but only once"""
     with leading() as (_, host):
         path = str(host.runtime / "electd.sock")
-        for name in ("app", "app", "other"):
+        for name in ("app", "app", "other", "", "not a name"):
             assert not electd.set_ready(name, socket=path)
         with electd.Hold(socket=path, program="holder") as hold:
             hold.next(1)
             eventually("the warning", lambda: "add Program=holder" in host.journal)
         assert host.journal.count("add Program=app") == host.journal.count("add Program=other") == 1
+        assert host.journal.count("add Program=") == 3
+        for number in range(40):
+            electd.set_ready(f"p{number}", socket=path)
+        eventually("the limit", lambda: "further programs" in host.journal)
+        assert host.journal.count("add Program=") == 32
 
 
 @pytest.mark.case

@@ -2,6 +2,7 @@
 
 // SetReady and the replies to Hold and KeepHold. `JobControl` decides.
 
+internal import Config
 internal import Control
 internal import Jobs
 internal import Linux
@@ -24,19 +25,21 @@ extension ControlServer {
             counts: host.jobs.readiness.counts(call.name),
             configuredAt: call.name.contains("=") ? UInt64(host.jobs.readiness.configuredAt) : nil
         )
-        if !reply.counts, !call.name.contains("=") { warnOfUnlisted(call.name) }
+        if !reply.counts, let name = try? OperatorValue.name(call.name) { warnOfUnlisted(name) }
         say(reply.reply(), to: connection)
     }
 
     /// Without this warning, a forgotten `Program=` would only show when a failover does not happen.
-    private func warnOfUnlisted(_ program: String) {
-        let name = String(decoding: program.utf8.prefix(Self.reasonLimit), as: UTF8.self).printable
+    private func warnOfUnlisted(_ name: String) {
         guard unlistedPrograms.count < Self.unlistedLimit, unlistedPrograms.insert(name).inserted
         else { return }
         host.warn(
             "electd.conf does not list the program '\(name)', so its failure causes no failover; "
                 + "if it runs permanently, add Program=\(name) to [Ready] on each host"
         )
+        if unlistedPrograms.count == Self.unlistedLimit {
+            host.warn("further programs without a Program= line are not reported")
+        }
     }
 
     func reply(_ news: HoldNews, to token: UInt64) {
