@@ -35,6 +35,9 @@ extension Replica {
             greeted(hello, by: node, session: session, at: now)
         } else if isCopied(node, at: now), !message.body.isDecided {
             if message.body.wantsAnswer { refuse(node, .zero, .copied) }
+        } else if case .join = message.body, message.slot < peer(node)?.shownSlot ?? 0 {
+            // Later messages have overtaken this request, so the node may have joined and left
+            // since. If it still wants to join, it asks again.
         } else if message.cluster != nil || learner.decided == nil || message.body.isQuestion {
             // A node without a decree may canvass. It gets the newest decree in any case.
             dispatch(message.body, from: node, at: now)

@@ -287,7 +287,7 @@ extension Replica {
         for joiner in maintenance.joiners {
             let node = joiner.member.id
             let answered = peer(node)?.heartbeatHistory.answeredAt ?? .zero
-            if now - max(joiner.askedAt, answered) > Maintenance.joinLife || isMember(node) {
+            if now - max(joiner.askedAt, answered) > Maintenance.joinLife {
                 maintenance.dropJoiner(node)
             } else if let objection = objection(toVersionsOf: node.name, joiner.versions) {
                 // The cluster has changed its version since the host asked.

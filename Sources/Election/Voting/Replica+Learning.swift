@@ -108,6 +108,10 @@ extension Replica {
         candidate.contactRetry.postpone(until: now + settings.lease)
         candidate.notePause(decree.state.pause, at: now)
         stopResending(.join)
+        // A request that outlived its admission would undo a later removal.
+        for joiner in maintenance.joiners where isMember(joiner.member.id) {
+            maintenance.dropJoiner(joiner.member.id)
+        }
         joining.restart(isMember: isMember(me))
         meetMembers(at: now)
         for at in peers.indices {

@@ -195,6 +195,21 @@ import Testing
         #expect(stage.tells("n4 refused") && stage.newest?.member(stage["n4"].member.id) != nil)
     }
 
+    @Test("a delayed request to join does not bring back a host that has left")
+    func lateJoin() {
+        stage.run("founded n1 n2 n3", "spare n4", "hold n4>n1 join", "start n4", "advance 5ms")
+        stage.run("unhold", "advance 1s", "ask n4 remove n4", "advance 1s")
+        stage.run("deliver n4>n1", "advance 1s")
+        #expect(stage.tells("n4 done") && stage.newest?.member(named: "n4") == nil)
+    }
+
+    @Test("a host that is removed by the decree after its admission stays out")
+    func removalFollowsAdmission() {
+        stage.run("founded n1 n2 n3", "spare n4", "hold *>n1 accepted", "start n4", "advance 8ms")
+        stage.run("crash n4", "ask n1 remove n4", "unhold", "deliver", "advance 1s")
+        #expect(stage.tells("n1 done") && stage.newest?.member(named: "n4") == nil)
+    }
+
     @Test("a host that was removed just before it asks to leave succeeds, and stays out")
     func leaveAfterRemoval() {
         stage.run("founded n1 n2 n3 n4:passing", "cut *>n4 decided", "cut *>n4 accept")
