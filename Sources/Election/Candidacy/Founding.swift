@@ -122,7 +122,8 @@ extension Replica {
             let place = members.filter(\.mayLead).firstIndex(where: { $0.id == me })
         else { return nil }
         let rank = place + placesLost
-        let wait = rank == 0 ? .zero : settings.lease + successionStep * (rank - 1)
+        let step = foundingStep
+        let wait = rank == 0 ? .zero : max(settings.lease, step) + step * (rank - 1)
         return max(complete + wait, candidate.backoffUntil)
     }
 

@@ -10,8 +10,14 @@ extension Replica {
     /// capped at the slowest reply in this election.
     private var turnStep: Span { stagger(roundTrip: min(longestTrip, candidate.slowestAnswer)) }
 
-    private func stagger(roundTrip: Span) -> Span {
-        Succession.step(roundTrip: roundTrip, sync: recordState.syncTime, lease: settings.lease)
+    /// How long a founder waits for each one ahead of it. A single rival spoils a first ballot,
+    /// which needs every promise. So after failed ballots the wait may exceed a lease, because on a
+    /// slow disk the first Prepare takes longer than that.
+    var foundingStep: Span { stagger(roundTrip: longestTrip, leases: 1 << candidate.setbacks) }
+
+    private func stagger(roundTrip: Span, leases: Int = 1) -> Span {
+        let limit = settings.lease * leases
+        return Succession.step(roundTrip: roundTrip, sync: recordState.syncTime, lease: limit)
     }
 
     private var longestTrip: Span { trips.compactMap(\.smoothed).max() ?? .zero }
