@@ -38,11 +38,11 @@ struct Candidate: Hashable, Sendable {
 
     mutating func wait(until end: Instant) { backoffUntil = max(backoffUntil, end) }
 
-    /// Waits a random time after a ballot that failed. The limit of that time doubles with each
-    /// such ballot, up to two leases.
-    mutating func backOff(step: Span, lease: Span, _ random: inout SplitMix64, at now: Instant) {
+    /// Waits a random time after a ballot that failed. The range of that time doubles with each
+    /// such ballot, up to `limit`.
+    mutating func backOff(step: Span, limit: Span, _ random: inout SplitMix64, at now: Instant) {
         setbacks = min(setbacks + 1, 6)
-        let bound = Backoff(from: step, to: lease * 2).delay(doublings: Int(setbacks)).nanoseconds
+        let bound = Backoff(from: step, to: limit).delay(doublings: Int(setbacks)).nanoseconds
         wait(until: now + Span(nanoseconds: Int64(random.below(UInt64(bound)))))
     }
 

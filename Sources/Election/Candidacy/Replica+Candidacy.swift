@@ -10,9 +10,9 @@ extension Replica {
     /// capped at the slowest reply in this election.
     private var turnStep: Span { stagger(roundTrip: min(longestTrip, candidate.slowestAnswer)) }
 
-    /// How long a founder waits for each one ahead of it. A single rival spoils a first ballot,
-    /// which needs every promise. So after failed ballots the wait may exceed a lease, because on a
-    /// slow disk the first Prepare takes longer than that.
+    /// How long a founder waits for each one ahead of it. A single rival spoils a ballot for
+    /// slot 1, which needs every promise. After failed ballots the wait may therefore exceed a
+    /// lease, as does the time in which a slow disk stores a ballot.
     var foundingStep: Span { stagger(roundTrip: longestTrip, leases: 1 << candidate.setbacks) }
 
     private func stagger(roundTrip: Span, leases: Int = 1) -> Span {
@@ -279,7 +279,10 @@ extension Replica {
     }
 
     mutating func backOff(at now: Instant) {
-        candidate.backOff(step: successionStep, lease: settings.lease, &random, at: now)
+        // If syncs take longer than the back-off, rivals keep outbidding each other.
+        let syncs = stagger(roundTrip: .zero, leases: 1 << candidate.setbacks)
+        let limit = max(settings.lease * 2, syncs)
+        candidate.backOff(step: successionStep, limit: limit, &random, at: now)
         abandonBallots()
     }
 

@@ -33,7 +33,7 @@ import Testing
             candidate.nominated()
             candidate.backOff(
                 step: .milliseconds(20),
-                lease: .milliseconds(500),
+                limit: .milliseconds(500) * 2,
                 &random,
                 at: .zero
             )
