@@ -25,7 +25,7 @@ import Testing
         #expect(candidate.nextBallot(of: n1, after: .zero) == nil)
     }
 
-    @Test("a host whose ballots fail waits longer each time, and for two leases at most")
+    @Test("a host whose ballots fail waits longer each time, up to a limit")
     func backOff() {
         var (candidate, random) = (Candidate(), SplitMix64(seed: 1))
         var longest = Span.zero
@@ -33,7 +33,7 @@ import Testing
             candidate.nominated()
             candidate.backOff(
                 step: .milliseconds(20),
-                limit: .milliseconds(500) * 2,
+                limit: .milliseconds(1000),
                 &random,
                 at: .zero
             )
