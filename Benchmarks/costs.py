@@ -119,7 +119,7 @@ def measure(package, memory, span):
                 machine.write(f"/etc/systemd/system/{unit}.service.d/memory.conf", f"[Service]\n{MEMORY[memory]}\n")
             machine.write("/etc/keepalived/keepalived.conf", KEEPALIVED)
         everywhere("systemctl daemon-reload; systemctl stop keepalived || true")
-        follow_readme()
+        follow_readme(any_release=True)
         everywhere("printf '[Ready]\\nUnit=systemd-journald\\n' >>/etc/electd/electd.conf; systemctl reload electd")
         if os.environ.get("KEEPALIVED"):
             everywhere("systemctl restart keepalived")

@@ -161,8 +161,8 @@ def upgraded_from_the_third_release():
 
 
 @pytest.mark.case
-def upgraded_from_the_last_release():
-    """the job keeps running during an upgrade from the last release, and follows the leader after that"""
+def upgraded_from_the_fourth_release():
+    """the job keeps running during an upgrade from the fourth release, and follows the leader after that"""
     upgraded_from("d61960b2")
 
 
