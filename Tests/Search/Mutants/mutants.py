@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Breaks each rule of the protocol in turn, and checks that a test notices.
 
-Passing tests say little about themselves. So each mutant of the lists in this directory is applied to a copy of
-the tree, which is built and tested. A mutant that survives shows a gap in the tests, which is an error.
+Passing tests say little about themselves. So the mutants of the lists in this directory are built into a copy of
+the tree, and switched on one at a time. A mutant that survives shows a gap in the tests, which is an error.
 """
 
 import argparse
@@ -12,6 +12,7 @@ import sys
 import time
 from pathlib import Path
 
+from branches import branch_of
 from mutant import ListError, Mutant, read_lists
 from workshop import Workshop
 
@@ -38,7 +39,7 @@ def check_lists(mutants: list[Mutant]) -> None:
     misfits = []
     for mutant in mutants:
         try:
-            mutant.apply((ROOT / mutant.file).read_text())
+            branch_of(mutant, (ROOT / mutant.file).read_text())
         except (ListError, FileNotFoundError) as error:
             misfits.append(str(error))
     if misfits:
@@ -68,10 +69,10 @@ class Trial:
         self.failures: list[str] = []
 
     def prepare(self, bench: str, mutants: list[Mutant]) -> None:
-        """Checks that the unchanged copy builds and passes. Otherwise the results mean nothing."""
+        """Checks that the copy builds, and passes while no rule is broken. Otherwise the results mean nothing."""
         began = time.monotonic()
-        if trouble := self.workshop.build(bench):
-            raise SystemExit(f"mutants: the copy does not build: {trouble}")
+        self.workshop.build(bench)
+        self.workshop.choose(None)
         built = time.monotonic()
         self.workshop.limit = 600
         found = self._test(bench)
@@ -89,13 +90,10 @@ class Trial:
         )
 
     def run(self, mutant: Mutant) -> None:
-        """Breaks a rule, runs the tests, and restores the code."""
+        """Breaks a rule, and runs the tests."""
         began = time.monotonic()
-        self.workshop.apply(mutant)
-        try:
-            verdict, is_caught = self._judge(mutant)
-        finally:
-            self.workshop.restore(mutant)
+        self.workshop.choose(mutant)
+        verdict, is_caught = self._judge(mutant)
         if not is_caught:
             self.failures.append(f"{mutant.name}: {verdict}")
         print(f"{mutant.rule:4} {mutant.name}: {mutant.sentence}")
@@ -103,8 +101,6 @@ class Trial:
 
     def _judge(self, mutant: Mutant) -> tuple[str, bool]:
         bench = bench_of(mutant)
-        if trouble := self.workshop.build(bench):
-            return f"DOES NOT BUILD: {trouble}", False
         found = self._test(bench, mutant)
         seeds = self._play() if self.seeds and bench == "core" else ""
         expected = [line for line in found if mutant.catcher in line]
@@ -124,8 +120,6 @@ class Trial:
         return self.workshop.test(bench, catcher)
 
     def _play(self) -> str:
-        if trouble := self.workshop.build("seeds"):
-            return f"; seeds do not build: {trouble}"
         broken = self.workshop.seeds(self.seeds)
         return f"; {broken[0][:150]}" if broken else f"; seeds 1 to {self.seeds} pass"
 
@@ -141,6 +135,8 @@ def main() -> int:
 
     mutants = read_lists(Path(__file__).parent)
     check_lists(mutants)
+    # All mutants are built, so that another selection needs no new build.
+    workshop = Workshop(ROOT, arguments.swift, mutants)
     if arguments.some:
         mutants = some_of(mutants)
     if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:
@@ -154,8 +150,9 @@ def main() -> int:
         return 0
 
     began = time.monotonic()
-    workshop = Workshop(ROOT, arguments.swift)
     workshop.refresh()
+    if arguments.seeds:
+        workshop.build("seeds")
     trial = Trial(workshop, arguments.seeds)
     for bench in ("core", "shell", "seeds"):
         there = [mutant for mutant in mutants if bench_of(mutant) == bench]

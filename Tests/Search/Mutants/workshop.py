@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The copy of the tree in which one mutant after the other is built.
+"""The copy of the tree in which the mutants are built and tested.
 
-All mutants share this copy, so that builds are incremental. Its manifest is the real one without most targets.
+The copy has a branch for each mutant (see branches.py). Its manifest is the real one without most targets.
 There are three benches, which are builds with different targets, each in its own directory:
 
     core    the pure modules and their tests; a minute
@@ -11,11 +11,11 @@ There are three benches, which are builds with different targets, each in its ow
 
 import os
 import re
-import shutil
 import subprocess
 import time
 from pathlib import Path
 
+from branches import selector, with_branches
 from mutant import Mutant
 
 CORE = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Scenarios", "GoldenFile"]
@@ -61,16 +61,18 @@ TIMED_OUT = 124
 class Workshop:
     """The copy, and its builds."""
 
-    def __init__(self, root: Path, swift: str):
+    def __init__(self, root: Path, swift: str, mutants: list[Mutant]):
         self.root = root
         self.home = root / ".build-mutants"
         self.tree = self.home / "tree"
+        self.choice = self.home / "choice"
+        self.numbers = {mutant: number for number, mutant in enumerate(mutants, 1)}
         self.swift = swift
         # How long the tests or seeds of a bench may take, in seconds.
         self.limit = 600.0
 
     def refresh(self) -> None:
-        """Makes the copy equal to the tree. Unchanged files keep their time, so they are not built again."""
+        """Copies the tree and adds the mutants. Unchanged files keep their time, so they are not built again."""
         wanted = {Path("Package.swift"): self._manifest()}
         # The golden tests compare their files with the releases that it names.
         wanted[Path("CHANGELOG.md")] = (self.root / "CHANGELOG.md").read_bytes()
@@ -80,14 +82,25 @@ class Workshop:
                     wanted[path.relative_to(self.root)] = path.read_bytes()
         seeds = self.root / "Tests/Search/Mutants/Seeds.swift"
         wanted[Path("Sources/seeds/Seeds.swift")] = seeds.read_bytes()
+        for file in {Path(mutant.file) for mutant in self.numbers}:
+            numbers = {mutant: number for mutant, number in self.numbers.items() if Path(mutant.file) == file}
+            wanted[file] = with_branches(wanted[file].decode(), numbers).encode()
+            wanted[Path(*file.parts[:2], "ChosenMutant.swift")] = selector(self.choice).encode()
         for path in list(self.tree.rglob("*")):
             if path.is_file() and path.relative_to(self.tree) not in wanted:
                 path.unlink()
+        is_inlined = False
         for path, content in wanted.items():
             copy = self.tree / path
             if not copy.exists() or copy.read_bytes() != content:
                 copy.parent.mkdir(parents=True, exist_ok=True)
                 copy.write_bytes(content)
+                if path.suffix == ".swift" and b"@inlinable" in content:
+                    is_inlined = True
+        # An incremental build does not notice that the body of an inlined function has changed.
+        if is_inlined:
+            for source in self.tree.rglob("*.swift"):
+                source.touch()
 
     def _manifest(self) -> bytes:
         text = (self.root / "Package.swift").read_text()
@@ -100,38 +113,22 @@ class Workshop:
         tail = MANIFEST_TAIL.format(targets="[" + ", ".join(rows) + "]")
         return (text.replace(WARNINGS, "") + tail).encode()
 
-    def apply(self, mutant: Mutant) -> None:
-        """Breaks the copy."""
-        path = self.tree / mutant.file
-        path.write_text(mutant.apply(path.read_text()))
-        self._wake(path)
+    def choose(self, mutant: Mutant | None) -> None:
+        """Breaks this rule, or none, in the programs that start from now on."""
+        self.choice.write_bytes(bytes(self.numbers[mutant] if mutant else 0))
 
-    def restore(self, mutant: Mutant) -> None:
-        """Mends it."""
-        shutil.copyfile(self.root / mutant.file, self.tree / mutant.file)
-        self._wake(self.tree / mutant.file)
-
-    def _wake(self, path: Path) -> None:
-        """Compiles everything again if other files may have inlined code of this one.
-
-        An incremental build does not notice that the body of an inlined function has changed.
-        """
-        if "@inlinable" in path.read_text():
-            for source in self.tree.rglob("*.swift"):
-                source.touch()
-
-    def build(self, bench: str) -> str | None:
-        """Builds the copy. Returns the first error; None if it builds."""
+    def build(self, bench: str) -> None:
+        """Builds the copy, or exits with the errors of the compiler."""
         command = [self.swift, "build", "--scratch-path", str(self.home / bench), *BUILDS[bench]]
         environment = os.environ | {"MUTANTS_BENCH": bench}
         environment.pop("ELECTD_STATIC", None)
         made = subprocess.run(
             command, cwd=self.tree, env=environment, capture_output=True, text=True
         )
-        if made.returncode == 0:
-            return None
-        errors = re.findall(r"error: .*", made.stdout + made.stderr)
-        return errors[0] if errors else made.stdout[-2000:] + made.stderr[-2000:]
+        if made.returncode != 0:
+            said = made.stdout + made.stderr
+            errors = "\n".join(dict.fromkeys(re.findall(r"\S+: error: .*", said)))
+            raise SystemExit(f"mutants: the copy does not build:\n{errors or said[-4000:]}")
 
     def test(self, bench: str, catcher: str | None = None) -> list[str]:
         """Runs the tests of a bench. Returns a line for each failure.
