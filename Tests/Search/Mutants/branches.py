@@ -18,7 +18,7 @@ Place = tuple[int, int]
 TOKEN = re.compile(r'//.*|(#*)"""(?s:.*?)"""\1|#".*?"#|"(?:\\.|[^"\\\n])*"|[{}]')
 # What stands before the opening brace of a function, initializer, subscript or computed property.
 DECLARATION = re.compile(r"\bfunc |(?<![.\w])(init\??|subscript)\(|\bvar \w+: [^=\n]+\Z")
-INITIAL_VALUE = re.compile(r"\b(?:let|var) \w+ = (.+)")
+INITIAL_VALUE = re.compile(r"\b(?:let|var) \w+(?:: [^=\n]+)? = (.+)")
 
 # The choice is in a file, because some tests start programs with an empty environment.
 SELECTOR = """import Glibc
@@ -31,7 +31,7 @@ SELECTOR = """import Glibc
 
 
 def selector(path: Path) -> str:
-    """The Swift file that a module with branches needs. The size of the file at `path` selects the branch."""
+    """The source that defines `chosenMutant` in each mutated module, as the size of the file at `path`."""
     return SELECTOR.format(path=path)
 
 
@@ -67,7 +67,7 @@ def with_branches(text: str, numbers: dict[Mutant, int]) -> str:
     branches: dict[Place, str] = defaultdict(str)
     for mutant, number in numbers.items():
         place, broken = branch_of(mutant, text)
-        branches[place] += f"if chosenMutant == {number} {{ {broken} }} else "
+        branches[place] += f"if chosenMutant == {number} {{ {broken}\n}} else "
     for begin, end in sorted(branches, reverse=True):
-        text = f"{text[:begin]} {branches[begin, end]}{{ {text[begin:end]} }} {text[end:]}"
+        text = f"{text[:begin]} {branches[begin, end]}{{ {text[begin:end]}\n}} {text[end:]}"
     return text

@@ -76,6 +76,8 @@ class Trial:
         built = time.monotonic()
         self.workshop.limit = 600
         found = self._test(bench)
+        if bench == "seeds":
+            found += self.workshop.seeds(PROPERTY_SEEDS, "swarm")
         if bench == "shell":
             for catcher in sorted({mutant.catcher for mutant in mutants}):
                 found += [f"{catcher}: {line}" for line in self.workshop.test_only(bench, catcher)]
@@ -93,7 +95,10 @@ class Trial:
         """Breaks a rule, and runs the tests."""
         began = time.monotonic()
         self.workshop.choose(mutant)
-        verdict, is_caught = self._judge(mutant)
+        try:
+            verdict, is_caught = self._judge(mutant)
+        finally:
+            self.workshop.choose(None)
         if not is_caught:
             self.failures.append(f"{mutant.name}: {verdict}")
         print(f"{mutant.rule:4} {mutant.name}: {mutant.sentence}")

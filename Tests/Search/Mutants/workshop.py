@@ -9,6 +9,7 @@ There are three benches, which are builds with different targets, each in its ow
     seeds   the simulator, optimised
 """
 
+import fcntl
 import os
 import re
 import subprocess
@@ -73,6 +74,9 @@ class Workshop:
 
     def refresh(self) -> None:
         """Copies the tree and adds the mutants. Unchanged files keep their time, so they are not built again."""
+        # Wait for any other run, which would switch the mutants of this one. The lock ends with the process.
+        self.home.mkdir(exist_ok=True)
+        fcntl.flock(os.open(self.home, os.O_RDONLY), fcntl.LOCK_EX)
         wanted = {Path("Package.swift"): self._manifest()}
         # The golden tests compare their files with the releases that it names.
         wanted[Path("CHANGELOG.md")] = (self.root / "CHANGELOG.md").read_bytes()
@@ -89,16 +93,16 @@ class Workshop:
         for path in list(self.tree.rglob("*")):
             if path.is_file() and path.relative_to(self.tree) not in wanted:
                 path.unlink()
-        is_inlined = False
+        has_inlinable_changed = False
         for path, content in wanted.items():
             copy = self.tree / path
             if not copy.exists() or copy.read_bytes() != content:
                 copy.parent.mkdir(parents=True, exist_ok=True)
                 copy.write_bytes(content)
                 if path.suffix == ".swift" and b"@inlinable" in content:
-                    is_inlined = True
+                    has_inlinable_changed = True
         # An incremental build does not notice that the body of an inlined function has changed.
-        if is_inlined:
+        if has_inlinable_changed:
             for source in self.tree.rglob("*.swift"):
                 source.touch()
 
