@@ -137,6 +137,23 @@ def scripts_restart():
 
 
 @pytest.mark.case
+def socket_changes_its_port():
+    """a socket unit answers on its new port after a reload, in which systemd only closes the old one"""
+    files = {
+        "greet.socket": f"[Socket]\nListenStream=127.0.0.1:7001\nAccept=yes\n{INSTALL}",
+        "greet@.service": "[Service]\nExecStart=/bin/echo hello\nStandardOutput=socket\n",
+    }
+    with installed(files) as leader:
+        runs_on(leader, "greet.socket")
+        prints(leader, "bash -c 'cat </dev/tcp/127.0.0.1/7001'", "hello")
+        prints(leader, REPORT, "running greet.socket")
+        leader.run("sed", "-i", "s/7001/7002/", "/etc/systemd/system/greet.socket", check=True)
+        leader.run("systemctl", "daemon-reload", check=True)
+        prints(leader, "bash -c 'cat </dev/tcp/127.0.0.1/7002'", "hello")
+        prints(leader, REPORT, "running greet.socket")
+
+
+@pytest.mark.case
 def script_without_its_daemon():
     """status names a script that has never left a process, and the lines of the manual make that a failure"""
     files = {

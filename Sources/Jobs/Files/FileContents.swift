@@ -67,6 +67,8 @@ extension Marker: FileContents {
 }
 
 extension [String: UnitNote]: FileContents {
+    private static let listenersMark = "listeners"
+
     package init(text: String) {
         self = [:]
         for line in text.split(separator: "\n") {
@@ -77,7 +79,12 @@ extension [String: UnitNote]: FileContents {
             note.end = UInt64(words[4]).map {
                 .init(start: $0, kind: .init(rawValue: words[5]) ?? .failed)
             }
-            note.cause = words.dropFirst(6).first
+            let rest = words.dropFirst(6)
+            note.cause = rest.prefix { $0 != Self.listenersMark }.first
+            let open = rest.drop { $0 != Self.listenersMark }.dropFirst()
+            if let word = open.first, let start = UInt64(word) {
+                note.listeners = .init(start: start, addresses: Set(open.dropFirst()))
+            }
             self[words[0]] = note
         }
     }
@@ -85,7 +92,12 @@ extension [String: UnitNote]: FileContents {
     package var text: String {
         let lines = map { unit, note in
             let end = note.end.map { "\($0.start) \($0.kind.rawValue)" } ?? "- -"
-            return "\(unit) \(note.gate) \(note.hasRun) \(note.isDaemon) \(end) \(note.cause ?? "")"
+            var rest = note.cause.map { [$0] } ?? []
+            if let open = note.listeners {
+                rest += [Self.listenersMark, "\(open.start)"] + open.addresses.sorted()
+            }
+            return "\(unit) \(note.gate) \(note.hasRun) \(note.isDaemon) \(end) "
+                + rest.joined(separator: " ")
         }
         return lines.sorted().text
     }

@@ -23,6 +23,9 @@ enum DownReason: Equatable {
     /// The service's daemon has died, but systemd still shows the unit as active because it has
     /// `RemainAfterExit=yes`, as SysV scripts do.
     case noProcess
+    /// A socket unit got a new address in a reload. systemd shows it as listening, but has not opened
+    /// that address.
+    case notListening
 
     var needsAdministrator: Bool { self == .stopped || self == .unobserved }
 }
@@ -68,7 +71,7 @@ extension Observation {
         case .stopped, .unobserved, .skipped: return nil
         case .awaits(let other):
             return self[other].active == "active" && self[other].job.isEmpty ? .zero : nil
-        case .noProcess, .interrupted: return delay
+        case .noProcess, .notListening, .interrupted: return delay
         case .failed:
             if state.refusal != nil || isRestartAbandoned(unit) { return delay }
             if state.isRestartPrevented || facts.restart == "no" { return nil }
@@ -102,6 +105,10 @@ extension Observation {
         guard let gate = files.gates[side], state.job.isEmpty, set[side].observed.contains(unit)
         else { return nil }
         let note = note(on: unit, side, gate)
+        // In the state `running`, the socket's service still serves the old addresses.
+        if state.sub == "listening", note.listeners?.addresses ?? [] != state.listenAddresses {
+            return .notListening
+        }
         guard let end = note.end else { return nil }
         if state.isDown, state.triedAt < gate.since, !note.hasRun { return .notStarted }
         return switch end.kind {
@@ -125,7 +132,7 @@ extension Observation {
             guard facts.load == "loaded", self[unit].refusal != .condition else { return false }
             if facts.isTask, self[unit].hasEnded, !set[skipped].isTask { return false }
             if unit.isService { return unit.floatingAddress == nil && !facts.isPlaceholder }
-            let isTrigger = unit.hasSuffix(".socket") || unit.hasSuffix(".path")
+            let isTrigger = unit.isSocket || unit.hasSuffix(".path")
             return unit.isTimer || (isTrigger && !set[skipped].triggeredBy.contains(unit))
         }
     }

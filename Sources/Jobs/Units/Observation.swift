@@ -37,6 +37,8 @@ package struct UnitState: Equatable {
         package var isRestartPrevented = false
         /// Whether a service in the state `exited` was `running` before.
         package var hadProcesses = false
+        /// The addresses on which an active socket unit should listen, each as one word.
+        package var listenAddresses: Set<String> = []
 
         package init() {}
     }

@@ -105,6 +105,7 @@ extension Observation {
         case _ where facts.load != "loaded": failed(facts.load)
         case .notStarted: .notStarted(state: state.active)
         case .noProcess: failed("no-process")
+        case .notListening: failed("not-listening")
         case .interrupted: failed(UnitReport.dependencyFailure)
         case .failed: failed(wordForFailure(of: unit))
         case .awaits(let dependency): statement(on: unit, awaiting: dependency, side)

@@ -102,6 +102,6 @@ extension UnitSet {
         let facts = self[unit]
         let isDaemon =
             unit.isService && facts.hasFile && !facts.isOneshot && facts.bootTarget == nil
-        return (isDaemon || unit.hasSuffix(".socket")) && !isVital(unit) && !fence.contains(unit)
+        return (isDaemon || unit.isSocket) && !isVital(unit) && !fence.contains(unit)
     }
 }

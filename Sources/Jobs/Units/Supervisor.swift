@@ -394,7 +394,8 @@ package struct Supervisor {
                 actions.append(isReturning ? .startAlone(unit) : .start(unit))
                 continue
             }
-            actions += [.warn("\(unit) has no process left: restarting it"), .restart(unit)]
+            let fault = unit.isSocket ? "does not listen on its new address" : "has no process left"
+            actions += [.warn("\(unit) \(fault): restarting it"), .restart(unit)]
         }
     }
 

@@ -97,6 +97,7 @@ package struct UnitFacts: Equatable {
 extension String {
     package var isService: Bool { hasSuffix(".service") }
     package var isMount: Bool { hasSuffix(".mount") }
+    package var isSocket: Bool { hasSuffix(".socket") }
     package var isTimer: Bool { hasSuffix(".timer") }
     package var isTarget: Bool { hasSuffix(".target") }
     package var isTemplate: Bool { instance == "" }

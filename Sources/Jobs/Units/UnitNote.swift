@@ -30,6 +30,14 @@ package struct UnitNote: Equatable {
         package var kind: Kind
     }
 
+    /// The addresses that a socket unit has open. A reload of systemd closes those that are no longer
+    /// in the unit's definition, but only a start opens new ones.
+    package struct Listeners: Equatable {
+        /// Identifies the start that has opened them, by its `UnitState.triedAt`.
+        package var start: UInt64
+        package var addresses: Set<String>
+    }
+
     /// The `OpenGate.since` of the gate under which the note was made. The note is valid only until
     /// that gate closes.
     package var gate: UInt64
@@ -41,6 +49,7 @@ package struct UnitNote: Equatable {
     package var end: End?
     /// The dependency whose stop or failure has stopped this unit.
     package var cause: String?
+    package var listeners: Listeners?
 
     package init(gate: UInt64) { self.gate = gate }
 
@@ -81,6 +90,7 @@ extension Observation {
         guard state.job.isEmpty else { return note }
         if state.active == "active" { note.hasRun = true }
         if state.sub == "running", set[unit].isForking { note.isDaemon = true }
+        note.listeners = listeners(of: unit, after: note.listeners)
 
         if isScriptWithoutProcess(unit) {
             // Check `hadProcesses` only once for each start, because a later reload of the unit
@@ -100,6 +110,13 @@ extension Observation {
             note.cause = nil
         }
         return note
+    }
+
+    private func listeners(of unit: String, after old: UnitNote.Listeners?) -> UnitNote.Listeners? {
+        let (start, wanted) = (self[unit].triedAt, self[unit].listenAddresses)
+        guard !wanted.isEmpty else { return nil }
+        guard let old, old.start == start else { return .init(start: start, addresses: wanted) }
+        return .init(start: start, addresses: old.addresses.intersection(wanted))
     }
 
     /// Whether a forking service is active without any process. A service with an explicit

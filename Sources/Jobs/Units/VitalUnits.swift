@@ -49,7 +49,7 @@ package struct VitalUnits {
     ///   dependency, because stopping it could cut the host off.
     package func contains(_ unit: String, _ facts: UnitFacts, isChosen: Bool) -> Bool {
         let name =
-            unit.isService || unit.hasSuffix(".socket")
+            unit.isService || unit.isSocket
             ? String(unit.stem.prefix { $0 != "@" }) : ""
         let isBootMount = unit.isMount && facts.dependents.contains(where: Self.targets.contains)
         let isSession = unit.hasPrefix("session-") && unit.hasSuffix(".scope")

@@ -376,6 +376,14 @@ struct UnitWatch: ~Copyable {
             details.triedAt = try bus?.value("InactiveExitTimestampMonotonic", of: unit).number ?? 0
             details.leftAt = try bus?.value("ActiveExitTimestampMonotonic", of: unit).number ?? 0
         }
+        if unit.isSocket, state.active == "active", watched.contains(unit) {
+            // In the other order, a restart between the calls would pair old addresses with the new start.
+            details.triedAt = try bus?.value("InactiveExitTimestampMonotonic", of: unit).number ?? 0
+            let listed = try bus?.value("Listen", in: "Socket", of: unit).list ?? []
+            details.listenAddresses = Set(
+                listed.map { $0.texts.flatMap(\.words).joined(separator: ":") }
+            )
+        }
         return details
     }
 }

@@ -26,6 +26,10 @@ import Testing
             ["a": UnitNote(gate: 5), "b": note],
             "a 5 false false - - \nb 5 true false 6 true c\n"
         )
+        note.listeners = .init(start: 7, addresses: [])
+        check(["b": note], "b 5 true false 6 true c listeners 7\n")
+        (note.cause, note.listeners) = (nil, .init(start: 7, addresses: ["x", "y"]))
+        check(["b": note], "b 5 true false 6 true listeners 7 x y\n")
         #expect(CompanionProcess(id: 12).text == "12\n" && CompanionProcess(text: "12\n").id == 12)
         let names = [["handover"], ["handover", "stopping"], ["handover", "unattended"]]
         #expect(StopRequest.allCases.map(\.fileNames) == names)

@@ -138,6 +138,29 @@ struct OutageTests {
         #expect(host.seen.failure == .init(.missing, "job.service", "active no-process"))
     }
 
+    @Test("a socket is restarted if it lacks an address, but not while its service runs")
+    func changedSocket() {
+        let socket = "job.socket"
+        var host = Leader {
+            $0[Leader.target]?.needs.append(socket)
+            $0[socket] = UnitFacts()
+        }
+        func actions(_ sub: String, on addresses: Set<String>) -> [Supervisor.Action] {
+            host.seen.units[socket]?.sub = sub
+            host.seen.units[socket]?.listenAddresses = addresses
+            return host.starts()
+        }
+        #expect(actions("listening", on: ["a", "b"]) == [])
+        #expect(actions("listening", on: ["a"]) == [])
+        #expect(actions("running", on: ["b"]) == [])
+        host.restartCompanion()
+        #expect(actions("listening", on: ["a"]) == [.restart(socket)], "a reload has closed it")
+        #expect(host.seen.failure == .init(.missing, socket, "active not-listening"))
+        host.seen.units[socket]?.triedAt = 11_000_000
+        #expect(actions("listening", on: ["c"]) == [])
+        #expect(host.seen.failure == nil)
+    }
+
     @Test("a stop counts even if the unit fails in it, also for the next companion")
     func failedStop() {
         var host = Leader()
