@@ -281,7 +281,7 @@ package enum Succession {
     ) -> (time: Span, sum: String) {
         // The first candidate may be the one that is down. The last one waits for all before it.
         let steps = max(0, candidates - 2)
-        let wait = step(roundTrip: roundTrip, sync: sync, lease: lease) * steps
+        let wait = step(roundTrip: roundTrip, sync: sync, limit: lease) * steps
         return (
             lease + roundTrip * 3 + sync * 4 + wait,
             "3 round trips + 4 syncs + \(steps) stagger\(steps == 1 ? "" : "s")"
@@ -290,7 +290,7 @@ package enum Succession {
 
     /// How long a candidate waits for the one before it (hazard 4). Without the upper limit, one
     /// sync that hung would delay elections long afterwards.
-    package static func step(roundTrip: Span, sync: Span, lease: Span) -> Span {
-        min(max(.milliseconds(5), roundTrip * 2 + sync * 4), lease)
+    package static func step(roundTrip: Span, sync: Span, limit: Span) -> Span {
+        min(max(.milliseconds(5), roundTrip * 2 + sync * 4), limit)
     }
 }

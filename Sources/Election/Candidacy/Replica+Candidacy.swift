@@ -17,7 +17,7 @@ extension Replica {
 
     private func stagger(roundTrip: Span, leases: Int = 1) -> Span {
         let limit = settings.lease * leases
-        return Succession.step(roundTrip: roundTrip, sync: recordState.syncTime, lease: limit)
+        return Succession.step(roundTrip: roundTrip, sync: recordState.syncTime, limit: limit)
     }
 
     private var longestTrip: Span { trips.compactMap(\.smoothed).max() ?? .zero }

@@ -49,7 +49,7 @@ import Testing
             Succession.step(
                 roundTrip: .milliseconds(roundTrip),
                 sync: .milliseconds(sync),
-                lease: .milliseconds(500)
+                limit: .milliseconds(500)
             )
         }
         #expect(step(roundTrip: 0, sync: 0) == .milliseconds(5))
