@@ -32,12 +32,17 @@ def bench_of(mutant: Mutant) -> str:
 
 
 def check_lists(mutants: list[Mutant]) -> None:
-    """Checks that each rule has a mutant, and that each mutant fits the present code."""
+    """Checks that each rule has a mutant, and that each mutant fits the present code and tests."""
     named = {mutant.rule for mutant in mutants}
     if named != RULES:
         raise ListError(f"rules without a mutant, or mutants of no rule: {sorted(named ^ RULES)}")
     misfits = []
+    files = [*ROOT.glob("Sources/**/*.swift"), *ROOT.glob("Tests/**/*.swift"), *ROOT.glob("Tests/Loopback/*.py")]
+    known = "\n".join([path.read_text() for path in files] + [path.name for path in ROOT.glob("Tests/Unit/**/*.txt")])
     for mutant in mutants:
+        # The message of a trap is put together at run time.
+        if not mutant.catcher.startswith("Fatal error") and mutant.catcher.split("::")[-1] not in known:
+            misfits.append(f"{mutant.name}: the test that should catch it is gone: {mutant.catcher}")
         try:
             branch_of(mutant, (ROOT / mutant.file).read_text())
         except (ListError, FileNotFoundError) as error:
