@@ -334,6 +334,9 @@ def second_address():
         "the holder is killed": lambda machine: machine.run("systemctl", "kill", "-s", "KILL", "reports"),
     }
     with second_cluster(), Holders(fleet.machines, address):
+        # On a busy host, the removal after a kill takes longer than a hand-over.
+        for machine in fleet.machines:
+            machine.write("/etc/systemd/system/reports.service.d/10-busy.conf", "[Service]\nExecStopPost=sleep 0.3\n")
         follow("A second, independent address", fleet.machines)
         for name, fault in faults.items():
             eventually("all hosts of the second cluster are ready", are_ready, within=60)
