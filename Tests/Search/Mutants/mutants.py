@@ -14,7 +14,7 @@ from pathlib import Path
 
 from branches import branch_of
 from mutant import ListError, Mutant, read_lists
-from workshop import Workshop
+from workshop import CORE, Workshop
 
 ROOT = Path(__file__).resolve().parents[3]
 RULES = {f"R{number}" for number in range(1, 27)} | {"J1", "J2", "J3"}
@@ -24,11 +24,9 @@ PROPERTY_SEEDS = 2000
 
 def bench_of(mutant: Mutant) -> str:
     """The bench: "seeds" for a property of the simulator, "shell" for tests outside the core, otherwise "core"."""
-    if mutant.rule.startswith("J"):
-        return "seeds" if mutant.catcher.isidentifier() else "shell"
-    if mutant.rule in ("R25", "R26") and " " not in mutant.catcher:
+    if mutant.rule.startswith(("J", "R25", "R26")) and mutant.catcher.isidentifier():
         return "seeds"
-    return "shell" if mutant.file.startswith(("Sources/Daemon/", "Sources/Session/")) else "core"
+    return "core" if Path(mutant.file).parts[1] in CORE else "shell"
 
 
 def check_lists(mutants: list[Mutant]) -> None:
