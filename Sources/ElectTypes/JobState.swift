@@ -13,6 +13,8 @@ public struct JobState: Hashable, Sendable {
 
     /// The reason of a failure that no hand-over can cure.
     public static let cannotEnd = "it cannot be ended"
+    /// The reason if a socket unit has not opened an address that it got in a reload.
+    package static let notListening = "not-listening"
 
     /// What to do about a process that waits in the kernel.
     package static let stuckAdvice =

@@ -154,6 +154,23 @@ def socket_changes_its_port():
 
 
 @pytest.mark.case
+def socket_changes_under_its_service():
+    """a service that is restarted without its socket's new port is reported, and the advice cures it"""
+    files = {
+        "busy.socket": f"[Socket]\nListenStream=127.0.0.1:7001\n{INSTALL}",
+        "busy.service": "[Service]\nExecStart=/bin/sleep infinity\n",
+    }
+    with installed(files) as leader:
+        prints(leader, REPORT, "running busy.socket")
+        everywhere("systemctl start busy; sed -i s/7001/7002/ /etc/systemd/system/busy.socket", [leader])
+        everywhere("systemctl daemon-reload; systemctl restart busy", [leader])
+        prints(leader, "electctl job", "(not-listening); if its service runs, stop that")
+        everywhere("systemctl stop busy; systemctl restart busy.socket; systemctl start busy", [leader])
+        leader.run("bash", "-c", ": >/dev/tcp/127.0.0.1/7002", check=True)
+        prints(leader, "electctl job", "the job runs")
+
+
+@pytest.mark.case
 def script_without_its_daemon():
     """status names a script that has never left a process, and the lines of the manual make that a failure"""
     files = {

@@ -167,7 +167,7 @@ package struct UnitReport: Equatable, Sendable {
 }
 
 extension UnitReport.Line {
-    fileprivate var failure: String? {
+    var failure: String? {
         if case .failed(_, let reason) = statement { reason } else { nil }
     }
     var isNotStarted: Bool { if case .notStarted = statement { true } else { false } }

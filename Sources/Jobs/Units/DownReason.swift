@@ -9,6 +9,7 @@
 //      unseen, and perhaps by a stop          an administrator                 no
 //      it stopped with a dependency           electd-switch, after that unit   if that unit has failed
 //      its condition has skipped it           electd-switch, if it counts      if the job has no other service
+//      a socket has got a new address         electd-switch, once it is idle   no
 //      in any other way                       its Restart=, or electd-switch   yes
 
 import ElectTypes
@@ -23,7 +24,7 @@ enum DownReason: Equatable {
     /// The service's daemon has died, but systemd still shows the unit as active because it has
     /// `RemainAfterExit=yes`, as SysV scripts do.
     case noProcess
-    /// A socket unit got a new address in a reload. systemd shows it as listening, but has not opened
+    /// A socket unit got a new address in a reload. systemd shows it as active, but has not opened
     /// that address.
     case notListening
 
@@ -71,7 +72,12 @@ extension Observation {
         case .stopped, .unobserved, .skipped: return nil
         case .awaits(let other):
             return self[other].active == "active" && self[other].job.isEmpty ? .zero : nil
-        case .noProcess, .notListening, .interrupted: return delay
+        case .noProcess, .interrupted: return delay
+        case .notListening:
+            // systemd would stop the socket, and then refuse to start it while its service is active.
+            let services = facts.dependents.filter { self.set[$0].triggeredBy.contains(unit) }
+            let isIdle = services.allSatisfy { self[$0].isDown || self[$0].awaitsRestart }
+            return state.sub == "listening" && isIdle ? delay : nil
         case .failed:
             if state.refusal != nil || isRestartAbandoned(unit) { return delay }
             if state.isRestartPrevented || facts.restart == "no" { return nil }
@@ -105,8 +111,7 @@ extension Observation {
         guard let gate = files.gates[side], state.job.isEmpty, set[side].observed.contains(unit)
         else { return nil }
         let note = note(on: unit, side, gate)
-        // In the state `running`, the socket's service still serves the old addresses.
-        if state.sub == "listening", note.listeners?.addresses ?? [] != state.listenAddresses {
+        if let open = note.listeners, open.addresses != state.listenAddresses {
             return .notListening
         }
         guard let end = note.end else { return nil }

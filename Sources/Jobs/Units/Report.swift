@@ -3,6 +3,8 @@
 // Builds the lines of the `UnitReport`. They come from the same `Observation` that the `Supervisor`
 // acts on, so the report agrees with its decisions.
 
+import ElectTypes
+
 extension Observation {
     /// The line for the leader target, which says whether the gate is open and under which epoch.
     /// Empty if this host has no job.
@@ -42,9 +44,11 @@ extension Observation {
         }
     }
 
-    /// The first unit of the leader that fails. One that was stopped by hand does not count.
+    /// The first unit of the leader that fails. What an administrator has done does not count: a stop,
+    /// or a new address for a socket.
     var failure: UnitReport.Line? {
-        files.gates[.leader] == nil ? nil : UnitReport(states).firstFailure
+        guard files.gates[.leader] != nil else { return nil }
+        return UnitReport(states.filter { $0.failure != JobState.notListening }).firstFailure
     }
 
     /// Whether only daemons want the unit, as unbound wants `unbound-resolvconf`.
@@ -105,7 +109,7 @@ extension Observation {
         case _ where facts.load != "loaded": failed(facts.load)
         case .notStarted: .notStarted(state: state.active)
         case .noProcess: failed("no-process")
-        case .notListening: failed("not-listening")
+        case .notListening: failed(JobState.notListening)
         case .interrupted: failed(UnitReport.dependencyFailure)
         case .failed: failed(wordForFailure(of: unit))
         case .awaits(let dependency): statement(on: unit, awaiting: dependency, side)

@@ -164,7 +164,10 @@ struct UnitWatch: ~Copyable {
         return true
     }
 
-    private mutating func forget() { (facts, newcomers, isSetStale) = ([:], [], true) }
+    private mutating func forget() {
+        (facts, newcomers, isSetStale) = ([:], [], true)
+        details = details.filter { !$0.key.isSocket }
+    }
 
     private mutating func readEvents() throws(BusError) {
         do throws(BusError) {

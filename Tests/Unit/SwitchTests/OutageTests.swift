@@ -138,12 +138,13 @@ struct OutageTests {
         #expect(host.seen.failure == .init(.missing, "job.service", "active no-process"))
     }
 
-    @Test("a socket is restarted if it lacks an address, but not while its service runs")
+    @Test("a socket that lacks an address is reported, and restarted once its service is down")
     func changedSocket() {
         let socket = "job.socket"
         var host = Leader {
             $0[Leader.target]?.needs.append(socket)
-            $0[socket] = UnitFacts()
+            $0[socket] = UnitFacts(dependents: ["on.service"])
+            $0["on.service", default: UnitFacts()].triggeredBy = [socket]
         }
         func actions(_ sub: String, on addresses: Set<String>) -> [Supervisor.Action] {
             host.seen.units[socket]?.sub = sub
@@ -153,12 +154,16 @@ struct OutageTests {
         #expect(actions("listening", on: ["a", "b"]) == [])
         #expect(actions("listening", on: ["a"]) == [])
         #expect(actions("running", on: ["b"]) == [])
+        let report = UnitReport.Line(.missing, socket, "active not-listening")
+        #expect(host.seen.states.contains(report))
+        #expect(host.seen.failure == nil, "it does not count for MoveAfter=")
+        #expect(actions("listening", on: ["b"]) == [], "its service remains after its exit")
+        host.seen.units["on.service"] = UnitState()
         host.restartCompanion()
         #expect(actions("listening", on: ["a"]) == [.restart(socket)], "a reload has closed it")
-        #expect(host.seen.failure == .init(.missing, socket, "active not-listening"))
         host.seen.units[socket]?.triedAt = 11_000_000
         #expect(actions("listening", on: ["c"]) == [])
-        #expect(host.seen.failure == nil)
+        #expect(!host.seen.states.contains(report))
     }
 
     @Test("a stop counts even if the unit fails in it, also for the next companion")
