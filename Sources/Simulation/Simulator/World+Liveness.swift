@@ -68,7 +68,7 @@ extension World {
     }
 
     /// How long the last checks wait for work that is under way. An election and a few decrees must fit.
-    private var patience: Int64 { max(30_000_000_000, plan.sync.upperBound * 40) }
+    private var settleTimeout: Int64 { max(30_000_000_000, plan.sync.upperBound * 40) }
 
     /// Whether the hosts that are up can elect a leader: each decree, from the newest one that a
     /// majority of its voters holds, needs a live majority and a voter that may lead (R22,
@@ -221,7 +221,7 @@ extension World {
             queue.plan(.end, at: now + plan.lease)
             return
         }
-        if isElectable, now < settledAt + patience, let reason = reasonToWait {
+        if isElectable, now < settledAt + settleTimeout, let reason = reasonToWait {
             waive(reason)
             queue.plan(.end, at: now + plan.lease)
             return
