@@ -162,10 +162,11 @@ def socket_changes_under_its_service():
     }
     with installed(files) as leader:
         prints(leader, REPORT, "running busy.socket")
-        everywhere("systemctl start busy; sed -i s/7001/7002/ /etc/systemd/system/busy.socket", [leader])
-        everywhere("systemctl daemon-reload; systemctl restart busy", [leader])
+        leader.run("systemctl", "start", "busy", check=True)
+        leader.run("sed", "-i", "s/7001/7002/", "/etc/systemd/system/busy.socket", check=True)
+        leader.run("sh", "-ec", "systemctl daemon-reload; systemctl restart busy", check=True)
         prints(leader, "electctl job", "(not-listening); if its service runs, stop that")
-        everywhere("systemctl stop busy; systemctl restart busy.socket; systemctl start busy", [leader])
+        leader.run("sh", "-ec", "systemctl stop busy; systemctl restart busy.socket; systemctl start busy", check=True)
         leader.run("bash", "-c", ": >/dev/tcp/127.0.0.1/7002", check=True)
         prints(leader, "electctl job", "the job runs")
 
