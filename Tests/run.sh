@@ -9,6 +9,8 @@
 #   SKIP=REGEX  leave out the Swift tests with such names
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# Most users have this limit of open files, so a test must not rely on the higher one of a CI machine.
+ulimit -Sn 1024
 
 tests="${BUILD:-.build}/debug/electdPackageTests.xctest --testing-library swift-testing${SKIP:+ --skip $SKIP}"
 reports=${BUILD:-.build}/reports/test

@@ -46,10 +46,10 @@ struct UnixListenerTests {
         let scratch = try Scratch()
         let path = scratch.file("socket")
         let listener = try UnixListener(path: path)
-        var waiting: [Kept] = []
         while queueIsFull {
             do throws(SystemError) {
-                waiting.append(Kept(try UnixStream.connect(path, until: .zero)))
+                // A connection stays in the queue after it is closed.
+                _ = try UnixStream.connect(path, until: .zero)
             } catch {
                 #expect(error == SystemError("connect", path, .timedOut))
                 break
@@ -132,13 +132,6 @@ struct UnixListenerTests {
         event.signal()
         try waitUntilReadable(event.descriptor)
     }
-}
-
-/// A stream that an array can store.
-private final class Kept {
-    let stream: UnixStream
-
-    init(_ stream: consuming UnixStream) { self.stream = stream }
 }
 
 // Both ends of a connection are in one process. One end is slow, silent or closed.
