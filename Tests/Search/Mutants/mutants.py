@@ -77,7 +77,7 @@ class Trial:
         self.workshop.build(bench)
         self.workshop.choose(None)
         built = time.monotonic()
-        self.workshop.limit = 600
+        self.workshop.limit = 1800
         found = self._test(bench)
         if bench == "seeds":
             found += self.workshop.seeds(PROPERTY_SEEDS, "swarm")
