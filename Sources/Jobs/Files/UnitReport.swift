@@ -133,9 +133,11 @@ package struct UnitReport: Equatable, Sendable {
 
     /// The unit to blame if the job does not run. Units whose dependency has failed, or that were
     /// never started, come last, because they are probably victims of another unit's failure.
+    /// A socket with a new address must not hide a failure that will move the job.
     var firstFailure: Line? {
-        let failed = lines.filter { $0.failure != nil }
+        let failed = lines.filter { $0.failure != nil && $0.failure != JobState.notListening }
         return failed.first { $0.failure != Self.dependencyFailure } ?? failed.first
+            ?? lines.first { $0.failure != nil }
             ?? lines.first(where: \.isNotStarted)
     }
 
