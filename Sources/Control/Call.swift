@@ -59,6 +59,7 @@ package enum AnyCall {
     case request(Call)
     case setReady(SetReady, oneway: Bool)
     case keepHold(oneway: Bool)
+    case holdAddress(HoldAddress, oneway: Bool)
 }
 
 /// Parses calls. Use one decoder for each connection.
@@ -81,6 +82,8 @@ public struct CallDecoder {
             throw CallFault(error: .methodNotFound(SetReady.method), oneway: oneway)
         case .keepHold(let oneway):
             throw CallFault(error: .methodNotFound(KeepHoldReply.method), oneway: oneway)
+        case .holdAddress(_, let oneway):
+            throw CallFault(error: .methodNotFound(HoldAddress.method), oneway: oneway)
         }
     }
 
@@ -117,6 +120,9 @@ private func parse(_ message: [UInt8]) throws(CallFault) -> AnyCall {
         if head.method == KeepHoldReply.method {
             try demandNoParameters(in: data)
             return .keepHold(oneway: oneway)
+        }
+        if head.method == HoldAddress.method {
+            return .holdAddress(try HoldAddress(parsing: data), oneway: oneway)
         }
         let method = try findMethod(head)
         return .request(Call(try request(method, data), more: head.more ?? false, oneway: oneway))

@@ -151,6 +151,12 @@ func demandNoParameters(in message: Data) throws(ControlError) {
     _ = try Parameters(message, names: [])
 }
 
+extension HoldAddress {
+    init(parsing message: Data) throws(ControlError) {
+        isPresent = try Parameters(message, names: ["present"]).required("present")
+    }
+}
+
 extension SetReady {
     init(parsing message: Data) throws(ControlError) {
         let given = try Parameters(message, names: ["name", "ready", "reason", "for_ms"])

@@ -2,6 +2,8 @@
 """`electctl hold-address` does no harm to the host's addresses and routes, or to those of clients."""
 
 import contextlib
+import os
+import signal
 
 import pytest
 from commands import PROGRAMS, alone, does, expect, findings, hears, result, started
@@ -29,6 +31,25 @@ def address_of_the_host():
             does(host, *words, "--remove")
             expect("10.9.0.1/24" in command(*ip), "the address is gone")
         expect("address-floating" in findings(follower, inside=enabled), "the address is not reported")
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def holder_under_run():
+    """under `electctl run`, a hand-over waits until the address is gone, even if its holder was killed"""
+    script = f"echo $$; exec {PROGRAMS}/electctl hold-address --interface eth0 10.9.0.1/24"
+    with Network(2, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, "Lease=4s") as cluster:
+        cluster.start()
+        for is_killed in (False, True):
+            leader = cluster.agreed()
+            with started(leader, "run", "--", "sh", "-c", script, inside=leader.inside) as run:
+                holder = int(run.stdout.readline())
+                hears(run, b"is on eth0")
+                if is_killed:
+                    os.kill(holder, signal.SIGKILL)
+                does(leader, "transfer")
+                expect("10.9.0.1/" not in command(*leader.inside, "ip", "address"), "the old leader has the address")
+                expect(("has expired" in cluster.journals()) == is_killed, "a missing or needless wait")
 
 
 @pytest.mark.case

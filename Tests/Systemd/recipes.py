@@ -336,7 +336,7 @@ def second_address():
     with second_cluster(), Holders(fleet.machines, address):
         # On a busy host, the removal after a kill takes longer than a hand-over.
         for machine in fleet.machines:
-            machine.write("/etc/systemd/system/reports.service.d/10-busy.conf", "[Service]\nExecStopPost=sleep 0.3\n")
+            machine.write("/etc/systemd/system/reports.service.d/10-busy.conf", "[Service]\nExecStopPost=sleep 2\n")
         follow("A second, independent address", fleet.machines)
         for name, fault in faults.items():
             eventually("all hosts of the second cluster are ready", are_ready, within=60)

@@ -220,6 +220,10 @@ final class ControlServer {
                 connection.isOneway = isOneway
                 connection.waitsFor = .holdNews
                 host.jobs.keepHold(connection.token, at: now)
+            case .call(.holdAddress(let call, let isOneway)):
+                connection.isOneway = isOneway
+                host.jobs.holdAddress(connection.token, isPresent: call.isPresent)
+                say(HoldAddress.reply, to: connection)
             case .call(.request(let call)):
                 begin(call, of: connection)
             case .fault(let error, let isOneway):

@@ -15,6 +15,9 @@
 //
 // The program counts that time from sending the call, and electd from receiving it, so the
 // program's deadline is never later than electd's.
+//
+// The holder of a virtual IP calls HoldAddress instead. It gets no news, because `electctl run` stops
+// it, and closing its connection does not let go, because the address outlives a killed process.
 
 package import ElectTypes
 
@@ -32,8 +35,10 @@ package struct HoldNews: Equatable {
     package var endWithin = Span.zero
 }
 
-/// Tracks one program that has called Hold or KeepHold, and decides which replies it gets.
+/// Tracks one program that holds the leadership, and decides which replies it gets.
 struct Claim {
+    enum Method { case hold, keepHold, holdAddress }
+
     struct Terms {
         var lease: JobControl.Lease?
         /// The deadline for a program that is asked to stop now; nil if programs may keep working.
@@ -55,13 +60,14 @@ struct Claim {
     }
 
     let connection: UInt64
-    /// Whether the program uses KeepHold rather than Hold.
-    private let isKept: Bool
+    let method: Method
+    /// Whether the connection has closed while its virtual IP was on this host.
+    var isAbandoned = false
     private var phase = Phase.waiting
     private var epoch: UInt64 = 0
     /// Whether the program has been sent `lost`, which is the last reply.
     private(set) var isOver = false
-    private var awaitsReply = true
+    private var awaitsReply: Bool
     /// When the pending call of KeepHold was received. This is nil for the first call, whose
     /// durations are measured from the reply instead. That call may wait for days, and if the
     /// machine is suspended meanwhile, the program's clock may fall behind the daemon's.
@@ -69,8 +75,8 @@ struct Claim {
     /// The content of the last reply to KeepHold.
     private var told: (state: HoldNews.State, end: JobEnd)?
 
-    init(_ connection: UInt64, isKept: Bool) {
-        (self.connection, self.isKept) = (connection, isKept)
+    init(_ connection: UInt64, _ method: Method) {
+        (self.connection, self.method, awaitsReply) = (connection, method, method != .holdAddress)
     }
 
     private var isWaiting: Bool { phase == .waiting }
@@ -93,7 +99,7 @@ struct Claim {
         var news = HoldNews(state: phase == .held ? .held : .letGo, epoch: epoch)
         if phase == .lost {
             (news.state, isOver) = (.lost, true)
-        } else if isKept, let lease = terms.lease {
+        } else if method == .keepHold, let lease = terms.lease {
             guard addTimes(to: &news, lease, at: now, &effects) else { return }
             awaitsReply = false
         } else {

@@ -25,17 +25,29 @@ package struct FormerRun {
     }
 }
 
-/// How long a restarted daemon waits for the programs that held the leadership before the restart.
+/// How long a hand-over waits for programs that are no longer connected: those that held the
+/// leadership before the daemon restarted, and a killed holder of a virtual IP.
 struct FormerPrograms {
     /// The deadline for programs that use Hold to reconnect. No program is asked to let go before
     /// then, because a disconnected program would miss the request.
     var reconnectBy: Instant?
-    /// When to stop waiting for programs that work on without reconnecting: those that use
-    /// KeepHold, and those that still read a deleted lease page.
+    /// When to stop waiting for work that goes on without a connection: programs that use
+    /// KeepHold or still read a deleted lease page, and an abandoned virtual IP.
     var workEndsBy: Instant?
 
     var mayWork: Bool { reconnectBy != nil || workEndsBy != nil }
     var deadline: Instant { min(reconnectBy ?? .never, workEndsBy ?? .never) }
+
+    mutating func awaitAddress(addedUnder lease: JobControl.Lease) -> [JobControl.Effect] {
+        let end =
+            lease.validUntil + JobTimeout.addressExpiry(lease: lease.validUntil - lease.writtenAt)
+        let isNews = workEndsBy == nil
+        workEndsBy = max(workEndsBy ?? .zero, end)
+        let warning =
+            "'electctl hold-address' has ended without removing its virtual IP, "
+            + "so a hand-over waits until the address has expired"
+        return [.promise(until: end)] + (isNews ? [.warn(warning)] : [])
+    }
 
     mutating func expire(_ leadership: JobControl.Leadership, at now: Instant) {
         if reconnectBy ?? .never <= now { reconnectBy = nil }

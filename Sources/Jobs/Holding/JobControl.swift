@@ -7,8 +7,9 @@
 //      transfer ──▶ let_go ──▶ they stop, and close ──▶ withdrawn ──▶ released ──▶ next host leads
 //
 // Three things can hold the leadership: a connected program (`Claim`), the units that electd-switch
-// has listed (`UnitWait`), and the programs of the daemon's last run (`FormerRun`). A hand-over
-// waits for a program for HoldLimit= at most, because anyone who can open the socket may call Hold.
+// has listed (`UnitWait`), and programs that have lost their connection (`FormerPrograms`). A
+// hand-over waits for a connected program for HoldLimit= at most, because anyone who can open the
+// socket may call Hold.
 
 package import ElectTypes
 import Paxos
@@ -57,7 +58,7 @@ package struct JobControl {
         return claims.reduce(next) { min($0, $1.until ?? .never) }
     }
 
-    /// The connections of all programs that have called Hold or KeepHold.
+    /// The connections of all programs that have asked to hold the leadership.
     package var connections: [UInt64] { claims.map(\.connection) }
 
     package var isStopping: Bool { shutdown != nil }
@@ -89,21 +90,35 @@ package struct JobControl {
 
     /// A call of Hold.
     package mutating func hold(_ connection: UInt64) {
-        claims.removeAll { $0.connection == connection }
-        claims.append(Claim(connection, isKept: false))
+        claims.removeAll { $0.connection == connection && $0.method != .holdAddress }
+        claims.append(Claim(connection, .hold))
     }
 
     /// A call of KeepHold.
     package mutating func keepHold(_ connection: UInt64, at now: Instant) {
-        guard let index = claims.firstIndex(where: { $0.connection == connection }) else {
-            return claims.append(Claim(connection, isKept: true))
+        guard let index = index(of: connection, .keepHold) else {
+            return claims.append(Claim(connection, .keepHold))
         }
         claims[index].callAgain(at: now)
     }
 
+    /// A call of HoldAddress.
+    package mutating func holdAddress(_ connection: UInt64, isPresent: Bool) {
+        if let index = index(of: connection, .holdAddress) {
+            if isPresent, !claims[index].isLost { return }
+            claims.remove(at: index)
+        }
+        if isPresent { claims.append(Claim(connection, .holdAddress)) }
+    }
+
     package mutating func close(_ connection: UInt64) {
-        claims.removeAll { $0.connection == connection }
+        if let index = index(of: connection, .holdAddress) { claims[index].isAbandoned = true }
+        claims.removeAll { $0.connection == connection && !$0.isAbandoned }
         readiness.close(connection)
+    }
+
+    private func index(of connection: UInt64, _ method: Claim.Method) -> Int? {
+        claims.firstIndex { $0.connection == connection && $0.method == method }
     }
 
     /// Ends all granted holds, because the lease page no longer says `leader`. They stay lost even
@@ -243,7 +258,10 @@ package struct JobControl {
             claims[index].follow(terms, at: now, &effects)
             invariant(local.isHeld || !claims[index].delays, "the replica does not know of a hold")
         }
-        claims.removeAll(where: \.isOver)
+        if let lease = facts.lease, claims.contains(where: { $0.isAbandoned && $0.delays }) {
+            effects += former.awaitAddress(addedUnder: lease)
+        }
+        claims.removeAll { $0.isOver || $0.isAbandoned }
         return effects
     }
 

@@ -18,6 +18,9 @@ struct AddressHolder: ~Copyable {
     private let pagePath: String
     /// For hosts without systemd. Otherwise electd-switch watches the carrier.
     private let readiness: ReadyReporter
+    /// Only under `electctl run`. electd-switch sees for itself whether a unit's address is gone, and
+    /// with neither of them a hand-over would wait in vain, because nothing stops this process.
+    private let presence: AddressReporter?
     private var page: LeasePageReader?
     private let signals: SignalSource
     private let changes: InterfaceChanges
@@ -49,6 +52,7 @@ struct AddressHolder: ~Copyable {
         self.log = log
         pagePath = LeasePageReader.path(beside: socket)
         readiness = ReadyReporter(socket: socket)
+        presence = unsafe getenv("ELECTD_RUN") == nil ? nil : AddressReporter(socket: socket)
         self.signals = signals
         self.changes = changes
         self.timer = timer
@@ -56,15 +60,16 @@ struct AddressHolder: ~Copyable {
     }
 
     mutating func run() throws {
-        defer { try? isHeld ? place.remove() : place.removeLeftover() }
+        defer { try? remove() }
         var pollAt = Instant.zero
         while true {
             let now = Instant.now()
             if now >= pollAt { pollAt = try poll(now) }
+            if let presence, now >= presence.due { presence.report(isPresent: isHeld) }
             let due = isHeld ? min(pollAt, announce(now)) : pollAt
             // The watchdog removes the address, so it must wait as long as the lease does.
             notifier.finishTurn(at: now, extraTime: leaseLeft(now))
-            try timer.arm(at: min(due, notifier.due))
+            try timer.arm(at: min(due, notifier.due, presence?.due ?? .never))
             for ready in try poller.wait() {
                 switch ready.token {
                 case 0: return
@@ -84,6 +89,7 @@ struct AddressHolder: ~Copyable {
                 try place.refuseIfConfigured()
                 // If /proc/sys is read-only, another holder adds its address again at once.
                 try? place.promoteSecondaries()
+                presence?.report(isPresent: true)
             }
             // At least half a second longer than until the next poll.
             try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
@@ -92,11 +98,16 @@ struct AddressHolder: ~Copyable {
             return removeAt
         }
         if isHeld {
-            try place.remove()
+            try remove()
             log("\(host) is removed from \(place.interface): this host no longer leads")
-            isHeld = false
         }
         return now + Self.idlePollInterval
+    }
+
+    private mutating func remove() throws(SystemError) {
+        try isHeld ? place.remove() : place.removeLeftover()
+        isHeld = false
+        presence?.report(isPresent: false)
     }
 
     /// The time to remove the address unless the lease is renewed; nil if this host does not lead.

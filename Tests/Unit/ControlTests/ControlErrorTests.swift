@@ -51,7 +51,10 @@ struct ControlErrorTests {
                 .compactMap { $0.split(separator: " ")[1].split(separator: "(").first }
                 .map { "\(interface.rawValue).\($0)" }
         }
-        let served = Method.allCases.map(\.rawValue) + [SetReady.method, KeepHoldReply.method]
+        let served =
+            Method.allCases.map(\.rawValue) + [
+                SetReady.method, KeepHoldReply.method, HoldAddress.method,
+            ]
         #expect(Set(described) == Set(served))
     }
 

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+package import Linux
+
+/// Tells electd whether a virtual IP is on this host. The address outlives a killed process, so a
+/// hand-over cannot take the end of that process as proof that the address is gone.
+package final class AddressReporter {
+    private let socket: String
+    private var connection: Connection?
+    /// When to report again, in case electd has restarted.
+    package private(set) var due = Instant.never
+
+    package init(socket: String) { self.socket = socket }
+
+    /// Never waits, so that a hanging daemon cannot delay the removal of the address.
+    package func report(isPresent: Bool) {
+        let now = Instant.now()
+        due = isPresent ? now + .milliseconds(250) : .never
+        do throws(ClientError) {
+            if connection == nil { connection = try Connection(socket: socket, deadline: now) }
+            try connection?.send(HoldAddress(isPresent: isPresent).bytes(), deadline: now)
+        } catch {
+            connection = nil
+        }
+    }
+}

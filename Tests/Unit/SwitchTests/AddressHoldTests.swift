@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import Jobs
+
+@Suite struct AddressHoldTests {
+    private let host = JobHost(leads: true)
+
+    @Test("a hand-over waits for the removal of an address, and no longer")
+    func removed() {
+        host.change { $0.jobs.holdAddress(7, isPresent: true) }
+        host.change { $0.facts.election.handsOver = true }
+        host.change { $0.jobs.holdAddress(7, isPresent: true) }
+        #expect(host.jobs.local.isHeld)
+        host.change {
+            $0.jobs.holdAddress(7, isPresent: false)
+            $0.jobs.close(7)
+        }
+        #expect(!host.jobs.local.isHeld)
+    }
+
+    @Test("the address of a killed holder is awaited until it expires", arguments: [false, true])
+    func abandoned(diesAtOnce: Bool) {
+        host.jobs.holdLimit = .seconds(1)
+        host.facts.leadership = .here(
+            .init(epoch: 1, writtenAt: host.now, validUntil: host.now + .seconds(8))
+        )
+        host.jobs.holdAddress(7, isPresent: true)
+        if !diesAtOnce { host.step() }
+        host.change { $0.jobs.close(7) }
+        host.change { $0.facts.election.handsOver = true }
+        host.pass(11_999)
+        #expect(host.jobs.local.isHeld && host.jobs.connections == [])
+        host.pass(1)
+        #expect(!host.jobs.local.isHeld)
+    }
+
+    @Test("neither repeated calls nor new connections delay a hand-over without end")
+    func bounded() {
+        host.change { $0.jobs.holdAddress(7, isPresent: true) }
+        host.change { $0.facts.election.handsOver = true }
+        for connection: UInt64 in 10..<30 {
+            host.change { for id in [7, connection] { $0.jobs.holdAddress(id, isPresent: true) } }
+            host.change { $0.jobs.close(connection) }
+            host.pass(1_000)
+        }
+        #expect(!host.jobs.local.isHeld)
+    }
+}
