@@ -82,7 +82,8 @@ extension JobStatus {
         case .failed where job.reason == JobState.cannotEnd:
             return "the job cannot move: run 'electctl doctor' there"
         case .failed where job.reason == JobState.notListening:
-            return "if its service runs, stop that, restart the socket, and start the service again"
+            return
+                "its address has changed, so stop its service, restart the socket, and start the service again"
         case .failed: break
         }
         let successors = status.members.filter {

@@ -103,6 +103,8 @@ extension JobState {
             }
             let reason = words.joined(separator: ": ")
             self.init(.failed, unit: failure.unit, reason: reason, movesAt: series?.movesAt)
+        } else if let socket = report.first(.notListening) {
+            self.init(.failed, unit: socket.unit, reason: JobState.notListening)
         } else if let line = report.first(.unobserved, .frozen) {
             self.init(.stopped, unit: line.unit, reason: line.detail.words.last ?? "")
         } else if let stopped {

@@ -37,7 +37,7 @@ extension UnitReport.Line {
 extension UnitReport.Statement {
     private static let withFixedText: [Self] = [
         .target(.closed), .target(.ending), .running, .runningWithoutProcess, .starting, .idle,
-        .masked, .skipped, .skippedHelper, .frozen, .unobserved, .stoppedByHand,
+        .masked, .skipped, .skippedHelper, .frozen, .notListening, .unobserved, .stoppedByHand,
         .stopping(.awaitsOtherUnit),
         .stopping(.mount),
         .stopping(.processes), .stopping(.address), .stopping(.queuedJob),
@@ -60,6 +60,7 @@ extension UnitReport.Statement {
         case .stoppedWith(let dependency): (.missing, "inactive stopped \(dependency)")
         case .unobserved: (.missing, "inactive unobserved")
         case .frozen: (.missing, "active frozen")
+        case .notListening: (.missing, "active \(JobState.notListening)")
         case .notStarted(let state): (.missing, "\(state) not-started")
         case .failed(let state, let reason):
             (.missing, reason.isEmpty ? state : "\(state) \(reason)")

@@ -38,6 +38,8 @@ package struct UnitReport: Equatable, Sendable {
         /// failed or an administrator stopped it.
         case unobserved
         case frozen
+        /// A reload has changed the address of this socket unit, which takes effect only at a restart.
+        case notListening
         /// The unit should run, but systemd has not tried to start it. `state` is its
         /// `ActiveState`.
         case notStarted(state: String)
@@ -127,17 +129,17 @@ package struct UnitReport: Equatable, Sendable {
         return nil
     }
 
-    var hasUnitDown: Bool { firstFailure != nil || stoppedUnit != nil }
+    var hasUnitDown: Bool {
+        firstFailure != nil || stoppedUnit != nil || first(.notListening) != nil
+    }
 
     static let dependencyFailure = "dependency"
 
     /// The unit to blame if the job does not run. Units whose dependency has failed, or that were
     /// never started, come last, because they are probably victims of another unit's failure.
-    /// A socket with a new address must not hide a failure that will move the job.
     var firstFailure: Line? {
-        let failed = lines.filter { $0.failure != nil && $0.failure != JobState.notListening }
+        let failed = lines.filter { $0.failure != nil }
         return failed.first { $0.failure != Self.dependencyFailure } ?? failed.first
-            ?? lines.first { $0.failure != nil }
             ?? lines.first(where: \.isNotStarted)
     }
 

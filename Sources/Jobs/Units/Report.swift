@@ -48,7 +48,7 @@ extension Observation {
     /// or a new address for a socket.
     var failure: UnitReport.Line? {
         guard files.gates[.leader] != nil else { return nil }
-        return UnitReport(states.filter { $0.failure != JobState.notListening }).firstFailure
+        return UnitReport(states).firstFailure
     }
 
     /// Whether only daemons want the unit, as unbound wants `unbound-resolvconf`.
@@ -109,7 +109,7 @@ extension Observation {
         case _ where facts.load != "loaded": failed(facts.load)
         case .notStarted: .notStarted(state: state.active)
         case .noProcess: failed("no-process")
-        case .notListening: failed(JobState.notListening)
+        case .notListening: .notListening
         case .interrupted: failed(UnitReport.dependencyFailure)
         case .failed: failed(wordForFailure(of: unit))
         case .awaits(let dependency): statement(on: unit, awaiting: dependency, side)

@@ -158,8 +158,14 @@ struct OutageTests {
         #expect(host.seen.states.contains(report))
         #expect(host.seen.failure == nil, "it does not count for MoveAfter=")
         let crash = UnitReport.Line(.missing, job, "failed signal")
-        #expect(UnitReport([report]).firstFailure == report)
-        #expect(UnitReport([report, crash]).firstFailure == crash)
+        func state(_ lines: UnitReport.Line...) -> JobState {
+            var facts = JobFacts()
+            (facts.epoch, facts.hasJob) = (1, true)
+            facts.report = UnitReport([.init("a.target", is: .target(.open(epoch: 1)))] + lines)
+            return JobState(facts, at: .zero)
+        }
+        #expect(state(report) == JobState(.failed, unit: socket, reason: "not-listening"))
+        #expect(state(report, crash).unit == job)
         #expect(actions("listening", on: ["b"]) == [], "its service remains after its exit")
         host.seen.units["on.service"] = UnitState()
         host.restartCompanion()
