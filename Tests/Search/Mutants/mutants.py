@@ -29,6 +29,11 @@ def bench_of(mutant: Mutant) -> str:
     return "core" if Path(mutant.file).parts[1] in CORE else "shell"
 
 
+def profile_of(mutant: Mutant) -> str:
+    """The profile of the simulator whose seeds should catch the mutant."""
+    return "swarm" if mutant.rule.startswith("R") else "jobs"
+
+
 def check_lists(mutants: list[Mutant]) -> None:
     """Checks that each rule has a mutant, and that each mutant fits the present code and tests."""
     named = {mutant.rule for mutant in mutants}
@@ -78,9 +83,10 @@ class Trial:
         self.workshop.choose(None)
         built = time.monotonic()
         self.workshop.limit = 1800
-        found = self._test(bench)
+        found = self.workshop.test(bench)
         if bench == "seeds":
-            found += self.workshop.seeds(PROPERTY_SEEDS, "swarm")
+            for profile in sorted({profile_of(mutant) for mutant in mutants}):
+                found += self.workshop.seeds(PROPERTY_SEEDS, profile)
         if bench == "shell":
             for catcher in sorted({mutant.catcher for mutant in mutants}):
                 found += [f"{catcher}: {line}" for line in self.workshop.test_only(bench, catcher)]
@@ -120,12 +126,10 @@ class Trial:
             return f"IS NOT CAUGHT BY '{mutant.catcher}', but by {by}{seeds}", False
         return f"SURVIVES{seeds}", False
 
-    def _test(self, bench: str, mutant: Mutant | None = None) -> list[str]:
-        catcher = mutant.catcher if mutant else None
+    def _test(self, bench: str, mutant: Mutant) -> list[str]:
         if bench == "seeds":
-            profile = "swarm" if mutant and mutant.rule.startswith("R") else "jobs"
-            return self.workshop.seeds(PROPERTY_SEEDS, profile, catcher or "")
-        return self.workshop.test(bench, catcher)
+            return self.workshop.seeds(PROPERTY_SEEDS, profile_of(mutant), mutant.catcher)
+        return self.workshop.test(bench, mutant.catcher)
 
     def _play(self) -> str:
         broken = self.workshop.seeds(self.seeds)
