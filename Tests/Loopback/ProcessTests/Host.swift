@@ -143,15 +143,22 @@ final class Host {
         }
     }
 
+    /// On a busy machine, a daemon with a sanitizer can stall for longer than the client's default.
+    private func connect() throws -> Electd {
+        var electd = try Electd(socket: socket)
+        electd.timeout = .milliseconds(Program.patience)
+        return electd
+    }
+
     /// The current reply of GetLeader.
     func leader() throws -> LeaderReply {
-        var electd = try Electd(socket: socket)
+        var electd = try connect()
         return try electd.leader()
     }
 
     /// The current status.
     func status() throws -> Status {
-        var electd = try Electd(socket: socket)
+        var electd = try connect()
         return try electd.status()
     }
 
