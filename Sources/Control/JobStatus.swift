@@ -83,7 +83,7 @@ extension JobStatus {
             return "the job cannot move: run 'electctl doctor' there"
         case .failed where job.reason == JobState.notListening:
             return
-                "its address has changed, so stop its service, restart the socket, and start the service again"
+                "the socket's address has changed, so stop its service, restart the socket, and start the service again"
         case .failed: break
         }
         let successors = status.members.filter {

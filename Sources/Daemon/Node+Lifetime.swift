@@ -52,7 +52,8 @@ extension Node {
             let run = FormerRun(
                 leaseEnd: leads ? reporter.publisher.published.validUntil : nil,
                 promisedUntil: reporter.publisher.promisedUntil,
-                lostPageEndsBy: reporter.publisher.lostPageEndsBy
+                lostPageEndsBy: reporter.publisher.lostPageEndsBy,
+                addressEndsBy: reporter.publisher.addressEndsBy
             )
             jobs.follow(run, longestLease: longest, at: .now())
         }

@@ -17,6 +17,8 @@ package final class AddressReporter {
     package func report(isPresent: Bool) {
         let now = Instant.now()
         due = isPresent ? now + .milliseconds(250) : .never
+        // Only a read shows that electd has closed the connection.
+        do { _ = try connection?.next(deadline: .zero) } catch { connection = nil }
         do throws(ClientError) {
             if connection == nil { connection = try Connection(socket: socket, deadline: now) }
             try connection?.send(HoldAddress(isPresent: isPresent).bytes(), deadline: now)

@@ -35,21 +35,35 @@ def address_of_the_host():
 
 @pytest.mark.case
 @pytest.mark.ci
-def holder_under_run():
+@pytest.mark.parametrize("steps", ["", "kill", "crash kill start", "crash start outwait kill"])
+def holder_under_run(steps):
     """under `electctl run`, a hand-over waits until the address is gone, even if its holder was killed"""
     script = f"echo $$; exec {PROGRAMS}/electctl hold-address --interface eth0 10.9.0.1/24"
+
+    def outwait():
+        """Waits until the daemon can know of the address only from a new connection."""
+        end = leader.page().valid_until + 8e9
+        eventually("the lease is renewed for 8 s", lambda: leader.page().valid_until > end, within=60)
+
     with Network(2, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, "Lease=4s") as cluster:
-        cluster.start()
-        for is_killed in (False, True):
-            leader = cluster.agreed()
-            with started(leader, "run", "--", "sh", "-c", script, inside=leader.inside) as run:
-                holder = int(run.stdout.readline())
-                hears(run, b"is on eth0")
-                if is_killed:
-                    os.kill(holder, signal.SIGKILL)
-                does(leader, "transfer")
-                expect("10.9.0.1/" not in command(*leader.inside, "ip", "address"), "the old leader has the address")
-                expect(("has expired" in cluster.journals()) == is_killed, "a missing or needless wait")
+        leader = cluster.start()
+        with started(leader, "run", "--", "sh", "-c", script, inside=leader.inside) as run:
+            holder = int(run.stdout.readline())
+            hears(run, b"is on eth0")
+            # When this returns, the daemon has also read the holder's earlier call.
+            does(leader, "wait-leader")
+            actions = {
+                "kill": lambda: os.kill(holder, signal.SIGKILL),
+                "crash": leader.kill,
+                "start": leader.start,
+                "outwait": outwait,
+            }
+            for step in steps.split():
+                actions[step]()
+            does(leader, "wait-leader")
+            does(leader, "transfer")
+            expect("10.9.0.1/" not in command(*leader.inside, "ip", "address"), "the old leader has the address")
+            expect(steps or "address has expired" not in cluster.journals(), "a clean hand-over waits")
 
 
 @pytest.mark.case

@@ -165,7 +165,7 @@ def socket_changes_under_its_service():
         leader.run("systemctl", "start", "busy", check=True)
         leader.run("sed", "-i", "s/7001/7002/", "/etc/systemd/system/busy.socket", check=True)
         leader.run("sh", "-ec", "systemctl daemon-reload; systemctl restart busy", check=True)
-        prints(leader, "electctl job", "(not-listening); its address has changed")
+        prints(leader, "electctl job", "(not-listening); the socket's address has changed")
         leader.run("sh", "-ec", "systemctl stop busy; systemctl restart busy.socket; systemctl start busy", check=True)
         leader.run("bash", "-c", ": >/dev/tcp/127.0.0.1/7002", check=True)
         prints(leader, "electctl job", "the job runs")

@@ -137,6 +137,12 @@ struct LeasePage: ~Copyable {
         set { mapping.store64(UInt64(newValue), at: LeasePageLayout.promisedUntilOffset, .relaxed) }
     }
 
+    /// See `FormerRun.addressEndsBy`.
+    var addressEndsBy: Instant {
+        get { Instant(mapping.load64(at: LeasePageLayout.addressEndOffset, .relaxed)) }
+        set { mapping.store64(UInt64(newValue), at: LeasePageLayout.addressEndOffset, .relaxed) }
+    }
+
     /// See `FormerRun.lostPageEndsBy`.
     var lostPageEndsBy: Instant {
         Instant(mapping.load64(at: LeasePageLayout.lostPageEndOffset, .relaxed))

@@ -142,6 +142,11 @@ struct Publisher: ~Copyable {
         set { page.promisedUntil = newValue }
     }
 
+    var addressEndsBy: Instant {
+        get { page.addressEndsBy }
+        set { page.addressEndsBy = newValue }
+    }
+
     func noteRestart(at now: Instant) { page.noteRestart(at: now) }
 
     mutating func close(_ status: Status, at now: Instant) {

@@ -16,8 +16,9 @@
 // The program counts that time from sending the call, and electd from receiving it, so the
 // program's deadline is never later than electd's.
 //
-// The holder of a virtual IP calls HoldAddress instead. It gets no news, because `electctl run` stops
-// it, and closing its connection does not let go, because the address outlives a killed process.
+// The holder of a virtual IP calls HoldAddress instead. It is not told about the phases, because
+// `electctl run` stops it. Closing its connection does not release the hold, because the address
+// outlives a killed process.
 
 package import ElectTypes
 
@@ -46,6 +47,8 @@ struct Claim {
         /// Whether a program that misses its deadline is sent `lost`, which makes electd-switch
         /// kill the units.
         var killsLate: Bool
+        /// When the virtual IP of a holder that hangs will have expired.
+        var addressEndsBy: Instant
     }
 
     private enum Phase: Equatable {
@@ -110,7 +113,8 @@ struct Claim {
     }
 
     private func next(_ terms: Terms, at now: Instant) -> Phase {
-        guard let letGoBy = terms.letGoBy else { return .held }
+        guard var letGoBy = terms.letGoBy else { return .held }
+        if method == .holdAddress { letGoBy = max(letGoBy, terms.addressEndsBy) }
         if phase == .held { return .lettingGo(until: letGoBy) }
         guard let until, until <= now else { return phase }
         return terms.killsLate ? .lost : .overdue

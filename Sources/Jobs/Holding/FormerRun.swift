@@ -13,15 +13,20 @@ package struct FormerRun {
     /// Until when an earlier, deleted page may still say `leader`. Programs keep such a page mapped
     /// if the runtime directory was removed after a crash, and the daemon cannot withdraw it.
     let lostPageEndsBy: Instant
+    /// Until when a virtual IP may exist, because its holder may have been killed while the daemon
+    /// was down: the latest `JobControl.Effect.noteAddress`.
+    let addressEndsBy: Instant
 
     package init(
         leaseEnd: Instant? = nil,
         promisedUntil: Instant = .zero,
-        lostPageEndsBy: Instant = .zero
+        lostPageEndsBy: Instant = .zero,
+        addressEndsBy: Instant = .zero
     ) {
         self.leaseEnd = leaseEnd
         self.promisedUntil = promisedUntil
         self.lostPageEndsBy = lostPageEndsBy
+        self.addressEndsBy = addressEndsBy
     }
 }
 
@@ -37,17 +42,6 @@ struct FormerPrograms {
 
     var mayWork: Bool { reconnectBy != nil || workEndsBy != nil }
     var deadline: Instant { min(reconnectBy ?? .never, workEndsBy ?? .never) }
-
-    mutating func awaitAddress(addedUnder lease: JobControl.Lease) -> [JobControl.Effect] {
-        let end =
-            lease.validUntil + JobTimeout.addressExpiry(lease: lease.validUntil - lease.writtenAt)
-        let isNews = workEndsBy == nil
-        workEndsBy = max(workEndsBy ?? .zero, end)
-        let warning =
-            "'electctl hold-address' has ended without removing its virtual IP, "
-            + "so a hand-over waits until the address has expired"
-        return [.promise(until: end)] + (isNews ? [.warn(warning)] : [])
-    }
 
     mutating func expire(_ leadership: JobControl.Leadership, at now: Instant) {
         if reconnectBy ?? .never <= now { reconnectBy = nil }

@@ -8,8 +8,8 @@
 //
 // Three things can hold the leadership: a connected program (`Claim`), the units that electd-switch
 // has listed (`UnitWait`), and programs that have lost their connection (`FormerPrograms`). A
-// hand-over waits for a connected program for HoldLimit= at most, because anyone who can open the
-// socket may call Hold.
+// hand-over waits for a program for HoldLimit= at most, or until its virtual IP has expired, because
+// anyone who can open the socket may call Hold.
 
 package import ElectTypes
 import Paxos
@@ -40,6 +40,8 @@ package struct JobControl {
     private var shutdown: Shutdown?
     private var claims: [Claim] = []
     private var former = FormerPrograms()
+    /// When the kernel will have removed every virtual IP that is not renewed again.
+    private var addressEndsBy = Instant.zero
     /// While a hand-over waits for units: when `HoldLimit=` ends, and when to decide again.
     private var unitTimer: (until: Instant, deadline: Instant)?
     /// The programs that are slow to let go. Their names are looked up only when the list changes.
@@ -85,7 +87,12 @@ package struct JobControl {
         // HoldLimit= bounds what programs may ask for, but not what a lease page has told them.
         let end = max(min(run.promisedUntil, now + holdLimit), run.lostPageEndsBy)
         // A page from another boot can contain any time.
-        former.workEndsBy = min(end, max(run.leaseEnd ?? .zero, now + longestLease))
+        let latest = max(run.leaseEnd ?? .zero, now + longestLease)
+        addressEndsBy = min(
+            run.addressEndsBy,
+            latest + JobTimeout.addressExpiry(lease: latest - now)
+        )
+        former.workEndsBy = max(min(end, latest), addressEndsBy)
     }
 
     /// A call of Hold.
@@ -246,7 +253,8 @@ package struct JobControl {
         let terms = Claim.Terms(
             lease: facts.lease,
             letGoBy: mustEnd(facts) ? now + holdLimit : nil,
-            killsLate: killsUnits(facts)
+            killsLate: killsUnits(facts),
+            addressEndsBy: addressEndsBy
         )
         for index in claims.indices {
             if wantsHandover(facts), claims[index].until ?? .never <= now {
@@ -258,10 +266,28 @@ package struct JobControl {
             claims[index].follow(terms, at: now, &effects)
             invariant(local.isHeld || !claims[index].delays, "the replica does not know of a hold")
         }
-        if let lease = facts.lease, claims.contains(where: { $0.isAbandoned && $0.delays }) {
-            effects += former.awaitAddress(addedUnder: lease)
-        }
+        if let lease = facts.lease { effects += followAddresses(under: lease) }
         claims.removeAll { $0.isOver || $0.isAbandoned }
+        return effects
+    }
+
+    /// Tracks when the virtual IPs would expire, and waits for that if a holder has been killed.
+    private mutating func followAddresses(under lease: Lease) -> [Effect] {
+        guard claims.contains(where: { $0.method == .holdAddress && $0.delays }) else { return [] }
+        var effects: [Effect] = []
+        let end =
+            lease.validUntil + JobTimeout.addressExpiry(lease: lease.validUntil - lease.writtenAt)
+        if end > addressEndsBy {
+            addressEndsBy = end
+            effects.append(.noteAddress(until: end))
+        }
+        if claims.contains(where: { $0.isAbandoned && $0.delays }) {
+            let warning =
+                "'electctl hold-address' has ended without removing its virtual IP, "
+                + "so a hand-over waits until the address has expired"
+            if former.workEndsBy == nil { effects.append(.warn(warning)) }
+            former.workEndsBy = max(former.workEndsBy ?? .zero, addressEndsBy)
+        }
         return effects
     }
 

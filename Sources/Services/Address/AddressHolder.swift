@@ -18,8 +18,8 @@ struct AddressHolder: ~Copyable {
     private let pagePath: String
     /// For hosts without systemd. Otherwise electd-switch watches the carrier.
     private let readiness: ReadyReporter
-    /// Only under `electctl run`. electd-switch sees for itself whether a unit's address is gone, and
-    /// with neither of them a hand-over would wait in vain, because nothing stops this process.
+    /// Set only under `electctl run`. electd-switch checks a unit's address itself, and a standalone
+    /// holder is never told to stop, so a hand-over would wait for it in vain.
     private let presence: AddressReporter?
     private var page: LeasePageReader?
     private let signals: SignalSource

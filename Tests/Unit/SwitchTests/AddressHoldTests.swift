@@ -6,7 +6,23 @@ import Testing
 @testable import Jobs
 
 @Suite struct AddressHoldTests {
-    private let host = JobHost(leads: true)
+    private let host = JobHost()
+
+    /// With a lease of 8 s, an address has expired after 12 s.
+    init() {
+        host.jobs.holdLimit = .seconds(1)
+        host.facts.leadership = .here(
+            .init(epoch: 1, writtenAt: host.now, validUntil: host.now + .seconds(8))
+        )
+    }
+
+    private func expectHandoverAtExpiry() {
+        host.change { $0.facts.election.handsOver = true }
+        host.pass(11_999)
+        #expect(host.jobs.local.isHeld)
+        host.pass(1)
+        #expect(!host.jobs.local.isHeld)
+    }
 
     @Test("a hand-over waits for the removal of an address, and no longer")
     func removed() {
@@ -23,18 +39,28 @@ import Testing
 
     @Test("the address of a killed holder is awaited until it expires", arguments: [false, true])
     func abandoned(diesAtOnce: Bool) {
-        host.jobs.holdLimit = .seconds(1)
-        host.facts.leadership = .here(
-            .init(epoch: 1, writtenAt: host.now, validUntil: host.now + .seconds(8))
-        )
         host.jobs.holdAddress(7, isPresent: true)
         if !diesAtOnce { host.step() }
         host.change { $0.jobs.close(7) }
-        host.change { $0.facts.election.handsOver = true }
-        host.pass(11_999)
-        #expect(host.jobs.local.isHeld && host.jobs.connections == [])
-        host.pass(1)
-        #expect(!host.jobs.local.isHeld)
+        #expect(host.jobs.connections == [])
+        expectHandoverAtExpiry()
+    }
+
+    @Test("the address of a holder that hangs is awaited beyond HoldLimit=")
+    func frozen() {
+        let effects = host.change { $0.jobs.holdAddress(7, isPresent: true) }
+        #expect(effects.contains(.noteAddress(until: host.now + .seconds(12))))
+        expectHandoverAtExpiry()
+    }
+
+    @Test(
+        "a restarted daemon waits for an address, but not for an impossible time",
+        arguments: [12, 999]
+    )
+    func restart(noted: Int) {
+        let run = FormerRun(addressEndsBy: host.now + .seconds(noted))
+        host.jobs.follow(run, longestLease: .seconds(8), at: host.now)
+        expectHandoverAtExpiry()
     }
 
     @Test("neither repeated calls nor new connections delay a hand-over without end")
