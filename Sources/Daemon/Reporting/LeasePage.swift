@@ -95,6 +95,8 @@ struct LeasePage: ~Copyable {
         return found == expected && now < deadline ? deadline : nil
     }
 
+    var writtenAt: Instant { Instant(standing.writtenAt) }
+
     private var standing: LeaseFields { Self.fields(of: mapping) }
 
     private static func fields(of mapping: borrowing SharedMapping) -> LeaseFields {

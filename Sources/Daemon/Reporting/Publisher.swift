@@ -38,6 +38,7 @@ struct Publisher: ~Copyable {
         self.page = page
         if let inherited {
             published = Answer(standing: .leader, decree: decided, validUntil: inherited)
+            writtenAt = self.page.writtenAt
         } else {
             published = Answer(standing: .unsure, decree: decided, validUntil: .zero)
             self.page.withdraw(to: published, at: now)

@@ -116,6 +116,20 @@ final class LeasePageTests {
         #expect(try onPage().fields == before.fields)
     }
 
+    @Test("an inherited lease keeps its time of writing, from which the job's deadlines follow")
+    func inheritedLength() throws {
+        var writer = try page()
+        writer.write(leading, at: now)
+        let writtenAt = Publisher(
+            directory: try Directory.open(temporary.path),
+            page: try page(),
+            decided: decree,
+            inherited: end,
+            at: Samples.at(1_400)
+        ).writtenAt
+        #expect(writtenAt == now)
+    }
+
     @Test("an expired lease is not inherited")
     func over() throws {
         var writer = try page()
