@@ -266,17 +266,17 @@ package struct JobControl {
             claims[index].follow(terms, at: now, &effects)
             invariant(local.isHeld || !claims[index].delays, "the replica does not know of a hold")
         }
-        if let lease = facts.lease { effects += followAddresses(under: lease) }
+        if let lease = facts.lease { effects += followAddresses(under: lease, at: now) }
         claims.removeAll { $0.isOver || $0.isAbandoned }
         return effects
     }
 
     /// Tracks when the virtual IPs would expire, and waits for that if a holder has been killed.
-    private mutating func followAddresses(under lease: Lease) -> [Effect] {
+    private mutating func followAddresses(under lease: Lease, at now: Instant) -> [Effect] {
         guard claims.contains(where: { $0.method == .holdAddress && $0.delays }) else { return [] }
         var effects: [Effect] = []
         let end =
-            lease.validUntil + JobTimeout.addressExpiry(lease: lease.validUntil - lease.writtenAt)
+            lease.validUntil + JobTimeout.addressExpiry(lease: lease.validUntil - now)
         if end > addressEndsBy {
             addressEndsBy = end
             effects.append(.noteAddress(until: end))

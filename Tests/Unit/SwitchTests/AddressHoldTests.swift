@@ -12,7 +12,7 @@ import Testing
     init() {
         host.jobs.holdLimit = .seconds(1)
         host.facts.leadership = .here(
-            .init(epoch: 1, writtenAt: host.now, validUntil: host.now + .seconds(8))
+            .init(epoch: 1, writtenAt: .zero, validUntil: host.now + .seconds(8))
         )
     }
 
