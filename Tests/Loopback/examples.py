@@ -452,10 +452,10 @@ def replaces_a_lost_host():
     key.write_bytes((hosts[0].directory / "etc/cluster.key").read_bytes())
     key.chmod(0o600)
     new.start()
-    eventually("db6 has joined", lambda: "db6" in hosts[0].run("electctl members")[1])
+    eventually("db6 has joined", lambda: "db6" in hosts[0].run("electctl members")[1].split())
     script = text("electctl.1", "electctl replace ")
     eventually("db6 is up to date", lambda: hosts[0].run(script)[0] == 0)
-    expect("db3" not in hosts[0].does("electctl members"), "db3 is a member")
+    expect("db3" not in hosts[0].does("electctl members").split(), "db3 is a member")
 
 
 # The simulator.
