@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The call with which `electctl hold-address` says whether its virtual IP is on this host.
+/// The call with which `electctl hold-address` says which virtual IP it has on this host.
 package struct HoldAddress: Hashable, Sendable {
     package static let method = "io.electd.HoldAddress"
     package static let reply = Array(#"{"parameters":{}}"#.utf8) + [0]
 
-    package var isPresent: Bool
+    /// Nil once the address has been removed.
+    package var address: String?
 
-    package init(isPresent: Bool) { self.isPresent = isPresent }
+    package init(address: String?) { self.address = address }
 
     /// The whole Varlink call, including its NUL. It asks for no reply, so that electd serves it
     /// even if the caller has exited by then.
@@ -15,7 +16,7 @@ package struct HoldAddress: Hashable, Sendable {
         var writer = JSONWriter()
         writer.object { writer in
             writer.field("method", Self.method)
-            writer.field("parameters") { $0.object { $0.field("present", isPresent) } }
+            writer.field("parameters") { $0.object { $0.field("address", address) } }
             writer.field("oneway", true)
         }
         writer.append(0)

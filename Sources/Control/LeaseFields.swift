@@ -44,8 +44,9 @@ public enum LeasePageLayout {
     package static let promisedUntilOffset = 240
     /// Until when a page that this one has replaced may say `leader`, 8 bytes. Only the daemon reads it.
     package static let lostPageEndOffset = 248
-    /// Until when a virtual IP under `electctl run` may exist, 8 bytes. Only the daemon reads it.
+    /// The two fields of an `AddressNote`, 8 bytes each. Only the daemon reads them.
     package static let addressEndOffset = 256
+    package static let addressDigestOffset = 264
 
     public static let nameLength = 64
     /// The first protected word. The answer is before it.

@@ -153,7 +153,9 @@ func demandNoParameters(in message: Data) throws(ControlError) {
 
 extension HoldAddress {
     init(parsing message: Data) throws(ControlError) {
-        isPresent = try Parameters(message, names: ["present"]).required("present")
+        address = try Parameters(message, names: ["address"]).optional("address") {
+            $0.utf8.count <= 64
+        }
     }
 }
 

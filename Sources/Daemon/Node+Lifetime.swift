@@ -53,7 +53,7 @@ extension Node {
                 leaseEnd: leads ? reporter.publisher.published.validUntil : nil,
                 promisedUntil: reporter.publisher.promisedUntil,
                 lostPageEndsBy: reporter.publisher.lostPageEndsBy,
-                addressEndsBy: reporter.publisher.addressEndsBy
+                addresses: reporter.publisher.addresses
             )
             jobs.follow(run, longestLease: longest, at: .now())
         }

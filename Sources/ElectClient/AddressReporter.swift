@@ -13,15 +13,15 @@ package final class AddressReporter {
 
     package init(socket: String) { self.socket = socket }
 
-    /// Never waits, so that a hanging daemon cannot delay the removal of the address.
-    package func report(isPresent: Bool) {
+    /// Pass nil after the removal. This never waits, so a hanging daemon cannot block the holder.
+    package func report(_ address: String?) {
         let now = Instant.now()
-        due = isPresent ? now + .milliseconds(250) : .never
+        due = address != nil ? now + .milliseconds(250) : .never
         // Only a read shows that electd has closed the connection.
         do { _ = try connection?.next(deadline: .zero) } catch { connection = nil }
         do throws(ClientError) {
             if connection == nil { connection = try Connection(socket: socket, deadline: now) }
-            try connection?.send(HoldAddress(isPresent: isPresent).bytes(), deadline: now)
+            try connection?.send(HoldAddress(address: address).bytes(), deadline: now)
         } catch {
             connection = nil
         }

@@ -12,11 +12,6 @@ package enum JobTimeout {
     /// How long a restarted daemon waits for its programs, which try to connect every 100 ms.
     package static let reconnect = Span.seconds(1)
 
-    /// How long a virtual IP can outlast the lease under which `AddressHolder` last renewed it. Its
-    /// lifetime ends up to 1.5 s after the lease, the kernel may check only once a second, and a
-    /// kernel timer can be late by an eighth of its length.
-    static func addressExpiry(lease: Span) -> Span { .seconds(3) + lease / 8 }
-
     /// A program that takes this long to let go is named in the status and the journal.
     static let slowHolder = Span.seconds(1)
 

@@ -35,7 +35,7 @@ def address_of_the_host():
 
 @pytest.mark.case
 @pytest.mark.ci
-@pytest.mark.parametrize("steps", ["", "kill", "crash kill start", "crash start outwait kill"])
+@pytest.mark.parametrize("steps", ["", "kill", "crash kill start", "crash start outwait kill", "restart start"])
 def holder_under_run(steps):
     """under `electctl run`, a hand-over waits until the address is gone, even if its holder was killed"""
     script = f"echo $$; exec {PROGRAMS}/electctl hold-address --interface eth0 10.9.0.1/24"
@@ -45,7 +45,9 @@ def holder_under_run(steps):
         end = leader.page().valid_until + 8e9
         eventually("the lease is renewed for 8 s", lambda: leader.page().valid_until > end, within=60)
 
-    with Network(2, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, "Lease=4s") as cluster:
+    # A needless wait for the end of this grace would make the transfer time out.
+    election = "Lease=4s\nRestartGrace=60s"
+    with Network(2, 4) as network, Cluster(PROGRAMS, network.endpoints, network.inside, election) as cluster:
         leader = cluster.start()
         with started(leader, "run", "--", "sh", "-c", script, inside=leader.inside) as run:
             holder = int(run.stdout.readline())
@@ -55,15 +57,16 @@ def holder_under_run(steps):
             actions = {
                 "kill": lambda: os.kill(holder, signal.SIGKILL),
                 "crash": leader.kill,
+                "restart": lambda: (leader.send(signal.SIGUSR1), leader.process.wait()),
                 "start": leader.start,
                 "outwait": outwait,
             }
             for step in steps.split():
                 actions[step]()
             does(leader, "wait-leader")
-            does(leader, "transfer")
+            does(leader, "transfer", "--timeout", "25s")
             expect("10.9.0.1/" not in command(*leader.inside, "ip", "address"), "the old leader has the address")
-            expect(steps or "address has expired" not in cluster.journals(), "a clean hand-over waits")
+            expect("kill" in steps or "address has expired" not in cluster.journals(), "a clean hand-over waits")
 
 
 @pytest.mark.case

@@ -75,7 +75,7 @@ extension Node {
             if !reporter.publisher.write(block, request) { jobs.retryWrite(at: .now()) }
         case .promise(let end):
             reporter.publisher.promisedUntil = max(reporter.publisher.promisedUntil, end)
-        case .noteAddress(let end): reporter.publisher.addressEndsBy = end
+        case .noteAddresses(let note): reporter.publisher.addresses = note
         case .reply(let news, let token): control?.reply(news, to: token)
         case .log(let text): say(.notice, text)
         case .warn(let text): warn(text)

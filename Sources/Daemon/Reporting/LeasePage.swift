@@ -10,6 +10,7 @@
 
 internal import Control
 internal import Election
+internal import Jobs
 internal import Linux
 internal import Paxos
 
@@ -139,10 +140,17 @@ struct LeasePage: ~Copyable {
         set { mapping.store64(UInt64(newValue), at: LeasePageLayout.promisedUntilOffset, .relaxed) }
     }
 
-    /// See `FormerRun.addressEndsBy`.
-    var addressEndsBy: Instant {
-        get { Instant(mapping.load64(at: LeasePageLayout.addressEndOffset, .relaxed)) }
-        set { mapping.store64(UInt64(newValue), at: LeasePageLayout.addressEndOffset, .relaxed) }
+    var addresses: AddressNote {
+        get {
+            AddressNote(
+                endsBy: Instant(mapping.load64(at: LeasePageLayout.addressEndOffset, .relaxed)),
+                digest: mapping.load64(at: LeasePageLayout.addressDigestOffset, .relaxed)
+            )
+        }
+        set {
+            mapping.store64(UInt64(newValue.endsBy), at: LeasePageLayout.addressEndOffset, .relaxed)
+            mapping.store64(newValue.digest, at: LeasePageLayout.addressDigestOffset, .relaxed)
+        }
     }
 
     /// See `FormerRun.lostPageEndsBy`.

@@ -143,9 +143,9 @@ struct Publisher: ~Copyable {
         set { page.promisedUntil = newValue }
     }
 
-    var addressEndsBy: Instant {
-        get { page.addressEndsBy }
-        set { page.addressEndsBy = newValue }
+    var addresses: AddressNote {
+        get { page.addresses }
+        set { page.addresses = newValue }
     }
 
     func noteRestart(at now: Instant) { page.noteRestart(at: now) }

@@ -222,7 +222,7 @@ final class ControlServer {
                 host.jobs.keepHold(connection.token, at: now)
             case .call(.holdAddress(let call, let isOneway)):
                 connection.isOneway = isOneway
-                host.jobs.holdAddress(connection.token, isPresent: call.isPresent)
+                host.jobs.holdAddress(call.address, on: connection.token)
                 say(HoldAddress.reply, to: connection)
             case .call(.request(let call)):
                 begin(call, of: connection)

@@ -64,6 +64,8 @@ struct Claim {
 
     let connection: UInt64
     let method: Method
+    /// The virtual IP that HoldAddress has named.
+    let address: String?
     /// Whether the connection has closed while its virtual IP was on this host.
     var isAbandoned = false
     private var phase = Phase.waiting
@@ -78,7 +80,8 @@ struct Claim {
     /// The content of the last reply to KeepHold.
     private var told: (state: HoldNews.State, end: JobEnd)?
 
-    init(_ connection: UInt64, _ method: Method) {
+    init(_ connection: UInt64, _ method: Method, address: String? = nil) {
+        self.address = address
         (self.connection, self.method, awaitsReply) = (connection, method, method != .holdAddress)
     }
 

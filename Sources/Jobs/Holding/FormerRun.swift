@@ -13,31 +13,28 @@ package struct FormerRun {
     /// Until when an earlier, deleted page may still say `leader`. Programs keep such a page mapped
     /// if the runtime directory was removed after a crash, and the daemon cannot withdraw it.
     let lostPageEndsBy: Instant
-    /// Until when a virtual IP may exist, because its holder may have been killed while the daemon
-    /// was down: the latest `JobControl.Effect.noteAddress`.
-    let addressEndsBy: Instant
+    let addresses: AddressNote
 
     package init(
         leaseEnd: Instant? = nil,
         promisedUntil: Instant = .zero,
         lostPageEndsBy: Instant = .zero,
-        addressEndsBy: Instant = .zero
+        addresses: AddressNote = AddressNote()
     ) {
         self.leaseEnd = leaseEnd
         self.promisedUntil = promisedUntil
         self.lostPageEndsBy = lostPageEndsBy
-        self.addressEndsBy = addressEndsBy
+        self.addresses = addresses
     }
 }
 
-/// How long a hand-over waits for programs that are no longer connected: those that held the
-/// leadership before the daemon restarted, and a killed holder of a virtual IP.
+/// How long a restarted daemon waits for the programs that held the leadership before the restart.
 struct FormerPrograms {
     /// The deadline for programs that use Hold to reconnect. No program is asked to let go before
     /// then, because a disconnected program would miss the request.
     var reconnectBy: Instant?
-    /// When to stop waiting for work that goes on without a connection: programs that use
-    /// KeepHold or still read a deleted lease page, and an abandoned virtual IP.
+    /// When to stop waiting for programs that work on without reconnecting: those that use
+    /// KeepHold, and those that still read a deleted lease page.
     var workEndsBy: Instant?
 
     var mayWork: Bool { reconnectBy != nil || workEndsBy != nil }

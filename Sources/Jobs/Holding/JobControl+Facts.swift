@@ -48,8 +48,8 @@ extension JobControl {
         /// Records in the lease page that programs may be working until this time, so that a
         /// restarted daemon waits for them. The recorded time never decreases.
         case promise(until: Instant)
-        /// Likewise records until when a virtual IP may exist.
-        case noteAddress(until: Instant)
+        /// Replaces the note in the lease page.
+        case noteAddresses(AddressNote)
         case reply(HoldNews, to: UInt64)
         case log(String)
         case warn(String)

@@ -6,10 +6,10 @@
 //
 //      transfer ──▶ let_go ──▶ they stop, and close ──▶ withdrawn ──▶ released ──▶ next host leads
 //
-// Three things can hold the leadership: a connected program (`Claim`), the units that electd-switch
-// has listed (`UnitWait`), and programs that have lost their connection (`FormerPrograms`). A
-// hand-over waits for a program for HoldLimit= at most, or until its virtual IP has expired, because
-// anyone who can open the socket may call Hold.
+// Four things can hold the leadership: a connected program (`Claim`), the units that electd-switch
+// has listed (`UnitWait`), the programs of the daemon's last run (`FormerRun`), and a virtual IP
+// that has lost its holder (`AddressWait`). A hand-over waits for a program for HoldLimit= at most,
+// because anyone who can open the socket may call Hold.
 
 package import ElectTypes
 import Paxos
@@ -40,8 +40,7 @@ package struct JobControl {
     private var shutdown: Shutdown?
     private var claims: [Claim] = []
     private var former = FormerPrograms()
-    /// When the kernel will have removed every virtual IP that is not renewed again.
-    private var addressEndsBy = Instant.zero
+    private var addresses = AddressWait()
     /// While a hand-over waits for units: when `HoldLimit=` ends, and when to decide again.
     private var unitTimer: (until: Instant, deadline: Instant)?
     /// The programs that are slow to let go. Their names are looked up only when the list changes.
@@ -57,7 +56,7 @@ package struct JobControl {
     /// The latest time for the next step. A change of the facts needs a step at once.
     package var deadline: Instant {
         let next = min(readiness.deadline, writeAt, former.deadline, unitTimer?.deadline ?? .never)
-        return claims.reduce(next) { min($0, $1.until ?? .never) }
+        return claims.reduce(min(next, addresses.deadline)) { min($0, $1.until ?? .never) }
     }
 
     /// The connections of all programs that have asked to hold the leadership.
@@ -88,11 +87,8 @@ package struct JobControl {
         let end = max(min(run.promisedUntil, now + holdLimit), run.lostPageEndsBy)
         // A page from another boot can contain any time.
         let latest = max(run.leaseEnd ?? .zero, now + longestLease)
-        addressEndsBy = min(
-            run.addressEndsBy,
-            latest + JobTimeout.addressExpiry(lease: latest - now)
-        )
-        former.workEndsBy = max(min(end, latest), addressEndsBy)
+        former.workEndsBy = min(end, latest)
+        addresses.inherit(run.addresses, leaseEndsBy: latest, at: now)
     }
 
     /// A call of Hold.
@@ -110,12 +106,12 @@ package struct JobControl {
     }
 
     /// A call of HoldAddress.
-    package mutating func holdAddress(_ connection: UInt64, isPresent: Bool) {
+    package mutating func holdAddress(_ address: String?, on connection: UInt64) {
         if let index = index(of: connection, .holdAddress) {
-            if isPresent, !claims[index].isLost { return }
+            if claims[index].address == address, !claims[index].isLost { return }
             claims.remove(at: index)
         }
-        if isPresent { claims.append(Claim(connection, .holdAddress)) }
+        if address != nil { claims.append(Claim(connection, .holdAddress, address: address)) }
     }
 
     package mutating func close(_ connection: UInt64) {
@@ -145,6 +141,7 @@ package struct JobControl {
     /// caller must perform them, gather the facts again, and repeat until the result is empty.
     package mutating func step(_ facts: Facts, at now: Instant) -> [Effect] {
         former.expire(facts.leadership, at: now)
+        addresses.expire(facts.leadership, at: now)
         readiness.update(facts, staysLeader: facts.lease != nil && !wantsHandover(facts), at: now)
         return announceHold(facts) ?? writeFiles(facts, at: now) ?? announceReadiness(facts)
             ?? followHolders(facts, at: now) ?? nameSlowHolders(facts, at: now)
@@ -159,7 +156,7 @@ package struct JobControl {
     private mutating func announceHold(_ facts: Facts) -> [Effect]? {
         let grantsHold = facts.lease != nil && !mustEnd(facts) && claims.contains { !$0.isLost }
         let unitsHold = facts.files.units != .none && !isStopping
-        return grantsHold || unitsHold || former.mayWork ? update { $0.isHeld = true } : nil
+        return grantsHold || unitsHold || awaitsPrograms ? update { $0.isHeld = true } : nil
     }
 
     private mutating func writeFiles(_ facts: Facts, at now: Instant) -> [Effect]? {
@@ -215,7 +212,7 @@ package struct JobControl {
         }
 
         var effects = followClaims(facts, at: now)
-        let waits = former.mayWork || units == .wait || claims.contains(where: \.delays)
+        let waits = units == .wait || awaitsPrograms
         if let change = update({ $0.isHeld = waits || units == .letLeaseExpire }) {
             effects += change
         } else if shutdown == .endingJob, !waits {
@@ -244,7 +241,7 @@ package struct JobControl {
             isUnattended: isUnattended,
             isPaused: facts.election.isPaused,
             isLate: lateAt <= now,
-            awaitsPrograms: former.mayWork || claims.contains(where: \.delays)
+            awaitsPrograms: awaitsPrograms
         )
     }
 
@@ -254,7 +251,7 @@ package struct JobControl {
             lease: facts.lease,
             letGoBy: mustEnd(facts) ? now + holdLimit : nil,
             killsLate: killsUnits(facts),
-            addressEndsBy: addressEndsBy
+            addressEndsBy: addresses.note.endsBy
         )
         for index in claims.indices {
             if wantsHandover(facts), claims[index].until ?? .never <= now {
@@ -266,28 +263,10 @@ package struct JobControl {
             claims[index].follow(terms, at: now, &effects)
             invariant(local.isHeld || !claims[index].delays, "the replica does not know of a hold")
         }
-        if let lease = facts.lease { effects += followAddresses(under: lease, at: now) }
+        if let lease = facts.lease {
+            effects += addresses.follow(claims, leaseEnd: lease.validUntil, at: now)
+        }
         claims.removeAll { $0.isOver || $0.isAbandoned }
-        return effects
-    }
-
-    /// Tracks when the virtual IPs would expire, and waits for that if a holder has been killed.
-    private mutating func followAddresses(under lease: Lease, at now: Instant) -> [Effect] {
-        guard claims.contains(where: { $0.method == .holdAddress && $0.delays }) else { return [] }
-        var effects: [Effect] = []
-        let end =
-            lease.validUntil + JobTimeout.addressExpiry(lease: lease.validUntil - now)
-        if end > addressEndsBy {
-            addressEndsBy = end
-            effects.append(.noteAddress(until: end))
-        }
-        if claims.contains(where: { $0.isAbandoned && $0.delays }) {
-            let warning =
-                "'electctl hold-address' has ended without removing its virtual IP, "
-                + "so a hand-over waits until the address has expired"
-            if former.workEndsBy == nil { effects.append(.warn(warning)) }
-            former.workEndsBy = max(former.workEndsBy ?? .zero, addressEndsBy)
-        }
         return effects
     }
 
@@ -331,6 +310,10 @@ package struct JobControl {
     }
 
     // Questions that several rules ask.
+
+    private var awaitsPrograms: Bool {
+        former.mayWork || addresses.delays || claims.contains(where: \.delays)
+    }
 
     private func wantsHandover(_ facts: Facts) -> Bool { facts.election.handsOver || isStopping }
 

@@ -65,7 +65,7 @@ struct AddressHolder: ~Copyable {
         while true {
             let now = Instant.now()
             if now >= pollAt { pollAt = try poll(now) }
-            if let presence, now >= presence.due { presence.report(isPresent: isHeld) }
+            if let presence, now >= presence.due { presence.report(place.address.host) }
             let due = isHeld ? min(pollAt, announce(now)) : pollAt
             // The watchdog removes the address, so it must wait as long as the lease does.
             notifier.finishTurn(at: now, extraTime: leaseLeft(now))
@@ -89,7 +89,7 @@ struct AddressHolder: ~Copyable {
                 try place.refuseIfConfigured()
                 // If /proc/sys is read-only, another holder adds its address again at once.
                 try? place.promoteSecondaries()
-                presence?.report(isPresent: true)
+                presence?.report(place.address.host)
             }
             // At least half a second longer than until the next poll.
             try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
@@ -107,7 +107,7 @@ struct AddressHolder: ~Copyable {
     private mutating func remove() throws(SystemError) {
         try isHeld ? place.remove() : place.removeLeftover()
         isHeld = false
-        presence?.report(isPresent: false)
+        presence?.report(nil)
     }
 
     /// The time to remove the address unless the lease is renewed; nil if this host does not lead.

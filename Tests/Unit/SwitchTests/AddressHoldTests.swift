@@ -7,6 +7,7 @@ import Testing
 
 @Suite struct AddressHoldTests {
     private let host = JobHost()
+    private let digest = AddressNote.digest(of: ["::1"])
 
     /// With a lease of 8 s, an address has expired after 12 s.
     init() {
@@ -26,12 +27,12 @@ import Testing
 
     @Test("a hand-over waits for the removal of an address, and no longer")
     func removed() {
-        host.change { $0.jobs.holdAddress(7, isPresent: true) }
+        host.change { $0.jobs.holdAddress("::1", on: 7) }
         host.change { $0.facts.election.handsOver = true }
-        host.change { $0.jobs.holdAddress(7, isPresent: true) }
+        host.change { $0.jobs.holdAddress("::1", on: 7) }
         #expect(host.jobs.local.isHeld)
         host.change {
-            $0.jobs.holdAddress(7, isPresent: false)
+            $0.jobs.holdAddress(nil, on: 7)
             $0.jobs.close(7)
         }
         #expect(!host.jobs.local.isHeld)
@@ -39,7 +40,7 @@ import Testing
 
     @Test("the address of a killed holder is awaited until it expires", arguments: [false, true])
     func abandoned(diesAtOnce: Bool) {
-        host.jobs.holdAddress(7, isPresent: true)
+        host.jobs.holdAddress("::1", on: 7)
         if !diesAtOnce { host.step() }
         host.change { $0.jobs.close(7) }
         #expect(host.jobs.connections == [])
@@ -48,8 +49,10 @@ import Testing
 
     @Test("the address of a holder that hangs is awaited beyond HoldLimit=")
     func frozen() {
-        let effects = host.change { $0.jobs.holdAddress(7, isPresent: true) }
-        #expect(effects.contains(.noteAddress(until: host.now + .seconds(12))))
+        let effects = host.change { $0.jobs.holdAddress("::1", on: 7) }
+        #expect(
+            effects.contains(.noteAddresses(.init(endsBy: host.now + .seconds(12), digest: digest)))
+        )
         expectHandoverAtExpiry()
     }
 
@@ -58,17 +61,28 @@ import Testing
         arguments: [12, 999]
     )
     func restart(noted: Int) {
-        let run = FormerRun(addressEndsBy: host.now + .seconds(noted))
+        let run = FormerRun(addresses: .init(endsBy: host.now + .seconds(noted), digest: digest))
         host.jobs.follow(run, longestLease: .seconds(8), at: host.now)
         expectHandoverAtExpiry()
     }
 
+    @Test(
+        "that wait ends when the holders of the same addresses have connected again",
+        arguments: [([], false), (["::1"], false), (["::2"], true), (["::1", "::2"], true)]
+    )
+    func reconnected(noted: [String], waits: Bool) {
+        let note = AddressNote(endsBy: .never, digest: AddressNote.digest(of: noted))
+        host.jobs.follow(FormerRun(addresses: note), longestLease: .seconds(8), at: host.now)
+        for address in ["::1", nil] { host.change { $0.jobs.holdAddress(address, on: 7) } }
+        #expect(host.jobs.local.isHeld == waits)
+    }
+
     @Test("neither repeated calls nor new connections delay a hand-over without end")
     func bounded() {
-        host.change { $0.jobs.holdAddress(7, isPresent: true) }
+        host.change { $0.jobs.holdAddress("::1", on: 7) }
         host.change { $0.facts.election.handsOver = true }
         for connection: UInt64 in 10..<30 {
-            host.change { for id in [7, connection] { $0.jobs.holdAddress(id, isPresent: true) } }
+            host.change { for id in [7, connection] { $0.jobs.holdAddress("::1", on: id) } }
             host.change { $0.jobs.close(connection) }
             host.pass(1_000)
         }

@@ -107,7 +107,7 @@ extension World {
             machine.block = now < machine.fullUntil ? block.map { _ in .stopped } : block
             machine.stopRequest = stopRequest
             schedule(.guardian, on: host)
-        case .noteAddress: invariant(false, "no simulated program calls HoldAddress")
+        case .noteAddresses: invariant(false, "no simulated program calls HoldAddress")
         case .promise(let end): machine.promisedUntil = max(machine.promisedUntil ?? .zero, end)
         case .log, .warn: break
         case .reply(let news, _):
