@@ -13,7 +13,7 @@ package final class AddressReporter {
 
     package init(socket: String) { self.socket = socket }
 
-    /// Pass nil after the removal. This never waits, so a hanging daemon cannot block the holder.
+    /// Reports the address, or nil for its removal. It never waits, because the daemon may hang.
     package func report(_ address: String?) {
         let now = Instant.now()
         due = address != nil ? now + .milliseconds(250) : .never

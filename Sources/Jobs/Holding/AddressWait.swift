@@ -10,8 +10,8 @@ package struct AddressNote: Equatable {
     /// Identifies the addresses, so that the daemon recognises when all their holders are back.
     package var digest: UInt64
 
-    /// The digest after a holder was killed, which no addresses match.
-    static let abandoned = UInt64.max
+    /// A digest that no addresses match, so that the wait lasts until they have expired.
+    static let unknown = UInt64.max
 
     package init(endsBy: Instant = .zero, digest: UInt64 = 0) {
         (self.endsBy, self.digest) = (endsBy, digest)
@@ -62,11 +62,16 @@ struct AddressWait {
                 "'electctl hold-address' has ended without removing its virtual IP, "
                 + "so a hand-over waits until the address has expired"
             if awaited == nil { effects.append(.warn(warning)) }
-            awaited = AddressNote(endsBy: note.endsBy, digest: AddressNote.abandoned)
+            awaited = AddressNote(endsBy: note.endsBy, digest: AddressNote.unknown)
         } else if awaited?.digest == digest {
             awaited = nil
         }
-        note.digest = awaited?.digest ?? digest
+        if awaited == nil {
+            note.digest = digest
+        } else if !holders.isEmpty {
+            // Neither digest covers both the awaited and the connected addresses.
+            note.digest = AddressNote.unknown
+        }
         if note != old { effects.append(.noteAddresses(note)) }
         return effects
     }

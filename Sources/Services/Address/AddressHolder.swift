@@ -59,13 +59,15 @@ struct AddressHolder: ~Copyable {
         self.poller = poller
     }
 
+    private var name: String { "\(place.address.host)%\(place.interface)" }
+
     mutating func run() throws {
         defer { try? remove() }
         var pollAt = Instant.zero
         while true {
             let now = Instant.now()
             if now >= pollAt { pollAt = try poll(now) }
-            if let presence, now >= presence.due { presence.report(place.address.host) }
+            if let presence, now >= presence.due { presence.report(name) }
             let due = isHeld ? min(pollAt, announce(now)) : pollAt
             // The watchdog removes the address, so it must wait as long as the lease does.
             notifier.finishTurn(at: now, extraTime: leaseLeft(now))
@@ -89,7 +91,7 @@ struct AddressHolder: ~Copyable {
                 try place.refuseIfConfigured()
                 // If /proc/sys is read-only, another holder adds its address again at once.
                 try? place.promoteSecondaries()
-                presence?.report(place.address.host)
+                presence?.report(name)
             }
             // At least half a second longer than until the next poll.
             try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))

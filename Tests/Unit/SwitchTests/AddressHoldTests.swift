@@ -77,6 +77,14 @@ import Testing
         #expect(host.jobs.local.isHeld == waits)
     }
 
+    @Test("an address that is added during that wait is not forgotten in a second restart")
+    func addedMeanwhile() {
+        let run = FormerRun(addresses: AddressNote(endsBy: .never, digest: digest))
+        host.jobs.follow(run, longestLease: .seconds(8), at: host.now)
+        let note = AddressNote(endsBy: host.now + .seconds(12), digest: AddressNote.unknown)
+        #expect(host.change { $0.jobs.holdAddress("::2", on: 8) }.contains(.noteAddresses(note)))
+    }
+
     @Test("neither repeated calls nor new connections delay a hand-over without end")
     func bounded() {
         host.change { $0.jobs.holdAddress("::1", on: 7) }
