@@ -96,6 +96,9 @@ final class Machine {
     var isStoppedByHand = false
     /// The same even after the gate has closed: the stop may outlast a hand-over that is aborted.
     var awaitsStartByHand = false
+    /// The `triedAt` of the service when an administrator stopped its dependency while the companion
+    /// was dead. The next companion finds both stop jobs, and cannot tell which has caused the other.
+    var runWithMissedStop: UInt64?
 
     subscript(part: Part) -> Turns {
         get { turns[part.rawValue] }

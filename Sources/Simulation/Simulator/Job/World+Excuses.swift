@@ -59,7 +59,8 @@ extension World {
             machine[$0].isDown && machine.files.notes[$0]?.end?.kind == .unobserved
                 && machine[$0].downAt < machine.seen.listensSince
         }
-        if isUnseen, !lacksCompanion { return .missedStop }
+        let isCauseUnseen = machine.runWithMissedStop == machine[JobSetup.service].triedAt
+        if isUnseen || isCauseUnseen, !lacksCompanion { return .missedStop }
         let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
         let fails = machine.isLeftDown || machine.defect == .failingService || lacksCompanion
         return fails && !canMove ? .noMove : nil

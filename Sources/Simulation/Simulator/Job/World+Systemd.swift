@@ -55,7 +55,13 @@ extension World {
                 continue
             }
             machine.queue(job, for: one)
-            if one == JobSetup.dependency { passOn(job, on: host) }
+            if one == JobSetup.dependency {
+                passOn(job, on: host)
+                let service = machine[JobSetup.service]
+                if job == "stop", service.job == "stop", machine.supervisor == nil {
+                    machine.runWithMissedStop = service.triedAt
+                }
+            }
             let isBusy = state.active == "deactivating" || (job == "start" && !state.isDown)
             if !isBusy || machine.dueAt[one] == nil {
                 machine.dueAt[one] = now + duration(on: host)
