@@ -13,7 +13,7 @@ import fcntl
 import os
 import re
 import subprocess
-import time
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
 from branches import selector, with_branches
@@ -194,7 +194,7 @@ class Workshop:
         return lines
 
     def seeds(self, last: int, profile: str = "swarm", wanted: str = "") -> list[str]:
-        """Runs seeds 1 to `last`. Returns the first failure of each process, or its first of `wanted`."""
+        """Runs seeds 1 to `last`. Returns the first failure that is found, or the first of `wanted`."""
         jobs = os.cpu_count() or 1
         program = str(self.home / "seeds/release/seeds")
         running = [
@@ -204,20 +204,22 @@ class Workshop:
             )
             for job in range(jobs)
         ]
-        lines = []
-        end = time.monotonic() + self.limit
-        for process in running:
+        with ThreadPoolExecutor(jobs) as pool:
+            results = as_completed([pool.submit(self._failures, process) for process in running])
             try:
-                said, trapped = process.communicate(timeout=max(1, end - time.monotonic()))
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.communicate()
-                lines.append("a seed does not end")
-                continue
-            lines += said.splitlines()
-            lines += re.findall(TRAP, trapped)
-            if process.returncode != 0 and not trapped:
-                lines.append(f"a seed ends with {process.returncode}")
+                return next((lines for result in results if (lines := result.result())), [])
+            finally:
+                for process in running:
+                    process.kill()
+
+    def _failures(self, process: subprocess.Popen[str]) -> list[str]:
+        try:
+            said, trapped = process.communicate(timeout=self.limit)
+        except subprocess.TimeoutExpired:
+            return ["a seed does not end"]
+        lines = said.splitlines() + re.findall(TRAP, trapped)
+        if process.returncode != 0 and not trapped:
+            lines.append(f"a seed ends with {process.returncode}")
         return lines
 
     def _quiet(self) -> dict[str, str]:
