@@ -138,6 +138,9 @@ extension World {
         let state = (histories[0].newest ?? trial.newest).state
         let hasCandidate = trial.others.contains { state.member(hosts[$0].node)?.mayLead ?? false }
         if waive(.onlySurvivor, if: !hasCandidate) { return }
+        // R25 waits only `longOutage` for a new leader, which syncs longer than the lease can use up.
+        let isLeaderless = !trial.others.contains { hosts[$0].node == histories[0].newest?.leader }
+        if waive(.slowFailover, if: isLeaderless && plan.sync.upperBound > plan.lease) { return }
         violate(
             "mistakesStopNoMajority",
             "\(hosts[host].node) gave way, although its cluster had a leader; " + activities
