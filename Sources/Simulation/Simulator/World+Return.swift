@@ -25,6 +25,9 @@ struct ReturnTrial {
     let others: [Int]
     let newest: Decree
     var round = 0
+    /// A host that gives way before this time has not waited for a new leader.
+    var waitsUntil: Moment = 0
+    var gaveWayEarly = false
     var freeze: Freeze?
 
     /// Hosts whose clocks stood still cannot know of the outage before they reach the survivor.
@@ -66,6 +69,9 @@ extension World {
         beginCluster(on: survivor)
         guard histories.count > 1, !isMistaken || isElectable(0) else { return }
         returnTrial = ReturnTrial(isMistaken: isMistaken, others: others, newest: newest)
+        // A clock may gain a tenth.
+        let waitsUntil = now + longOutage * 9 / 10
+        returnTrial?.waitsUntil = waitsUntil
         isOver = false
         queue.plan(.returnRound, at: now + bound + plan.lease * 3)
     }
@@ -138,9 +144,10 @@ extension World {
         let state = (histories[0].newest ?? trial.newest).state
         let hasCandidate = trial.others.contains { state.member(hosts[$0].node)?.mayLead ?? false }
         if waive(.onlySurvivor, if: !hasCandidate) { return }
-        // R25 waits only `longOutage` for a new leader, which syncs longer than the lease can use up.
+        // R25 waits only `longOutage` for a new leader, and slow disks can delay the election for longer.
         let isLeaderless = !trial.others.contains { hosts[$0].node == histories[0].newest?.leader }
-        if waive(.slowFailover, if: isLeaderless && plan.sync.upperBound > plan.lease) { return }
+        let isSlow = plan.sync.upperBound > max(plan.lease, longOutage / 20)
+        if waive(.slowFailover, if: isLeaderless && isSlow && !trial.gaveWayEarly) { return }
         violate(
             "mistakesStopNoMajority",
             "\(hosts[host].node) gave way, although its cluster had a leader; " + activities
@@ -163,6 +170,7 @@ extension World {
     /// In every world, a host gives way only to the survivor of a later recovery, or to a host that
     /// has joined it.
     mutating func checkGivingWay(of host: Int, to survivor: NodeID) {
+        if now < returnTrial?.waitsUntil ?? 0 { returnTrial?.gaveWayEarly = true }
         let own = cluster(of: host)
         let isLater =
             histories.dropFirst(own + 1).contains { $0.root?.leader == survivor }

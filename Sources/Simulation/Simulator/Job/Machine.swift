@@ -97,7 +97,7 @@ final class Machine {
     /// The same even after the gate has closed: the stop may outlast a hand-over that is aborted.
     var awaitsStartByHand = false
     /// The `triedAt` of the service when an administrator stopped its dependency while the companion
-    /// was dead. The next companion finds both stop jobs, and cannot tell which has caused the other.
+    /// was dead. The next companion has not seen which of the two stop jobs was queued first.
     var runWithMissedStop: UInt64?
 
     subscript(part: Part) -> Turns {

@@ -59,7 +59,10 @@ extension World {
             machine[$0].isDown && machine.files.notes[$0]?.end?.kind == .unobserved
                 && machine[$0].downAt < machine.seen.listensSince
         }
-        let isCauseUnseen = machine.runWithMissedStop == machine[JobSetup.service].triedAt
+        let note = machine.files.notes[JobSetup.service]
+        let isCauseUnseen =
+            machine.runWithMissedStop == machine[JobSetup.service].triedAt
+            && note?.end?.kind == .stopped && note?.cause == nil
         if isUnseen || isCauseUnseen, !lacksCompanion { return .missedStop }
         let canMove = setup.moveAfter > .zero && ableHosts.contains { $0.index != leader }
         let fails = machine.isLeftDown || machine.defect == .failingService || lacksCompanion
