@@ -61,12 +61,17 @@ struct Transition: Hashable, Sendable {
 }
 
 extension Replica {
-    /// Learns a decree that was chosen under this host's ballot. If it changes the voters or names
-    /// another leader, it first goes through a `Transition` (R24, change of voters).
+    /// Learns a decree that was chosen under this host's ballot. If that could end the lease under
+    /// the job, the decree first goes through a `Transition` (R24, change of voters).
     mutating func conclude(_ decree: Decree, at now: Instant) {
         guard leader.transition == nil else { return }
         let staysLeader = decree.leader == me
-        if staysLeader, decree.quorum == learner.decided?.quorum { return chose(decree, at: now) }
+        // Any decree ends an inherited lease, and this run may have no grants of its own yet.
+        let endsHeldLease =
+            leader.isHeld && leaseEnd(at: now) != nil && leader.renewedUntil(by: decree) <= now
+        if staysLeader, decree.quorum == learner.decided?.quorum, !endsHeldLease {
+            return chose(decree, at: now)
+        }
         leader.beginTransition(to: decree, timeout: staysLeader ? ballotTimeout : .zero, at: now)
         advanceTransition(at: now)
     }
