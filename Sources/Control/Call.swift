@@ -18,10 +18,19 @@ public struct Call: Hashable, Sendable {
 
     /// The whole Varlink call, including its NUL.
     public func bytes() -> [UInt8] {
+        Self.bytes(of: request.method.rawValue, more: more, oneway: oneway, request.write)
+    }
+
+    static func bytes(
+        of method: String,
+        more: Bool = false,
+        oneway: Bool = false,
+        _ parameters: (inout JSONWriter) -> Void
+    ) -> [UInt8] {
         var writer = JSONWriter()
         writer.object { writer in
-            writer.field("method", request.method.rawValue)
-            writer.field("parameters") { request.write(to: &$0) }
+            writer.field("method", method)
+            writer.field("parameters") { parameters(&$0) }
             if more { writer.field("more", true) }
             if oneway { writer.field("oneway", true) }
         }

@@ -13,13 +13,6 @@ package struct HoldAddress: Hashable, Sendable {
     /// The whole Varlink call, including its NUL. It asks for no reply, so that electd serves it
     /// even if the caller has exited by then.
     package func bytes() -> [UInt8] {
-        var writer = JSONWriter()
-        writer.object { writer in
-            writer.field("method", Self.method)
-            writer.field("parameters") { $0.object { $0.field("address", address) } }
-            writer.field("oneway", true)
-        }
-        writer.append(0)
-        return writer.bytes
+        Call.bytes(of: Self.method, oneway: true) { $0.object { $0.field("address", address) } }
     }
 }

@@ -20,20 +20,14 @@ package struct SetReady: Hashable, Sendable {
 
     /// The whole Varlink call, including its NUL.
     package func bytes() -> [UInt8] {
-        var writer = JSONWriter()
-        writer.object { writer in
-            writer.field("method", Self.method)
-            writer.field("parameters") { writer in
-                writer.object { writer in
-                    writer.field("name", name)
-                    writer.field("ready", isReady)
-                    writer.field("reason", reason)
-                    writer.field("for_ms", milliseconds)
-                }
+        Call.bytes(of: Self.method) { writer in
+            writer.object { writer in
+                writer.field("name", name)
+                writer.field("ready", isReady)
+                writer.field("reason", reason)
+                writer.field("for_ms", milliseconds)
             }
         }
-        writer.append(0)
-        return writer.bytes
     }
 }
 
