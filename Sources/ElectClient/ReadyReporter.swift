@@ -6,8 +6,7 @@ package import Linux
 /// Keeps electd informed of statements about readiness, also across its restarts. It never waits,
 /// so a loop that must end a job in time can use it.
 package final class ReadyReporter {
-    private let socket: String
-    private var connection: Connection?
+    private var channel: ReportChannel
     private var stated: [SetReady] = []
     /// When `state` must be called again.
     package private(set) var due = Instant.never
@@ -16,7 +15,7 @@ package final class ReadyReporter {
     /// When electd last read its configuration, by its replies to checks.
     package private(set) var configuredAt: UInt64?
 
-    package init(socket: String) { self.socket = socket }
+    package init(socket: String) { channel = ReportChannel(socket: socket) }
 
     /// Sends the statements if they have changed, and once a second.
     package func state(_ statements: [SetReady]) {
@@ -24,14 +23,8 @@ package final class ReadyReporter {
         guard statements != stated || due <= now else { return }
         (stated, due) = (statements, statements.isEmpty ? .never : now + .seconds(1))
         readReplies()
-        if statements.isEmpty { return connection = nil }
-        do throws(ClientError) {
-            if connection == nil { connection = try Connection(socket: socket, deadline: now) }
-            try connection?.send(statements.flatMap { $0.bytes() }, deadline: now)
-        } catch {
-            connection = nil
-            failure = error
-        }
+        if statements.isEmpty { return channel.close() }
+        do { try channel.send(statements.flatMap { $0.bytes() }) } catch { failure = error }
     }
 
     package func renew() { state(stated) }
@@ -47,17 +40,13 @@ package final class ReadyReporter {
     }
 
     private func readReplies() {
-        do throws(ClientError) {
-            while let message = try connection?.next(deadline: .zero) {
-                do throws(ControlError) {
-                    configuredAt = try Reply<SetReadyReply>(message).content.configuredAt
-                    failure = nil
-                } catch {
-                    failure = .answered(error)
-                }
+        for message in channel.takeReplies() {
+            do throws(ControlError) {
+                configuredAt = try Reply<SetReadyReply>(message).content.configuredAt
+                failure = nil
+            } catch {
+                failure = .answered(error)
             }
-        } catch {
-            connection = nil
         }
     }
 }
