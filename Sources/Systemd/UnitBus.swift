@@ -170,6 +170,11 @@ public enum UnitEvent: Equatable, Sendable {
         return (reply.read()?.list ?? []).map { ($0[0].text, $0[3].text, $0[4].text, $0[8].text) }
     }
 
+    package func stopJobs() throws(BusError) -> [(id: UInt64, unit: String)] {
+        let jobs = try call("ListJobs", []).read()?.list ?? []
+        return jobs.filter { $0[2].text == "stop" }.map { ($0[0].number, $0[1].text) }
+    }
+
     public func text(_ property: String, of unit: String) throws(BusError) -> String {
         try value(property, of: unit).text
     }

@@ -217,6 +217,48 @@ def bound_units_return():
 
 
 @pytest.mark.case
+@pytest.mark.parametrize("stopped", ["db", "app db", "db electd-leader.target"])
+def stop_begins_without_the_switch(stopped):
+    """a unit returns with a dependency whose stop began while electd-switch was away, unless it was stopped too"""
+    waits = "ExecStop=/bin/sh -c 'while [ -e /run/slow ]; do sleep 0.1; done'\n"
+    files = {
+        "db.service": "[Service]\nExecStart=/bin/sleep infinity\n",
+        "app.service": ticks.unit("app", WANTED, more="Requires=db.service\nAfter=db.service", service=waits),
+    }
+    with installed(files) as leader:
+        prints(leader, REPORT, "running app.service")
+        epoch = page(leader).epoch
+        steps = f"""
+            touch /run/slow
+            systemctl kill -s STOP electd-switch
+            for unit in {stopped}; do systemctl stop --no-block $unit; done
+            rm /run/electd-switch/report
+            systemctl kill -s KILL electd-switch
+        """
+        leader.run("sh", "-ec", steps, check=True)
+        prints(leader, REPORT, "member app.service")
+        leader.run("rm", "/run/slow", check=True)
+        prints(leader, "systemctl is-active db", "inactive")
+        leader.run("systemctl", "start", "db", check=True)
+        (is_ticking if stopped == "db" else is_silent)(leader, "app")
+        leader.run("systemctl", "start", "electd-leader.target", check=True)
+        expect(page(leader).epoch == epoch, "the job has moved")
+
+
+@pytest.mark.case
+def systemd_keeps_reexecuting():
+    """electd-switch connects again, even if systemd closes a connection that has only just begun"""
+    with installed({"app.service": ticks.unit("app", WANTED)}) as leader:
+        prints(leader, REPORT, "running app.service")
+        for _ in range(3):
+            leader.run("sh", "-ec", "for round in $(seq 8); do systemctl daemon-reexec; done", check=True)
+            leader.run("systemctl", "stop", "app", check=True)
+            prints(leader, REPORT, "missing app.service")
+            leader.run("systemctl", "start", "app", check=True)
+            prints(leader, REPORT, "running app.service")
+
+
+@pytest.mark.case
 def refused_starts_fail():
     """a start that an assertion refuses is a failure, and so is a restart that a condition skips"""
     files = instances(asserted="[Unit]\nAssertPathExists=/absent", skipped="[Unit]\nConditionPathExists=!/run/broken")

@@ -9,6 +9,9 @@ package struct JobHistory: Equatable {
     package var wasStoppedAgain = false
     /// The units that already had a stop job queued when this unit got its own, oldest first.
     package var earlierStops: [String] = []
+    /// Whether that stop job was queued before electd-switch connected, so that `earlierStops` lacks
+    /// the stops that had finished by then.
+    var wasQueuedUnseen = false
     /// Whether its last start was given up because a dependency failed.
     package var lostDependency = false
 
@@ -30,6 +33,7 @@ package struct JobLog {
         /// The older jobs that were queued at the same time.
         var earlier: Set<UInt64> = []
         var course = Course.unknown
+        var wasQueuedUnseen = false
     }
 
     /// The states through which a job has taken its unit.
@@ -63,6 +67,15 @@ package struct JobLog {
         guard queued[unit]?.id != id else { return }
         for (other, job) in queued where id < job.id { queued[other]?.earlier.insert(id) }
         queued[unit] = Job(id: id, earlier: Set(queued.values.map(\.id).filter { $0 < id }))
+    }
+
+    /// Records the stop jobs that are already queued when a connection to systemd begins. Their
+    /// events were missed, but their IDs still show their order.
+    package mutating func noteConnection(stops: [(id: UInt64, unit: String)]) {
+        for stop in stops where queued[stop.unit]?.id != stop.id {
+            noteState(of: stop.unit, isDown: false, job: stop.id)
+            queued[stop.unit]?.wasQueuedUnseen = true
+        }
     }
 
     /// - Parameter job: The ID of the unit's queued job; 0 if it has none.
@@ -117,6 +130,7 @@ package struct JobLog {
         for (unit, state) in states {
             var history = histories[unit] ?? JobHistory()
             if history.wasStopped || state.job == "stop", let own = stops[unit] {
+                history.wasQueuedUnseen = own.wasQueuedUnseen
                 history.earlierStops = stops.filter { own.earlier.contains($1.id) }
                     .sorted { $0.value.id < $1.value.id }.map(\.key)
             }

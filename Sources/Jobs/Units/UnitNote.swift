@@ -216,6 +216,11 @@ extension Observation {
         // Never blame a oneshot task or a skipped unit. Its start job can look like a stop job, and
         // this unit would wait forever for it to become active.
         let lasting = chain.filter { !set[$0].isTask && self[$0].refusal == nil }
+        // If the requested stop has finished unseen, the oldest remaining one is not the cause.
+        let hasMissedStop = lasting.contains {
+            state.triedAt < self[$0].downAt && self[$0].downAt < listensSince
+        }
+        if state.jobs.wasQueuedUnseen, hasMissedStop { return ended }
         let stopped = state.jobs.earlierStops.first(where: lasting.contains)
         return ended ?? (stopped == set[side].target ? nil : stopped)
     }

@@ -129,8 +129,10 @@ struct UnitWatch: ~Copyable {
 
     private mutating func read(_ files: SwitchState) throws(BusError) -> Bool {
         if bus == nil {
-            bus = try UnitBus(limit: limit, needsEvents: true)
+            let connected = try UnitBus(limit: limit, needsEvents: true)
             listensSince = monotonicMicroseconds()
+            log.noteConnection(stops: try connected.stopJobs())
+            bus = consume connected
             forget()
         }
         if !hasWork, !set.leader.units.isEmpty, probeAt <= .now() {

@@ -37,6 +37,16 @@ import Testing
         #expect(history(of: "app")?.earlierStops == ["db"])
     }
 
+    @Test("stops that were queued before electd-switch connected keep their order")
+    mutating func found() {
+        log.noteConnection(stops: [(2, "app"), (1, "db")])
+        finish(2, of: "app")
+        finish(1, of: "db")
+        #expect(history(of: "app")?.earlierStops == ["db"])
+        #expect(history(of: "db")?.wasStopped == true)
+        #expect(history(of: "db")?.wasStoppedAgain == false)
+    }
+
     @Test("neither a finished stop nor a start has caused a later stop")
     mutating func unrelated() {
         finish(1, of: "db")

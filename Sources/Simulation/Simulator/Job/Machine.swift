@@ -96,8 +96,8 @@ final class Machine {
     var isStoppedByHand = false
     /// The same even after the gate has closed: the stop may outlast a hand-over that is aborted.
     var awaitsStartByHand = false
-    /// The `triedAt` of the service when an administrator stopped its dependency while the companion
-    /// was dead. The next companion has not seen which of the two stop jobs was queued first.
+    /// The `triedAt` of the service if a stop of its dependency has both begun and ended while
+    /// electd-switch was dead. systemd keeps no record of a finished job.
     var runWithMissedStop: UInt64?
 
     subscript(part: Part) -> Turns {

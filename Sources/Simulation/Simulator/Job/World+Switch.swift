@@ -27,7 +27,8 @@ extension World {
             machine.supervisor = Supervisor(holdLimit: setup.holdLimit)
             (machine.failures, machine.seen) = (UnitFailures(moveAfter: setup.moveAfter), .init())
             (machine.systemdWatch, machine.report) = (SystemdWatch(), ([], .zero))
-            (machine.obstacles, machine.jobLog) = (StartObstacles(), JobLog())
+            machine.obstacles = StartObstacles()
+            machine.beginJobLog()
             machine.seen.listensSince = UInt64(now)
         }
         for _ in 0..<20 {

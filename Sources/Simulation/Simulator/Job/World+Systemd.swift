@@ -24,6 +24,14 @@ extension Machine {
         jobLog.noteEnd(of: job, for: unit, result: result)
     }
 
+    /// Gives a new electd-switch what systemd can still tell it about earlier jobs.
+    func beginJobLog() {
+        let stops = jobs.filter { self[$0.key].job == "stop" }.map { (id: $1, unit: $0) }
+        jobLog = JobLog()
+        jobLog.noteConnection(stops: stops.sorted { $0.id < $1.id })
+        if self[JobSetup.dependency].job == "stop" { runWithMissedStop = nil }
+    }
+
     fileprivate func announce(_ unit: String) {
         jobLog.noteState(of: unit, isDown: self[unit].isDown, job: jobs[unit] ?? 0)
     }
