@@ -89,6 +89,19 @@ int clinux_rename(int directory, const char *from, const char *to) {
     return renameat(directory, from, directory, to) < 0 ? -errno : 0;
 }
 
+int clinux_open_pipe(const char *path) {
+    enum { pipefs_magic = 0x50495045 };
+    int handle = open_at(AT_FDCWD, path, O_PATH, 0);
+    if (handle < 0) return handle;
+    struct statfs system;
+    int is_pipe = fstatfs(handle, &system) == 0 && system.f_type == pipefs_magic;
+    char checked[32];
+    snprintf(checked, sizeof checked, "/proc/self/fd/%d", handle);
+    int fd = is_pipe ? open_at(AT_FDCWD, checked, O_WRONLY | O_NONBLOCK, 0) : -EINVAL;
+    clinux_close(handle);
+    return fd;
+}
+
 int clinux_unlink(int directory, const char *path) {
     return unlinkat(directory, path, 0) < 0 ? -errno : 0;
 }

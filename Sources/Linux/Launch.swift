@@ -74,6 +74,12 @@ package struct Launch {
         return (ends[0], ends[1])
     }
 
+    /// Opens a pipe of another process for writing without blocking. The caller must close it.
+    package static func openPipe(_ number: Int32, of process: Int32) throws(SystemError) -> Int32 {
+        let path = "/proc/\(process)/fd/\(number)"
+        return try checked(unsafe clinux_open_pipe(path), "open", path)
+    }
+
     package static func hasUser(_ name: String) -> Bool { userID(named: name) != nil }
 
     /// Returns nil if /etc/passwd has no such user.

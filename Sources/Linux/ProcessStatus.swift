@@ -9,6 +9,8 @@ package struct ProcessStatus: Equatable, Sendable {
     package let name: String
     /// Whether it waits in the kernel (state D), usually for a disk. Not even SIGKILL may end that.
     package let isWaiting: Bool
+    /// Whether it has CAP_NET_ADMIN.
+    package let mayConfigureNetwork: Bool
     /// It grows whenever the thread has run.
     private let switches: String
 
@@ -26,6 +28,7 @@ package struct ProcessStatus: Equatable, Sendable {
         // A process chooses its name, and the kernel does not escape a terminal's control codes.
         name = value("Name").filter { (" "..."~").contains($0) }
         isWaiting = value("State").hasPrefix("D")
+        mayConfigureNetwork = (UInt64(value("CapEff"), radix: 16) ?? 0) & (1 << 12) != 0
         switches = value("voluntary_ctxt_switches")
     }
 

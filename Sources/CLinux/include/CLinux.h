@@ -143,6 +143,9 @@ enum {
 };
 // If root only reads, a device other than /dev/null is not opened: the result is -ENOTSUP.
 int clinux_open(int directory, const char *path, int flags, uint32_t mode);
+
+/// Opens an unnamed pipe for writing without blocking. Any other file gives EINVAL, and is not opened.
+int clinux_open_pipe(const char *path);
 void clinux_close(int fd);
 int64_t clinux_pread(int fd, void *bytes, size_t count, int64_t offset);
 int64_t clinux_pwrite(int fd, const void *bytes, size_t count, int64_t offset);

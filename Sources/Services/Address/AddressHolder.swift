@@ -11,8 +11,8 @@ import Linux
 ///         |──────────────────────────────|── an eighth ──|──── up to 2 s ────|
 ///                                                           removed by the kernel
 ///
-/// If this process is killed or stopped, the kernel removes the address, which it can only do in
-/// whole seconds.
+/// If this process is killed or stopped, electd-guard.service or an `AddressGuard` removes the
+/// address. The last resort is the kernel, which can only count in whole seconds.
 struct AddressHolder: ~Copyable {
     private let place: InterfaceAddress
     private let pagePath: String
@@ -52,22 +52,27 @@ struct AddressHolder: ~Copyable {
         self.log = log
         pagePath = LeasePageReader.path(beside: socket)
         readiness = ReadyReporter(socket: socket)
-        presence = unsafe getenv("ELECTD_RUN") == nil ? nil : AddressReporter(socket: socket)
+        presence = AddressGuard.isUnderRun ? AddressReporter(socket: socket) : nil
         self.signals = signals
         self.changes = changes
         self.timer = timer
         self.poller = poller
     }
 
-    private var name: String { "\(place.address.host)%\(place.interface)" }
-
     mutating func run() throws {
         defer { try? remove() }
+        if AddressGuard.isUnderRun, !AddressGuard.register(place) {
+            log(
+                "'electctl run' cannot remove \(place.address.host), so two hosts may have it "
+                    + "if this process is killed: give 'run' and 'hold-address' the same user, "
+                    + "capabilities and namespaces"
+            )
+        }
         var pollAt = Instant.zero
         while true {
             let now = Instant.now()
             if now >= pollAt { pollAt = try poll(now) }
-            if let presence, now >= presence.due { presence.report(name) }
+            if let presence, now >= presence.due { presence.report(place.name) }
             let due = isHeld ? min(pollAt, announce(now)) : pollAt
             // The watchdog removes the address, so it must wait as long as the lease does.
             notifier.finishTurn(at: now, extraTime: leaseLeft(now))
@@ -91,7 +96,7 @@ struct AddressHolder: ~Copyable {
                 try place.refuseIfConfigured()
                 // If /proc/sys is read-only, another holder adds its address again at once.
                 try? place.promoteSecondaries()
-                presence?.report(name)
+                presence?.report(place.name)
             }
             // At least half a second longer than until the next poll.
             try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))

@@ -89,6 +89,10 @@ package struct FloatingAddress: Equatable, Sendable {
 }
 
 extension InterfaceAddress {
+    /// Identifies the address in reports to electd and to `electctl run`. It uses the index, because
+    /// an interface can have several names.
+    var name: String { "\(address.host.prefix { $0 != "%" })%\(index)" }
+
     /// The entries of this address on its interface, with any prefix length.
     private func entries() throws(SystemError) -> [InterfaceAddress] {
         try Self.all().filter { $0.index == index && $0.has(address) }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Linux
+import Services
 
 /// A process that must end a job in time, and has not locked its memory.
 struct UnlockedProcess: Finding, Equatable {
@@ -49,7 +50,7 @@ struct MemoryFigures {
             named +=
                 HostProbe.mainProcess(of: "electd-guard.service").map { [("electd-guard", $0)] }
                 ?? []
-            named += ProcessStatus.all().filter { $0.name == "run-guard" }
+            named += ProcessStatus.all().filter { $0.name == AddressGuard.processName }
                 .map { ("electctl run", $0.process) }
         }
         return MemoryFigures(

@@ -5,6 +5,7 @@ import ElectClient
 import Glibc
 import Jobs
 import Linux
+import Services
 import SystemPackage
 
 // Two processes watch the command. Each of them reads the lease page and the clock itself:
@@ -52,6 +53,7 @@ struct JobWatch: ~Copyable {
     private let command: [[CChar]]
     private let socket: String
     private let record: JobRecord
+    private let addresses: AddressGuard
     private var tenure: Tenure
     private var page: LeasePageReader
     private var hold: Hold?
@@ -89,12 +91,14 @@ struct JobWatch: ~Copyable {
         _ hold: consuming Hold
     ) throws(SystemError) {
         let record = try JobRecord()
+        let addresses = try AddressGuard()
         let signals = try SignalSource(Self.passed + [SIGCHLD])
         let timer = try BootTimer()
         (self.command, self.socket, self.tenure) = (command, socket, tenure)
         self.page = page
         self.hold = consume hold
         self.record = record
+        self.addresses = addresses
         self.signals = signals
         self.timer = timer
     }
@@ -111,6 +115,9 @@ struct JobWatch: ~Copyable {
                 exit(0)
             }
             let failure = try accompany(guardian)
+            do { try addresses.removeLeftovers() } catch {
+                standardError("electctl: a virtual IP may stay until it expires: \(error)")
+            }
             hold?.letGo()
             if let failure { return failure }
         } catch {
@@ -130,7 +137,7 @@ struct JobWatch: ~Copyable {
     }
 
     private mutating func standGuard(for electctl: Int32) throws(SystemError) {
-        try Children.standGuard(name: "run-guard", signalAtParentEnd: SIGCHLD)
+        try Children.standGuard(name: AddressGuard.processName, signalAtParentEnd: SIGCHLD)
         try Children.adoptOrphans()
         lockMemory()
         // The fork shares these with electctl.
@@ -143,12 +150,14 @@ struct JobWatch: ~Copyable {
             record.cause = tenure.cause
             return
         }
+        addresses.export()
         var launch = Launch(bytes: command)
         launch.group = hasTerminal ? .joined(callerGroup) : .new
         launch.signalAtParentEnd = SIGTERM
         record.process = try launch.start()
         record.group = record.process
         try endInTime(for: electctl)
+        try? addresses.removeLeftovers()
         hold?.letGo()
         if hasTerminal, getppid() == electctl { kill(electctl, SIGCONT) }
     }
@@ -211,6 +220,8 @@ struct JobWatch: ~Copyable {
                     try wait(until: killAt)
                 } else {
                     if try !signalAll(SIGKILL) { Children.killHidden() }
+                    // A killed process can take long to end, for example if its disk hangs.
+                    try? addresses.removeLeftovers()
                     try wait(until: now + killDelay)
                     killDelay = Backoff.repeatedKill.delay(after: killDelay)
                 }

@@ -180,7 +180,6 @@ struct RunCommand: ParsableCommand {
         unsafe setenv("ELECTD_EPOCH", "\(epoch)", 1)
         unsafe setenv("ELECTD_LEADER", status.selfName, 1)
         unsafe setenv("ELECTD_CLUSTER", status.cluster, 1)
-        unsafe setenv("ELECTD_RUN", "1", 1)
         let tenure = Tenure(epoch: epoch, grace: grace)
         var watch: JobWatch
         do { watch = try JobWatch(exactCommand, socket: socket.path, tenure, page, hold) } catch {
