@@ -9,7 +9,7 @@
 // Four things can hold the leadership: a connected program (`Claim`), the units that electd-switch
 // has listed (`UnitWait`), the programs of the daemon's last run (`FormerRun`), and a virtual IP
 // that has lost its holder (`AddressWait`). A hand-over waits for a program for HoldLimit= at most,
-// because anyone who can open the socket may call Hold.
+// because anyone who can open the socket may call Hold. For an address, it waits until the expiry.
 
 package import ElectTypes
 import Paxos
