@@ -137,3 +137,13 @@ def status_files_that_cannot_be_replaced():
             expect("cannot write the status files" in old.journal, old.journal)
             old = new
             eventually("the files of the next leader", lambda new=new: new.status()["role"] == "leader")
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def hidden_boot_id():
+    """electctl run names the cause if /proc shows only processes"""
+    inside = unshared("--mount", setup="mount -t proc -o subset=pid proc /proc")
+    with alone() as host, started(host, "run", "--", "true", inside=inside) as run:
+        hears(run, b"ProcSubset=pid")
+        expect(result(run)[0] == 69, "another exit status")

@@ -151,6 +151,13 @@ struct RunCommand: ParsableCommand {
     }
 
     private func openPage() throws(Failure) -> LeasePageReader {
+        do { _ = try BootClock.bootID() } catch {
+            throw Failure(
+                .unreachable,
+                "cannot check the lease without the boot ID: \(error); "
+                    + "if the unit has ProcSubset=pid, remove that setting"
+            )
+        }
         let page: LeasePageReader
         do { page = try LeasePageReader(path: LeasePageReader.path(beside: socket.path)) } catch {
             throw Failure(
