@@ -26,6 +26,10 @@ from unit_cases import (
 pytestmark = pytest.mark.order(170)
 
 REPORT = "cat /run/electd-switch/report"
+GREETER = {
+    "greet.socket": f"[Socket]\nListenStream=127.0.0.1:7001\nAccept=yes\n{INSTALL}",
+    "greet@.service": "[Service]\nExecStart=/bin/echo hello\nStandardOutput=socket\n",
+}
 
 
 def instances(**services):
@@ -45,6 +49,11 @@ def script(start, stop=":"):
 
 def crash(machine, *units):
     machine.run("systemctl", "kill", "-s", "KILL", *units, check=True)
+
+
+def change_port(machine, name, port):
+    machine.run("sed", "-i", f"s/:[0-9]*$/:{port}/", f"/etc/systemd/system/{name}.socket", check=True)
+    machine.run("systemctl", "daemon-reload", check=True)
 
 
 def is_silent(machine, *names, seconds=3):
@@ -139,18 +148,24 @@ def scripts_restart():
 @pytest.mark.case
 def socket_changes_its_port():
     """a socket unit answers on its new port after a reload, in which systemd only closes the old one"""
-    files = {
-        "greet.socket": f"[Socket]\nListenStream=127.0.0.1:7001\nAccept=yes\n{INSTALL}",
-        "greet@.service": "[Service]\nExecStart=/bin/echo hello\nStandardOutput=socket\n",
-    }
-    with installed(files) as leader:
+    with installed(GREETER) as leader:
         runs_on(leader, "greet.socket")
         prints(leader, "bash -c 'cat </dev/tcp/127.0.0.1/7001'", "hello")
         prints(leader, REPORT, "running greet.socket")
-        leader.run("sed", "-i", "s/7001/7002/", "/etc/systemd/system/greet.socket", check=True)
-        leader.run("systemctl", "daemon-reload", check=True)
+        change_port(leader, "greet", 7002)
         prints(leader, "bash -c 'cat </dev/tcp/127.0.0.1/7002'", "hello")
         prints(leader, REPORT, "running greet.socket")
+
+
+@pytest.mark.case
+def socket_changes_to_a_typo():
+    """a socket unit whose only address has become invalid is reported, and answers again after the correction"""
+    with installed(GREETER) as leader:
+        prints(leader, REPORT, "running greet.socket")
+        change_port(leader, "greet", 99999)
+        prints(leader, "electctl job", "bad-setting")
+        change_port(leader, "greet", 7001)
+        prints(leader, "bash -c 'cat </dev/tcp/127.0.0.1/7001'", "hello")
 
 
 @pytest.mark.case
@@ -163,8 +178,8 @@ def socket_changes_under_its_service():
     with installed(files) as leader:
         prints(leader, REPORT, "running busy.socket")
         leader.run("systemctl", "start", "busy", check=True)
-        leader.run("sed", "-i", "s/7001/7002/", "/etc/systemd/system/busy.socket", check=True)
-        leader.run("sh", "-ec", "systemctl daemon-reload; systemctl restart busy", check=True)
+        change_port(leader, "busy", 7002)
+        leader.run("systemctl", "restart", "busy", check=True)
         prints(leader, "electctl job", "(not-listening); the socket's address has changed")
         leader.run("sh", "-ec", "systemctl stop busy; systemctl restart busy.socket; systemctl start busy", check=True)
         leader.run("bash", "-c", ": >/dev/tcp/127.0.0.1/7002", check=True)

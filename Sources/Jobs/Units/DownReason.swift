@@ -111,7 +111,7 @@ extension Observation {
         guard let gate = files.gates[side], state.job.isEmpty, set[side].observed.contains(unit)
         else { return nil }
         let note = note(on: unit, side, gate)
-        if let open = note.listeners, open.addresses != state.listenAddresses {
+        if let open = note.listeners?.addresses, open.isEmpty || open != state.listenAddresses {
             return .notListening
         }
         guard let end = note.end else { return nil }

@@ -114,9 +114,11 @@ extension Observation {
 
     private func listeners(of unit: String, after old: UnitNote.Listeners?) -> UnitNote.Listeners? {
         let (start, wanted) = (self[unit].triedAt, self[unit].listenAddresses)
-        guard !wanted.isEmpty else { return nil }
-        guard let old, old.start == start else { return .init(start: start, addresses: wanted) }
-        return .init(start: start, addresses: old.addresses.intersection(wanted))
+        guard self[unit].active == "active" else { return nil }
+        if let old, old.start == start {
+            return .init(start: start, addresses: old.addresses.intersection(wanted))
+        }
+        return wanted.isEmpty ? nil : .init(start: start, addresses: wanted)
     }
 
     /// Whether a forking service is active without any process. A service with an explicit
