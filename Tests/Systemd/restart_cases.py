@@ -169,6 +169,22 @@ def socket_changes_to_a_typo():
 
 
 @pytest.mark.case
+def socket_is_masked():
+    """a socket unit that is masked while it listens is reported, and answers again once it is unmasked"""
+    files = {f"/usr/lib/systemd/system/{name}": text.replace(INSTALL, "") for name, text in GREETER.items()}
+    files["electd-leader.target.d/greet.conf"] = "[Unit]\nWants=greet.socket\n"
+    with installed(files | {"other.service": ticks.unit("other", WANTED)}) as leader:
+        prints(leader, REPORT, "running greet.socket")
+        leader.run("systemctl", "mask", "greet.socket", check=True)
+        try:
+            prints(leader, "electctl job", "masked")
+        finally:
+            leader.run("systemctl", "unmask", "greet.socket", check=True)
+        prints(leader, "bash -c 'cat </dev/tcp/127.0.0.1/7001'", "hello")
+        leader.run("systemctl", "stop", "greet.socket", check=True)
+
+
+@pytest.mark.case
 def socket_changes_under_its_service():
     """a service that is restarted without its socket's new port is reported, and the advice cures it"""
     files = {

@@ -69,7 +69,9 @@ extension Observation {
     }
 
     private func isMasked(_ unit: String) -> Bool {
-        self.set[unit].load == "masked" && self[unit].isDown
+        // A masked service keeps working. A masked socket or path stays active, but starts nothing.
+        self.set[unit].load == "masked"
+            && (self[unit].isDown || unit.isSocket || unit.hasSuffix(".path"))
     }
 
     private func statement(on unit: String, _ side: Side) -> UnitReport.Statement {

@@ -173,6 +173,22 @@ struct OutageTests {
         host.seen.units[socket]?.triedAt = 11_000_000
         #expect(actions("listening", on: ["c"]) == [])
         #expect(!host.seen.states.contains(report))
+        _ = actions("running", on: [])
+        #expect(host.seen.states.contains(report), "a typo has left no address")
+        #expect(actions("listening", on: ["c"]) == [.restart(socket)])
+    }
+
+    @Test(
+        "of the masked units that are still active, only a service counts as running",
+        arguments: ["more.socket", "more.path", "more.service"]
+    )
+    func maskedWhileActive(unit: String) {
+        var host = Leader {
+            $0[Leader.target]?.needs.append(unit)
+            $0[unit, default: UnitFacts()].load = "masked"
+        }
+        host.seen.units[unit] = UnitState(active: "active", sub: "running")
+        #expect(host.seen.states.contains(.init(unit, is: unit.isService ? .running : .masked)))
     }
 
     @Test("a stop counts even if the unit fails in it, also for the next companion")
