@@ -10,6 +10,7 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import time
 
 from machine import command
@@ -216,14 +217,19 @@ def member_changed(_, host, chance):
 
 def job_watcher_fails(_, host, chance):
     """`electctl run` or its guard is killed or stopped, and the other one has to end the job in time."""
-    if not host.job or host.job.poll() is not None:
+    job = host.job
+    if not job or job.poll() is not None:
         return False
-    victims = [host.job.pid, *children(host.job.pid)]
+    victims = [job.pid, *children(job.pid)]
     victim, number = chance.choice(victims), chance.choice([signal.SIGKILL, signal.SIGSTOP])
     with contextlib.suppress(ProcessLookupError):
         os.kill(victim, number)
         a_while(chance)
         os.kill(victim, signal.SIGCONT)
+    # Otherwise the next fault could kill the survivor too, before it has ended the job.
+    if number == signal.SIGKILL or not os.path.exists(f"/proc/{victim}"):
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            job.wait(timeout=3)
     return True
 
 
