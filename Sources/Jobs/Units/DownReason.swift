@@ -137,8 +137,7 @@ extension Observation {
             guard facts.load == "loaded", self[unit].refusal != .condition else { return false }
             if facts.isTask, self[unit].hasEnded, !set[skipped].isTask { return false }
             if unit.isService { return unit.floatingAddress == nil && !facts.isPlaceholder }
-            let isTrigger = unit.isSocket || unit.hasSuffix(".path")
-            return unit.isTimer || (isTrigger && !set[skipped].triggeredBy.contains(unit))
+            return unit.isTimer || (unit.isSocketOrPath && !set[skipped].triggeredBy.contains(unit))
         }
     }
 }

@@ -70,8 +70,7 @@ extension Observation {
 
     private func isMasked(_ unit: String) -> Bool {
         // A masked service keeps working. A masked socket or path stays active, but starts nothing.
-        self.set[unit].load == "masked"
-            && (self[unit].isDown || unit.isSocket || unit.hasSuffix(".path"))
+        self.set[unit].load == "masked" && (self[unit].isDown || unit.isSocketOrPath)
     }
 
     private func statement(on unit: String, _ side: Side) -> UnitReport.Statement {

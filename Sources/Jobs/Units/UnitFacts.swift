@@ -98,6 +98,8 @@ extension String {
     package var isService: Bool { hasSuffix(".service") }
     package var isMount: Bool { hasSuffix(".mount") }
     package var isSocket: Bool { hasSuffix(".socket") }
+    /// Whether the unit starts a service on demand.
+    var isSocketOrPath: Bool { isSocket || hasSuffix(".path") }
     package var isTimer: Bool { hasSuffix(".timer") }
     package var isTarget: Bool { hasSuffix(".target") }
     package var isTemplate: Bool { instance == "" }
