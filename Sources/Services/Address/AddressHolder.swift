@@ -61,7 +61,7 @@ struct AddressHolder: ~Copyable {
 
     mutating func run() throws {
         defer { try? remove() }
-        if AddressGuard.isUnderRun, !AddressGuard.register(place) {
+        if !AddressGuard.register(place) {
             log(
                 "'electctl run' cannot remove \(place.address.host), so two hosts may have it "
                     + "if this process is killed: give 'run' and 'hold-address' the same user, "
