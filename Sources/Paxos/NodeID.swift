@@ -45,8 +45,9 @@ public struct PublicKey: Hashable, Comparable, Sendable {
     }
 
     public static func == (a: PublicKey, b: PublicKey) -> Bool {
-        (a.words.0, a.words.1, a.words.2, a.words.3)
-            == (b.words.0, b.words.1, b.words.2, b.words.3)
+        // A comparison of tuples is generic, which is very slow in a debug build.
+        a.words.0 == b.words.0 && a.words.1 == b.words.1 && a.words.2 == b.words.2
+            && a.words.3 == b.words.3
     }
 
     public func hash(into hasher: inout Hasher) {
