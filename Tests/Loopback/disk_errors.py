@@ -7,6 +7,7 @@ import subprocess
 import pytest
 from commands import PROGRAMS, does
 from hosts import PATIENCE, Cluster, free_ports
+from injection import injecting
 
 EIO = "Input/output error"
 RECOVER = "recover --yes --keep n1"
@@ -15,8 +16,6 @@ FOLLOW = "recover --yes --follow"
 
 @pytest.fixture
 def cluster():
-    if subprocess.run("strace true", shell=True, capture_output=True).returncode:
-        pytest.skip("needs strace")
     with Cluster(PROGRAMS, [f"127.0.0.1:{free_ports(1)[0]}"], election="Lease=10s\nHeartbeat=100ms") as cluster:
         yield cluster
 
@@ -31,7 +30,7 @@ def member(cluster):
 
 def failing(call, when="1+", path=None):
     """A command prefix under which this system call fails. `when` counts the calls, and `path` selects a file."""
-    return ["strace", "-o", "/dev/null", "-e", f"inject={call}:error=EIO:when={when}", *(["-P", path] if path else [])]
+    return injecting(f"{call}:error=EIO:when={when}", path)
 
 
 def run(host, line, under=()):

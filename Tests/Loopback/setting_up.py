@@ -13,6 +13,7 @@ import textwrap
 
 import pytest
 from hosts import PATIENCE, ROOT, Cluster, eventually
+from injection import injecting
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
 
@@ -267,12 +268,10 @@ def silence_is_explained():
 
 def interrupted(host, line, token=""):
     """Kills a command on a new host before each of its writes in turn, and yields after each."""
-    if not shutil.which("strace") or subprocess.run(["strace", "true"], capture_output=True).returncode:
-        pytest.skip("needs strace")
     for call in ("fchmod", "pwrite64", "/^rename", "fsync"):
         for count in itertools.count(1):
             reinstall(host)
-            killer = ["strace", "-o", "/dev/null", "-e", f"inject={call}:signal=KILL:when={count}"]
+            killer = injecting(f"{call}:signal=KILL:when={count}")
             done = run(host, line, token, status=None, under=killer)
             if done.returncode != -signal.SIGKILL:
                 assert done.returncode == 0 and count > 2, done
