@@ -13,6 +13,7 @@ import time
 
 import pytest
 from hosts import LONG_LEASE, PATIENCE, Cluster, eventually
+from injection import injecting
 from readiness import PROGRAMS, says, status
 
 USER = pwd.getpwuid(os.geteuid()).pw_name
@@ -204,3 +205,22 @@ def absent_user_and_address_are_named():
         configure(host, "[Node]\nAddress=192.0.2.77")
         code, text = check_config()
         assert code == 0 and f"{host.configuration}:16: no interface of this host has 192.0.2.77" in text, text
+
+
+@pytest.mark.case
+def links_are_checked_without_netlink():
+    """in a sandbox that refuses netlink, a change of an interface counts long before the next interval"""
+    inside = ["unshare", "--map-root-user", "--net", "sh", "-c"]
+    if subprocess.run([*inside, "ip link set lo up"], capture_output=True).returncode:
+        pytest.skip("needs a network namespace")
+    script = '"$@" & while read -r state; do ip link set lo "$state"; done; kill 0'
+    with prepared("Link=lo\nInterval=1min") as cluster:
+        host = cluster.start()
+        # The checker binds no other socket than that of netlink.
+        check = [*injecting("bind:error=EACCES"), f"{PROGRAMS}/electctl", "check", "--config", host.configuration]
+        command = [*inside, script, "sh", *check]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, bufsize=0, start_new_session=True) as sandbox:
+            sandbox.stdin.write(b"up\n")
+            eventually("the host is ready", lambda: host.name not in status(host).get("unready", []))
+            sandbox.stdin.write(b"down\n")
+            eventually("the link is down", lambda: "no carrier" in str(status(host)))

@@ -23,6 +23,8 @@ package struct Checker {
     private let notifier = Notifier(mayBeWrapped: true)
     /// It has no effect, but its reply tells of a reload.
     private static let noStatement = SetReady(name: "Unit=", isReady: true)
+    /// Sandboxes such as gVisor refuse netlink's notifications, so there the links are polled.
+    private static let linkPollInterval = Span.milliseconds(100)
 
     /// - Parameter units: nil runs systemctl(1), for a static program that has no libsystemd.
     package init(units: (any UnitQuestions)? = nil, log: @escaping (String) -> Void) {
@@ -78,7 +80,7 @@ package struct Checker {
     ) throws(SystemError) {
         let reporter = ReadyReporter(socket: socket)
         let signals = try prepareForChecks()
-        let links = try InterfaceChanges()
+        var links: InterfaceChanges?
         var page: LeasePageReader?
         var logged: String?
         var configuredAt: UInt64?
@@ -97,8 +99,9 @@ package struct Checker {
             while let (question, isActive) = units?.nextAnswer() {
                 for check in checks { check.note(answerTo: question, isActive: isActive) }
             }
+            if links == nil { links = try? InterfaceChanges() }
             // The change only wakes this loop, which looks at every link.
-            _ = try links.concern(0)
+            _ = try links?.concern(0)
             if page == nil {
                 page = try? LeasePageReader(path: LeasePageReader.path(beside: socket))
             }
@@ -110,8 +113,11 @@ package struct Checker {
             logged = failure
             notifier.finishTurn(extraTime: page?.lease() == nil ? .zero : extraTime(page?.read()))
             if reporter.configuredAt != configuredAt { continue }
-            let due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
-            let descriptors = [signals.descriptor.rawValue, links.descriptor.rawValue]
+            var due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
+            if links == nil, checks.contains(where: { $0.condition.kind == .link }) {
+                due = min(due, .now() + Self.linkPollInterval)
+            }
+            let descriptors = [signals.descriptor.rawValue, links?.descriptor.rawValue]
             waitForInput(at: descriptors + [units?.descriptor], timeout: due - .now())
         }
     }
