@@ -5,26 +5,25 @@ The programs are those in .build/debug, or in $ELECTD_PROGRAMS.
 """
 
 import asyncio
-import contextlib
-import dataclasses
-import gc
 import os
+import sys
 import threading
-import typing
-from collections.abc import Iterator
 
-import asyncvarlink
 import pytest
 import varlink
-from asyncvarlink.serviceinterface import InterfaceNotFound, VarlinkServiceInterface
 
 from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, Failed, eventually
 from lease_page import boottime
 
+HAS_ASYNCVARLINK = sys.version_info >= (3, 11)
+if HAS_ASYNCVARLINK:
+    import asyncvarlink
+    from asyncvarlink.serviceinterface import InterfaceNotFound, VarlinkServiceInterface
+    from typed_client import Electd, connected
+
+needs_asyncvarlink = pytest.mark.skipif(not HAS_ASYNCVARLINK, reason="asyncvarlink needs Python 3.11")
+
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", ROOT / ".build" / "debug")
-Role = typing.Literal["leader", "follower", "unsure"]
-MemberRole = typing.Literal["voter", "observer", "witness"]
-Wanted = typing.Literal["any", "self", "not_self", "host"]
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -33,152 +32,6 @@ def shared_cluster():
     with Cluster(PROGRAMS, election=LONG_LEASE) as cluster:
         leader = cluster.start()
         yield cluster
-
-
-# The interface for asyncvarlink, as a reader of its description would write it.
-
-
-@dataclasses.dataclass
-class Quorum:
-    needed: int
-    reachable: int
-    voters: int
-
-
-@dataclasses.dataclass
-class Member:
-    name: str
-    role: MemberRole
-    up: bool
-    addresses: list[str]
-    labels: dict[str, str]
-    priority: int
-    drained: bool
-    leader: bool
-    reachable: bool
-    last_heard_boottime_ns: int | None = None
-    waits_for: MemberRole | None = None
-
-
-@dataclasses.dataclass
-class Settings:
-    lease_ms: int
-    heartbeat_ms: int
-    drift_ppm: int
-    auto_promote: bool
-    auto_replace: bool
-    max_voters: int
-    down_after_ms: int
-    admission: str
-    preempt_after_ms: int
-    protocol: int
-    jobs: bool
-
-
-@dataclasses.dataclass
-class Job:
-    state: str
-    since_boottime_ns: int
-    text: str
-    host: str | None = None
-    unit: str | None = None
-    reason: str | None = None
-    next: str | None = None
-
-
-@dataclasses.dataclass
-class Outage:
-    of: str
-    length_ms: int
-    ended: str
-    ended_boottime_ns: int
-    text: str
-
-
-@dataclasses.dataclass
-class Status:
-    schema: int
-    version: str
-    cluster: str
-    cluster_id: str
-    self: str
-    role: Role
-    leader_labels: dict[str, str]
-    epoch: int
-    decree: int
-    seq: int
-    since: str
-    since_boottime_ns: int
-    boot_id: str
-    valid_until_boottime_ns: int
-    quorum: Quorum
-    members: list[Member]
-    paused_until_boottime_ns: int
-    cause: str
-    text: str
-    leader: str | None = None
-    leader_address: str | None = None
-    members_until_boottime_ns: int | None = None
-    settings: Settings | None = None
-    job: Job | None = None
-    last_outage: Outage | None = None
-
-
-class Answer(typing.TypedDict):
-    role: Role
-    leader: str | None
-    leader_address: str | None
-    leader_labels: dict[str, str]
-    epoch: int
-    decree: int
-    boot_id: str
-    valid_until_boottime_ns: int
-
-
-class News(typing.TypedDict):
-    seq: int
-    kind: str
-    cause: str
-    text: str
-    status: Status
-
-
-class Electd(asyncvarlink.VarlinkInterface, name="io.electd"):
-    @asyncvarlink.varlinkmethod
-    def GetLeader(self) -> Answer: ...
-
-    @asyncvarlink.varlinkmethod(return_parameter="status")
-    def GetStatus(self) -> Status: ...
-
-    @asyncvarlink.varlinkmethod
-    def WaitLeader(
-        self,
-        *,
-        kind: Wanted | None = None,
-        host: str | None = None,
-        after_epoch: int | None = None,
-        min_validity_ms: int | None = None,
-        timeout_ms: int | None = None,
-    ) -> Answer: ...
-
-    @asyncvarlink.varlinkmethod
-    def Watch(self) -> Iterator[News]: ...
-
-
-@contextlib.asynccontextmanager
-async def connected(host):
-    """An asyncvarlink connection to a host, which ends with the block."""
-    transport, protocol = await asyncvarlink.connect_unix_varlink(
-        asyncvarlink.VarlinkClientProtocol, str(host.socket)
-    )
-    try:
-        yield protocol
-    finally:
-        # The library reports a stream that is closed in the middle. Here that is not an error.
-        asyncio.get_running_loop().set_exception_handler(lambda loop, context: None)
-        transport.close()
-        await asyncio.sleep(0)
-        gc.collect()
 
 
 def opened(host, interface="io.electd"):
@@ -234,6 +87,7 @@ def asks_who_leads():
 
 
 @pytest.mark.case
+@needs_asyncvarlink
 def asks_who_leads_typed():
     """the answer has exactly the fields and types of the description"""
 
@@ -248,6 +102,7 @@ def asks_who_leads_typed():
 
 
 @pytest.mark.case
+@needs_asyncvarlink
 def asks_for_everything():
     """the status has exactly the fields and types of the description"""
 
@@ -294,6 +149,7 @@ def refuses_a_transfer_to_a_stranger():
 
 
 @pytest.mark.case
+@needs_asyncvarlink
 def refuses_a_wrong_type():
     """a parameter of a wrong type is an error that names it"""
 
@@ -322,6 +178,7 @@ def describes_itself():
 
 
 @pytest.mark.case
+@needs_asyncvarlink
 def describes_its_interface():
     """GetInterfaceDescription returns the text of the interface, and a typed error for an unknown one"""
 
@@ -365,6 +222,7 @@ def streams_with_varlink():
 
 
 @pytest.mark.case
+@needs_asyncvarlink
 def streams_with_asyncvarlink():
     """the same with types, from a host that takes no part in the transfer"""
     global leader
