@@ -2,13 +2,18 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Installs the named Debian packages if any of them is missing. Says so first, and uses sudo if necessary.
-# Without apt it only names them.
+# Without apt it only prints the command for dnf.
 #
 #   Packaging/need.sh PACKAGE...
 set -eu
 
 if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
-    echo "need: no apt here; continuing. Install the equivalents of these Debian packages: $*" >&2
+    names=
+    for package in "$@"; do
+        renamed=$(sed -n "s/^$package  *//p" "$(dirname "$0")/dnf-names.txt")
+        names="$names ${renamed:-$package}"
+    done
+    echo "need: there is no apt here, so nothing is installed. On Fedora or RHEL, run: sudo dnf install$names" >&2
     exit 0
 fi
 

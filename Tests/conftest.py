@@ -60,14 +60,23 @@ def pytest_runtest_makereport(item):
     return report
 
 
-@pytest.fixture(scope="session")
-def own_namespaces():
-    """Gives this process its own network and mounts. There is no way back, so the cases that need them run last."""
-    user, group = os.geteuid(), os.getegid()
+def enter_namespaces():
+    user = os.geteuid()
+    group = os.getegid()
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNS | CLONE_NEWNET | (CLONE_NEWUSER if user else 0)) != 0:
-        pytest.skip(f"no namespaces can be made here: {os.strerror(ctypes.get_errno())}")
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
     if user:
         for file, text in (("setgroups", "deny"), ("uid_map", f"0 {user} 1"), ("gid_map", f"0 {group} 1")):
             pathlib.Path("/proc/self", file).write_text(text)
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
+@pytest.fixture(scope="session")
+def own_namespaces():
+    """Gives this process its own network and mounts. There is no way back, so the cases that need them run last."""
+    try:
+        enter_namespaces()
+    except (OSError, subprocess.CalledProcessError) as error:
+        # Docker refuses unshare(2). Ubuntu's AppArmor policy allows it, but refuses the steps that follow.
+        pytest.skip(f"needs namespaces, which this system restricts: {error}")

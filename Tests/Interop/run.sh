@@ -52,7 +52,8 @@ if wanted a_textfile_; then
     unpack bin/prometheus-node-exporter prometheus-node-exporter
 fi
 if wanted a_store_refuses_late_writes; then
-    Packaging/need.sh iproute2 libicu72 libldap-2.5-0 libpq5 libxslt1.1 util-linux
-    unpack "lib/postgresql/*/bin/initdb" postgresql-15 postgresql-client-15
+    Packaging/need.sh iproute2 libicu-dev libldap-dev libpq5 libxslt1.1 util-linux
+    major=$(apt-cache depends postgresql | sed -n 's/.*Depends: postgresql-\([0-9][0-9]*\)$/\1/p')
+    unpack "lib/postgresql/*/bin/initdb" "postgresql-$major" "postgresql-client-$major"
 fi
 exec "${pytest[@]}" -vs "$@"

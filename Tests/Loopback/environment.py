@@ -8,6 +8,7 @@ import sys
 
 import pytest
 from hosts import PATIENCE, ROOT
+from injection import injecting
 
 HARNESS = ROOT / "Tests/Harness"
 
@@ -32,14 +33,14 @@ def a_failed_suite_leaves_no_process():
         assert done.returncode == status and not pathlib.Path(f"/proc/{int(done.stdout)}").exists(), done
 
 
-def run_cases(directory, **bodies):
+def run_cases(directory, under=(), **bodies):
     """Runs pytest, as this project sets it up, on one case for each body. Its report is `report.xml`."""
     for file in ("pytest.ini", "Tests/conftest.py"):
         shutil.copy(ROOT / file, directory)
     text = "import commands, os, pytest, signal, time\n"
-    text += "".join(f"@pytest.mark.case\ndef {name}():\n    {body}\n" for name, body in bodies.items())
+    text += "".join(f"@pytest.mark.case\ndef {name}(request):\n    {body}\n" for name, body in bodies.items())
     (directory / "sample.py").write_text(text)
-    command = [sys.executable, "-B", "-m", "pytest", "sample.py", "--capture=no", "--junitxml=report.xml"]
+    command = [*under, sys.executable, "-B", "-m", "pytest", "sample.py", "--capture=no", "--junitxml=report.xml"]
     return subprocess.run(command, cwd=directory, capture_output=True, text=True)
 
 
@@ -71,3 +72,21 @@ def a_check_that_did_not_run_is_no_pass(tmp_path):
     assert total("missing.xml") == (1, "1 passed, 1 failed, 1 skipped")
     run_cases(tmp_path, passes="pass", fails="assert False")
     assert total() == (1, "1 passed, 1 failed, 0 skipped")
+
+
+@pytest.mark.case
+def restricted_namespaces_are_a_skip(tmp_path):
+    """a case is skipped whether the system refuses unshare(2), as Docker does, or a later step, as Ubuntu does"""
+    for restriction in (injecting("unshare:error=EPERM"), [*injecting("/^mount:error=EACCES"), "-f"]):
+        done = run_cases(tmp_path, under=restriction, isolated="request.getfixturevalue('own_namespaces')")
+        assert done.returncode == 0 and "needs namespaces, which this system restricts" in done.stdout, done
+
+
+@pytest.mark.case
+def without_apt_the_command_for_dnf_is_printed(tmp_path):
+    """the build continues, and the packages have their names of Fedora"""
+    for program in ("dirname", "sed"):
+        (tmp_path / program).symlink_to(shutil.which(program))
+    command = [ROOT / "Packaging/need.sh", "g++", "git", "libsystemd-dev"]
+    done = subprocess.run(command, env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=True)
+    assert done.stderr.endswith("dnf install gcc-c++ glibc-static libstdc++-static git systemd-devel\n")
