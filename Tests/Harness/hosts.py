@@ -37,13 +37,15 @@ def eventually(what, look, within=PATIENCE):
     end = time.monotonic() + within
     interval = 0.0005
     while True:
+        began = time.monotonic()
         seen = look()
         if seen:
             return seen
         if time.monotonic() > end:
             raise Failed(f"{what}: not within {within:g} s")
+        # A poll that starts a process is expensive, so the back-off also grows with the time that it took.
+        interval = min(max(2 * interval, 5 * (time.monotonic() - began)), LONGEST_POLL_INTERVAL)
         time.sleep(interval)
-        interval = min(2 * interval, LONGEST_POLL_INTERVAL)
 
 
 def journals(directory):
