@@ -3,13 +3,17 @@
 # `make help` lists the targets.
 
 SWIFT = $$(Packaging/swift.sh)
+# With the default build system of Swift 6.4, --static-swift-stdlib cannot link Foundation (swiftlang/swift-build#1764),
+# so static programs use the older one. The packages are stripped; for a debugger, build with DEBUG_INFO=dwarf.
+DEBUG_INFO = none
+STATIC = --static-swift-stdlib --build-system native -debug-info-format $(DEBUG_INFO)
 # An idle daemon mostly loads code that has left the caches since the last heartbeat. Optimising across modules removes
 # generic code that is not used, and an idle leader costs 5 to 10 % less.
-RELEASE = ELECTD_STATIC=1 $(SWIFT) build -c release --static-swift-stdlib \
-	-Xswiftc -cross-module-optimization
+RELEASE = ELECTD_STATIC=1 Packaging/build.sh .build/release $(STATIC) -Xswiftc -cross-module-optimization
+HTTP = Packaging/build.sh HTTP/.build/release --package-path HTTP $(STATIC)
 # Packages for a build, most of which Swift itself needs; more packages for the tests.
 BUILD_NEEDS = binutils binutils-gold ca-certificates g++ git libcurl4 libedit2 libncurses6 \
-	libsqlite3-0 libsystemd-dev libxml2 pkg-config tzdata zlib1g-dev
+	libsqlite3-0 libsystemd-dev libxml2-dev pkg-config tzdata zlib1g-dev
 TEST_NEEDS = iproute2 jq python3 python3-venv socat strace util-linux
 GUEST_NEEDS = e2fsprogs iproute2 mmdebstrap python3 qemu-system-x86 qemu-utils systemd-container util-linux
 VENV = .venv
@@ -29,9 +33,15 @@ root:
 
 # One product each. A build of everything would also build the tools of the libraries.
 debug-%: needs
-	$(SWIFT) build --product $*
+	Packaging/build.sh .build/debug --product $*
 release-%: needs
 	$(RELEASE) --product $*
+
+# The older build system has one product with all tests, which spares us the tools of the libraries.
+test-programs: debug-electd debug-electctl debug-_ElectClientArchive # the Swift tests, and all that the tests run
+	@if [ -z "$(BUILD_SYSTEM)" ] && $(SWIFT) build --help | grep -q 'default: native'; \
+		then $(MAKE) --no-print-directory debug-electdPackageTests debug-electsim; \
+		else Packaging/build.sh .build/debug --build-tests; fi
 
 ##@ Every day
 
@@ -41,7 +51,7 @@ demo: debug-electd debug-electctl ## three daemons on this machine: a job moves 
 build: $(DAEMON) release-electsim ## electd, electctl, electd-switch and electsim into .build/release
 	@ln -sf electd .build/release/electd-switch
 
-test: $(VENV)/ready $(addprefix debug-,electdPackageTests electd electctl electsim electbench) ## the tests that need no root, on the debug build
+test: $(VENV)/ready test-programs ## the tests that need no root, on the debug build
 	@BUILD= SKIP= Tests/run.sh
 
 lint: $(VENV)/ready ## check the format of the code, and pages, documents and mutants against the code
@@ -71,7 +81,7 @@ uninstall: ## stop and remove what `make install` has installed; the configurati
 	@Packaging/install.sh --uninstall $(PARTS)
 
 http: needs ## electd-http into HTTP/.build/release
-	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product electd-http
+	$(HTTP) --product electd-http
 
 deb: build ## Debian packages into dist/
 	Packaging/deb.sh
@@ -96,6 +106,9 @@ release: ## packages, programs, notes and checksums of a release, into dist/
 
 simulate: release-electsim ## 4,000 simulated worlds of all profiles, and a new one with each commit
 	@Tests/Search/Seeds/seeds.sh
+
+test-long: test-programs ## the Swift tests that simulate too much for `make test`; Tests/Unit/long.txt lists them
+	@BUILD= SKIP= Tests/run.sh long
 
 explore: release-electsim ## visit every state of small worlds
 	.build/release/electsim explore
@@ -129,7 +142,7 @@ coverage: ## run `make test`, and list the lines that no test runs in dist/cover
 
 mutants: $(VENV)/ready ## break each rule in turn: a test must notice; SOME=1 takes one of each group
 	@Packaging/need.sh $(BUILD_NEEDS) python3
-	@python3 -B Tests/Search/Mutants/mutants.py --swift $(SWIFT) $(if $(SOME),--some) \
+	@python3 -B Tests/Search/Mutants/mutants.py $(if $(SOME),--some) \
 		$(if $(SEEDS),--seeds $(SEEDS)) $(NAMES)
 
 ##@ Tests with real daemons, services and packages
@@ -143,11 +156,11 @@ test-host: build release-electbench ## tests that need root or systemd; skips wh
 test-services: root deb ## PostgreSQL, Redis, nginx and other Debian services follow the leader; needs root; ALL=1
 	Tests/Systemd/run.sh -m services
 
-test-clients: debug-electd debug-electctl ## every published client in every outage: its job must run once (two minutes)
+test-clients: debug-electd debug-electctl debug-_ElectClientArchive ## every published client in every outage: its job must run once (two minutes)
 	Tests/Interop/Clients/run.sh
 
 test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and PostgreSQL; SELECT="-k NAME"
-	$(SWIFT) build --package-path HTTP -c release --static-swift-stdlib --product swift-reader
+	$(HTTP) --product swift-reader
 	Tests/Interop/run.sh $(SELECT)
 
 test-packages: deb rpm tar ## check the packages with lintian, the versions of symbols, and make install
@@ -169,7 +182,7 @@ power-cut: root deb $(VENV)/ready ## a virtual machine loses power during change
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
 
-test-all: lint test explore simulate proof model-small test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
+test-all: lint test test-long explore simulate proof model-small test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
 	ALL=1 $(MAKE) test-host test-services
 	$(MAKE) chaos fuzz
 

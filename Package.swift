@@ -20,14 +20,18 @@ let daemon: [LinkerSetting] = [
 let isFuzzed = Context.environment["ELECTD_FUZZ"] != nil
 let sanitized = "-sanitize=fuzzer,address"
 
+/// CI sets ELECTD_WARNINGS_AS_ERRORS. For everyone else, the new warnings of a newer compiler must
+/// not stop the build.
+let warnings: [SwiftSetting] =
+    Context.environment["ELECTD_WARNINGS_AS_ERRORS"] == nil ? [] : [.treatAllWarnings(as: .error)]
+
 let strict: [SwiftSetting] =
     [
         .enableUpcomingFeature("ExistentialAny"),
         .enableUpcomingFeature("InternalImportsByDefault"),
         .enableUpcomingFeature("MemberImportVisibility"),
         .strictMemorySafety(),
-        .treatAllWarnings(as: .error),
-    ] + (isFuzzed ? [.unsafeFlags([sanitized, "-enable-testing"])] : [])
+    ] + warnings + (isFuzzed ? [.unsafeFlags([sanitized, "-enable-testing"])] : [])
 
 /// The core has no clock and no tasks: without this import their names do not compile. Its small
 /// functions are inlined across modules.
@@ -36,6 +40,10 @@ let pure =
         .unsafeFlags(["-Xfrontend", "-disable-implicit-concurrency-module-import"]),
         .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release)),
     ]
+
+/// Each compiler process of a module expands the macros of Swift Testing again, so tests compile
+/// faster with a single process.
+let testing = strict + [.unsafeFlags(["-driver-batch-count", "1"])]
 
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
 let system = Target.Dependency.product(name: "SystemPackage", package: "swift-system")
@@ -72,13 +80,17 @@ func unitTests(_ name: String, dependencies: [Target.Dependency], exclude: [Stri
         dependencies: dependencies,
         path: "Tests/Unit/\(name)",
         exclude: exclude,
-        swiftSettings: strict
+        swiftSettings: testing
     )
 }
 
 let package = Package(
     name: "electd",
-    products: [.library(name: "ElectClient", targets: ["ElectClient"])],
+    products: [
+        .library(name: "ElectClient", targets: ["ElectClient"]),
+        // The tests link the examples of the documentation with this archive.
+        .library(name: "_ElectClientArchive", type: .static, targets: ["ElectClient"]),
+    ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
@@ -309,7 +321,7 @@ let package = Package(
                 "Control", "ElectClient", "FakeElectd", "Linux", "electd", "electctl",
             ],
             path: "Tests/Loopback/ProcessTests",
-            swiftSettings: strict
+            swiftSettings: testing
         ),
     ] + (isFuzzed ? fuzzing : []),
     swiftLanguageModes: [.v6]

@@ -3,6 +3,11 @@
 
 import PackageDescription
 
+/// CI sets ELECTD_WARNINGS_AS_ERRORS. For everyone else, the new warnings of a newer compiler must
+/// not stop the build.
+let warnings: [SwiftSetting] =
+    Context.environment["ELECTD_WARNINGS_AS_ERRORS"] == nil ? [] : [.treatAllWarnings(as: .error)]
+
 // A separate package, so that building electd does not build an HTTP server.
 let package = Package(
     name: "electd-http",
@@ -25,8 +30,7 @@ let package = Package(
             swiftSettings: [
                 .enableUpcomingFeature("ExistentialAny"),
                 .enableUpcomingFeature("InternalImportsByDefault"),
-                .treatAllWarnings(as: .error),
-            ]
+            ] + warnings
         ),
         .executableTarget(
             name: "swift-reader",

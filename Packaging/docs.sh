@@ -15,9 +15,9 @@ trap 'rm -rf "$symbols" "$template"' EXIT
 cp -R "$bin/../share/docc/render/." "$template"
 export DOCC_HTML_DIR="$template"
 
+imports=$(Packaging/import-flags.sh)
+# shellcheck disable=SC2086
 "$bin/swift-symbolgraph-extract" -module-name ElectClient -minimum-access-level public \
-    -target "$(uname -m)-unknown-linux-gnu" -I .build/debug/Modules -output-dir "$symbols" \
-    -Xcc -fmodule-map-file=.build/debug/CLinux.build/module.modulemap \
-    -Xcc -fmodule-map-file=.build/checkouts/swift-system/Sources/CSystem/include/module.modulemap
+    -target "$(uname -m)-unknown-linux-gnu" $imports -output-dir "$symbols"
 "$bin/docc" convert Sources/ElectClient/ElectClient.docc --warnings-as-errors \
     --additional-symbol-graph-dir "$symbols" --output-dir "${1:-dist/docs}"

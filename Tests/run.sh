@@ -4,7 +4,10 @@
 # Runs the tests of `make test` on the debug build, each suite in a process of its own, and ends with their total.
 # The suites of Unit compute, and run first. Those of Loopback mostly wait, so more of them run side by side.
 #
-#   BESIDE=N    how many suites of Loopback run at the same time (default: twice the number of processors)
+#   Tests/run.sh         all tests but those of Unit/long.txt
+#   Tests/run.sh long    only those
+#
+#   BESIDE=N    how many suites of Loopback run at the same time (default: three for each processor)
 #   BUILD=DIR   run only the Swift tests, on the debug build in this directory
 #   SKIP=REGEX  leave out the Swift tests with such names
 set -euo pipefail
@@ -12,20 +15,27 @@ cd "$(dirname "$0")/.."
 # Most users have this limit of open files, so a test must not rely on the higher one of a CI machine.
 ulimit -Sn 1024
 
-tests="${BUILD:-.build}/debug/electdPackageTests.xctest --testing-library swift-testing${SKIP:+ --skip $SKIP}"
-reports=${BUILD:-.build}/reports/test
+# The programs of the tests use the same Python as pytest.
+PATH=$PWD/.venv/bin:$PATH
+
+case "$*" in
+'' | long) selection=${1:-test} ;;
+*) echo "usage: Tests/run.sh [long]" >&2 && exit 2 ;;
+esac
+reports=${BUILD:-.build}/reports/$selection
 rm -rf "$reports"
 mkdir -p "$reports"
 
 # Prints one line for a suite that passes, and its output only after a failure. The command must end with the option
 # that names its report.
 suite() { # NAME COMMAND...
-    local name=$1 began=$SECONDS files
+    local name=$1 files TIMEFORMAT='%0R s (%1U s user, %1S s system)'
     files=$(mktemp "$reports/${name//\//-}-XXXX" --suffix=.xml)
     files=${files%.xml}
     shift
-    if Tests/Harness/known-environment.sh Tests/Harness/reap.py "$@" "$files.xml" >"$files.log" 2>&1 </dev/null; then
-        echo "ok   $name, $((SECONDS - began)) s"
+    local command=(Tests/Harness/known-environment.sh Tests/Harness/reap.py "$@" "$files.xml")
+    if { time "${command[@]}" >"$files.log" 2>&1 </dev/null; } 2>"$files.time"; then
+        echo "ok   $name, $(<"$files.time")"
     else
         printf 'FAIL %s: %s\n%s\n' "$name" "${*:1:$#-1}" "$(grep -avE ' started\.$| passed after ' "$files.log")"
         # A crash may leave no failure in the report. An empty report counts as one.
@@ -37,11 +47,22 @@ export reports
 
 side_by_side() { xargs -r -L 1 -P "$1" bash -c 'suite "$@"' -; }
 
-swift_suites() { # FOLDER; reads the beginnings of the names of tests
-    sort -u | while read -r prefix; do
-        echo "$1/$(basename "${prefix%.}") timeout 20m $tests --filter ^${prefix//./[.]} --xunit-output"
+# Prints the name of each Swift test, and the program that contains it.
+swift_tests() {
+    Tests/Harness/test-programs.sh "${BUILD:-.build}/debug" | while read -r program; do
+        "$program" --testing-library swift-testing --list-tests | sed "s|\$| $program|"
     done
 }
+
+swift_suites() { # FOLDER [OPTION...]; reads the beginnings of the names of tests, each with its program
+    sort -u | while read -r prefix program; do
+        echo "$1/$(basename "${prefix%.}") timeout 20m $program --testing-library swift-testing" \
+            "--filter $(pattern <<<"$prefix") ${*:2} ${SKIP:+--skip $SKIP} --xunit-output"
+    done
+}
+
+# Prints a regular expression that matches the tests whose names begin with one of the input lines.
+pattern() { sed 's/[.()]/[&]/g; s/^/^/' | paste -sd '|'; }
 
 python_suites() {
     grep -l ^@pytest.mark.case Tests/Loopback/*.py | while read -r file; do
@@ -49,12 +70,24 @@ python_suites() {
     done
 }
 
-names=$($tests --list-tests | grep -Ev "${SKIP:-^$}")
-# In one process, a child that a test starts would briefly keep the sockets of all other tests open.
-sed '/^ProcessTests/d; s/\..*/./' <<<"$names" | swift_suites Unit | side_by_side "$(nproc)"
-{
-    [ -n "${BUILD:-}" ] || python_suites
-    sed -n '/^ProcessTests/{s|(.*||; s|/[^/]*$|/|; p}' <<<"$names" | swift_suites Loopback
-} | side_by_side "${BESIDE:-$((2 * $(nproc)))}"
+tests=$(swift_tests)
+long=$(grep -v '^#' Tests/Unit/long.txt)
+if grep -vxFf <(cut -d ' ' -f 1 <<<"$tests") <<<"$long"; then
+    echo "Tests/Unit/long.txt lists these tests, which do not exist" >&2
+    exit 1
+fi
+tests=$(grep -Ev "${SKIP:-^$}" <<<"$tests")
+
+if [ "$selection" = long ]; then
+    grep -F "$long" <<<"$tests" | swift_suites Long | side_by_side "$(nproc)"
+else
+    # In one process, a child that a test starts would briefly keep the sockets of all other tests open.
+    sed '/^ProcessTests/d; s/\.[^ ]*/./' <<<"$tests" | swift_suites Unit --skip "$(pattern <<<"$long")" |
+        side_by_side "$(nproc)"
+    {
+        [ -n "${BUILD:-}" ] || python_suites
+        sed -n '/^ProcessTests/s|/[^/ ]* |/ |p' <<<"$tests" | swift_suites Loopback
+    } | side_by_side "${BESIDE:-$((3 * $(nproc)))}"
+fi
 
 python3 Tests/Harness/total.py "$reports"/*.xml

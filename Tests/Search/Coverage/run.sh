@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs `make test` with counters in the product's modules, and writes the lines that never ran to dist/coverage.
+# Runs `make test test-long` with counters in the product's modules, and writes the lines that never ran to dist/coverage.
 # Failed tests still leave a report, and decide the exit status.
 #
 #   Tests/Search/Coverage/run.sh [COMMAND...]
 #
-# A command runs instead of `make test`, and its counts are added to those of the last run.
+# A command runs instead of these, and its counts are added to those of the last run.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
@@ -16,7 +16,7 @@ counts=$PWD/.build/coverage
 report=dist/coverage
 if [ $# -eq 0 ]; then
     rm -rf "$counts"
-    set -- make --no-print-directory test
+    set -- make --no-print-directory test test-long
 fi
 rm -rf "$report"
 mkdir -p "$counts" "$report"
@@ -25,7 +25,9 @@ status=0
 ELECTD_COVERAGE=$counts "$@" || status=$?
 
 "$tools/llvm-profdata" merge --sparse --output "$counts/all.profdata" "$counts"/*.profraw
-inputs=(--instr-profile "$counts/all.profdata" --object=.build/debug/{electd,electctl,electdPackageTests.xctest}
+# Depending on the build system, the code of the tests is in a program or in shared libraries.
+mapfile -t tests < <(find .build/debug/ -maxdepth 1 -type f -executable -name '*Tests*')
+inputs=(--instr-profile "$counts/all.profdata" --object=.build/debug/{electd,electctl} "${tests[@]/#/--object=}"
     --sources Sources)
 "$tools/llvm-cov" show --format html --show-instantiations=false --output-dir "$report" "${inputs[@]}"
 "$tools/llvm-cov" export --format lcov --skip-functions "${inputs[@]}" |

@@ -141,14 +141,13 @@ def main() -> int:
     parser.add_argument("--some", action="store_true", help="one from each group of rules")
     parser.add_argument("--list", action="store_true", help="only list the mutants")
     parser.add_argument("--seeds", type=int, default=0, help="also run this many seeds of the simulator")
-    parser.add_argument("--swift", default="swift")
     parser.add_argument("names", nargs="*", help="the mutants; all by default")
     arguments = parser.parse_args()
 
     mutants = read_lists(Path(__file__).parent)
     check_lists(mutants)
     # All mutants are built, so that another selection needs no new build.
-    workshop = Workshop(ROOT, arguments.swift, mutants)
+    workshop = Workshop(ROOT, mutants)
     if arguments.some:
         mutants = some_of(mutants)
     if unknown := set(arguments.names) - {mutant.name for mutant in mutants}:

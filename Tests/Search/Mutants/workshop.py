@@ -36,13 +36,10 @@ TESTS = {
 SEEDS = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session", "Jobs", "Simulator", "seeds"]
 TARGETS = {"core": CORE, "shell": SHELL, "seeds": SEEDS}
 BUILDS = {
-    "core": ["--build-tests"],
-    "shell": ["--product", "electdPackageTests"],
-    "seeds": ["-c", "release", "--product", "seeds"],
+    "core": ["debug", "--build-tests"],
+    "shell": ["debug", "--build-tests"],
+    "seeds": ["release", "--product", "seeds"],
 }
-
-# A mutant may leave a variable unused. The compiler must not reject it for that.
-WARNINGS = ".treatAllWarnings(as: .error),"
 
 MANIFEST_TAIL = """
 let bench = Context.environment["MUTANTS_BENCH"] ?? "core"
@@ -57,18 +54,19 @@ TRAP = r"(?:Fatal error|Precondition failed|Assertion failed)(?:: .*)?"
 ISSUE = r"^✘ Test (.*) recorded an issue (?:with .* )?at (\S+):\d+"
 # The exit status of timeout(1).
 TIMED_OUT = 124
+# The exit status of a test program in which no test matches the filter.
+NO_TESTS = 69
 
 
 class Workshop:
     """The copy, and its builds."""
 
-    def __init__(self, root: Path, swift: str, mutants: list[Mutant]):
+    def __init__(self, root: Path, mutants: list[Mutant]):
         self.root = root
         self.home = root / ".build-mutants"
         self.tree = self.home / "tree"
         self.choice = self.home / "choice"
         self.numbers = {mutant: number for number, mutant in enumerate(mutants, 1)}
-        self.swift = swift
         # How long the tests or seeds of a bench may take, in seconds.
         self.limit = 600.0
 
@@ -108,14 +106,12 @@ class Workshop:
 
     def _manifest(self) -> bytes:
         text = (self.root / "Package.swift").read_text()
-        if text.count(WARNINGS) != 1:
-            raise SystemExit(f"mutants: Package.swift no longer has one {WARNINGS}")
         rows = []
         for bench, targets in TARGETS.items():
             names = ", ".join(f'"{target}"' for target in targets + sum(TESTS[bench], []))
             rows.append(f'"{bench}": [{names}]')
         tail = MANIFEST_TAIL.format(targets="[" + ", ".join(rows) + "]")
-        return (text.replace(WARNINGS, "") + tail).encode()
+        return (text + tail).encode()
 
     def choose(self, mutant: Mutant | None) -> None:
         """Breaks this rule, or none, in the programs that start from now on."""
@@ -123,9 +119,12 @@ class Workshop:
 
     def build(self, bench: str) -> None:
         """Builds the copy, or exits with the errors of the compiler."""
-        command = [self.swift, "build", "--scratch-path", str(self.home / bench), *BUILDS[bench]]
+        configuration, *options = BUILDS[bench]
+        command = [self.root / "Packaging/build.sh", self.home / bench / configuration, *options]
         environment = os.environ | {"MUTANTS_BENCH": bench}
         environment.pop("ELECTD_STATIC", None)
+        # A mutant may leave a variable unused. The compiler must not reject it for that.
+        environment.pop("ELECTD_WARNINGS_AS_ERRORS", None)
         made = subprocess.run(
             command, cwd=self.tree, env=environment, capture_output=True, text=True
         )
@@ -179,11 +178,14 @@ class Workshop:
         return [[f"/{name}\\("] for name in found]
 
     def _test(self, bench: str, suites: list[str], **variables: str) -> list[str]:
-        program = self.home / bench / "debug/electdPackageTests.xctest"
-        command = [str(program), "--testing-library", "swift-testing"]
+        listing = [self.root / "Tests/Harness/test-programs.sh", self.home / bench / "debug"]
+        options = ["--testing-library", "swift-testing"]
         for suite in suites:
-            command += ["--filter", suite]
-        status, text = self._run(command, self.tree, **variables)
+            options += ["--filter", suite]
+        programs = subprocess.check_output(listing, text=True).splitlines()
+        results = [self._run([program, *options], self.tree, **variables) for program in programs]
+        status = max((status for status, _ in results if status != NO_TESTS), default=NO_TESTS)
+        text = "".join(text for _, text in results)
         if status == TIMED_OUT:
             return [f"the tests do not end within {self.limit:.0f} s"]
         issues = [f'{test.strip(chr(34))} ({place})' for test, place in

@@ -6,16 +6,14 @@
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
-swift=$(Packaging/swift.sh)
 known=$(mktemp -d)
 trap 'rm -rf "$known"' EXIT
 
 test_with() { # SANITIZER
-    for product in electdPackageTests electd electctl electsim; do
-        "$swift" build --sanitize="$1" --scratch-path ".build-$1" --product "$product"
-    done
+    Packaging/build.sh ".build-$1/debug" --sanitize="$1" --build-tests
     # Sanitized daemons are so slow that suites side by side would starve each other.
     BESIDE=1 BUILD=.build-$1 Tests/run.sh
+    BUILD=.build-$1 Tests/run.sh long
 }
 
 # XCTest does not free its memory. Swift 6.3 reads one byte too many where `#expect` compares an optional number.
