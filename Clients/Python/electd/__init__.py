@@ -22,7 +22,7 @@ from dataclasses import dataclass
 from typing import Any, Dict, Iterator, NoReturn, Optional, Tuple, Union
 
 from . import _page
-from ._calls import PAUSE, Call, Error, Keeper, Steps, Unreachable, ask, deadline, is_temporary, pause, run
+from ._calls import PAUSE, Call, Error, Keeper, Presence, Steps, Unreachable, ask, deadline, is_temporary, pause, run
 from ._page import now
 
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
@@ -239,11 +239,6 @@ class _Watch:
         self._call = None
 
 
-def _stop_at(answer: _page.Answer) -> int:
-    """Returns when work must stop unless the lease is renewed: with a third left, as under `electctl run`."""
-    return answer.valid_until - (answer.valid_until - answer.written_at) // 3
-
-
 class _Claim:
     """A hold from its first call until the program lets go. It outlasts a planned restart of electd."""
 
@@ -343,7 +338,7 @@ class _Claim:
     def _is_renewal_late(self) -> bool:
         """Whether electd would say `held` for a lease that is too near its end to start work."""
         answer = self._page.read()
-        return answer is not None and answer.role == _page.LEADER and _stop_at(answer) <= now() < answer.valid_until
+        return answer is not None and answer.role == _page.LEADER and answer.stop_at <= now() < answer.valid_until
 
     def _time_left(self, notice: Notice) -> float:
         """Returns the seconds for which the lease page allows work under the notice."""
@@ -354,31 +349,7 @@ class _Claim:
             return 0
         if not self._is_confirmed and answer.restarted_at == self._restarted_at:
             return 0  # electd has crashed, and the job may need the whole rest of the lease to stop
-        return (_stop_at(answer) - now()) / 1e9
-
-
-class _Presence:
-    """States that a program is ready for as long as a connection lasts, so that electd notices its death at once."""
-
-    def __init__(self, path: str, program: str):
-        self._path = path
-        self._program = program
-        self._call: Optional[Call] = None
-
-    def renew(self) -> None:
-        """Repeats the statement if electd has restarted. It never waits."""
-        try:
-            self._call = self._call or Call(self._path, "SetReady", name=self._program, ready=True)
-            run(self._call.reply(end=0))
-        except Error as error:
-            self.end()
-            if error.name not in ("Unreachable", "Busy"):
-                raise
-
-    def end(self) -> None:
-        call, self._call = self._call, None
-        if call:
-            call.end()
+        return (answer.stop_at - now()) / 1e9
 
 
 class _Holder:
@@ -388,7 +359,7 @@ class _Holder:
         self._path = _socket_path(socket)
         self._page = _page_beside(self._path)
         self._claim = _Claim(self._path, self._page)
-        self._presence = None if program is None else _Presence(self._path, program)
+        self._presence = None if program is None else Presence(self._path, program)
         self._is_closed = False
         if program is None:
             self._claim.connect()

@@ -170,6 +170,30 @@ class Keeper:
             call.end()
 
 
+class Presence:
+    """States that a program is ready for as long as a connection lasts, so that electd notices its death at once."""
+
+    def __init__(self, path: str, program: str):
+        self._path = path
+        self._program = program
+        self._call: Call | None = None
+
+    def renew(self) -> None:
+        """Repeats the statement if electd has restarted. It never waits."""
+        try:
+            self._call = self._call or Call(self._path, "SetReady", name=self._program, ready=True)
+            run(self._call.reply(end=0))
+        except Error as error:
+            self.end()
+            if error.name not in ("Unreachable", "Busy"):
+                raise
+
+    def end(self) -> None:
+        call, self._call = self._call, None
+        if call:
+            call.end()
+
+
 _open_calls: weakref.WeakSet[Call] = weakref.WeakSet()
 
 

@@ -29,6 +29,11 @@ class Answer(NamedTuple):
     written_at: int
     restarted_at: int
 
+    @property
+    def stop_at(self) -> int:
+        """When work must stop unless the lease is renewed: with a third left, as under `electctl run`."""
+        return self.valid_until - (self.valid_until - self.written_at) // 3
+
 
 class Page:
     """The page with this path. Threads may share it."""
