@@ -3,9 +3,9 @@
 
     import electd
 
-    if electd.leader().role == "leader": ...      # one call
-    for event in electd.watch(): ...              # every change
-    with electd.Hold(program="app") as hold: ...  # a job that runs only on the leader
+    electd.lead(work, program="app")          # runs work(epoch, stop) only on the leader
+    if electd.leader().role == "leader": ...  # one call
+    for event in electd.watch(): ...          # every change
 
 Work keeps the epoch under which it began, and sends it along with each write. The store rejects an epoch
 lower than one that it has seen: see FENCING in electd(7). Times are nanoseconds on CLOCK_BOOTTIME.
@@ -14,19 +14,23 @@ lower than one that it has seen: see FENCING in electd(7). Times are nanoseconds
 
 from __future__ import annotations
 
+import contextlib
 import math
 import os
+import threading
 import time
 import warnings
 from dataclasses import dataclass
-from typing import Any, Dict, Iterator, NoReturn, Optional, Tuple, Union
+from typing import Any, Callable, Dict, Iterator, NoReturn, Optional, Tuple, Union
 
 from . import _page
-from ._calls import PAUSE, Call, Error, Keeper, Presence, Steps, Unreachable, ask, deadline, is_temporary, pause, run
+from ._calls import PAUSE, Call, Error, Keeper, Presence, Steps, T, Unreachable, ask, deadline, is_temporary, pause, run
 from ._page import now
+from ._supervisor import Supervisor, leave_at_sigterm
+from ._work import in_a_thread
 
 __all__ = ["Error", "Event", "Hold", "Leader", "Lease", "Notice", "Unreachable"]
-__all__ += ["leader", "now", "set_ready", "status", "wait_leader", "watch"]
+__all__ += ["lead", "leader", "leading", "now", "set_ready", "status", "wait_leader", "watch"]
 
 __version__ = "0.4.0"
 
@@ -53,7 +57,7 @@ class Leader:
     def leads(self) -> bool:
         """Whether this answer says `leader` and has not expired.
 
-        The answer is a snapshot, so this can still be true after a hand-over. Control work with a `Hold` or a `Lease`.
+        The answer is a snapshot, so this can still be true after a hand-over. Control work with `lead` or a `Lease`.
         """
         return self.role == "leader" and now() < self.valid_until
 
@@ -102,6 +106,49 @@ def _leader(reply: Dict[str, Any]) -> Leader:
         boot_id=reply["boot_id"],
         valid_until=reply["valid_until_boottime_ns"],
     )
+
+
+def lead(
+    work: Callable[[int, threading.Event], T],
+    *,
+    program: str,
+    on_overrun: Optional[Callable[[int], object]] = None,
+    socket: _Path = None,
+) -> Optional[T]:
+    """Runs `work(epoch, stop)` in a thread each time that this host becomes the leader.
+
+    The work must return soon after the event `stop` is set. If it is about to outlive the leadership, the process
+    exits with status 75, or `on_overrun(epoch)` is called in another thread instead.
+
+    If the work raises an exception, or returns without being asked to, this call does the same. Another host then
+    takes over, provided that electd.conf lists `program` as `Program=` in `[Ready]`. Among the callers with the
+    same `program` on one host, only one runs the work.
+
+    An exception in the calling thread, such as KeyboardInterrupt, is passed on when the work has stopped. In the
+    main thread, and unless you handle that signal yourself, SIGTERM stops the work and makes this call return None.
+    The section "lead" of electd-socket(7) has the whole contract.
+    """
+    supervisor = Supervisor(in_a_thread(work), program, _socket_path(socket), on_overrun, retries=False)
+    with leave_at_sigterm(supervisor), supervisor:
+        supervisor.wait()
+    return supervisor.outcome.result()
+
+
+@contextlib.contextmanager
+def leading(
+    work: Callable[[int, threading.Event], object],
+    *,
+    program: str,
+    on_overrun: Optional[Callable[[int], object]] = None,
+    socket: _Path = None,
+) -> Iterator[None]:
+    """Like `lead`, but in the background of a `with` block, for a server that needs its main thread.
+
+    If the work fails or returns without being asked to, that is logged, and this host gives way for a back-off.
+    Leaving the block stops the work and waits for it. No signal is handled.
+    """
+    with Supervisor(in_a_thread(work), program, _socket_path(socket), on_overrun, retries=True):
+        yield
 
 
 def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
@@ -395,33 +442,18 @@ class _Holder:
 
 
 class Hold(_Holder):
-    """Runs a job only while this host leads. electd waits for this program before a planned hand-over.
+    """Tells a program when to start and stop its job. Prefer `lead`, which also watches the job.
 
-    with electd.Hold(program="app") as hold:
-        sigterm = threading.Event()
-        signal.signal(signal.SIGTERM, lambda *_: sigterm.set())
-        while not sigterm.is_set():
-            if held := hold.next(timeout=0.1):
-                start(held.epoch)   # starts your work in the background
-                try:
-                    while not (sigterm.is_set() or hold.next(timeout=0.1)):
-                        pass        # until the work must stop
-                finally:
-                    stop()          # returns when the work has ended
-                hold.let_go()
-
-    Leaving `with` lets another host begin, so `finally` stops the job first, even after Ctrl-C or `sys.exit`.
-    The SIGTERM handler only sets a flag, because an exception could interrupt `stop` during a hand-over.
-
-    `held` starts the job, and the notice after it, `let_go` or `lost`, ends it. You can also iterate over a hold
-    to get its notices.
+    `held` starts the job, and the notice after it, `let_go` or `lost`, ends it. Get the notices from `next`, or
+    iterate over the hold. A planned hand-over waits until you call `let_go` or leave the `with` block, so stop the
+    job first, even after an exception or a signal.
 
     With `program`, the hold waits for an electd that has not started yet, and states that this program is ready
     until the hold is closed. Add `Program=app` to `[Ready]` in electd.conf, so that leadership moves to another
     host when the program dies. Without `program`, the constructor raises `Unreachable` if electd is not running.
 
-    `lost` comes when a third of the lease is left without a renewal, and at once if electd crashes. `stop` must
-    not return before the job has ended. WORKING ON THE LEADER in electd-socket(7) has the whole contract.
+    `lost` comes when a third of the lease is left without a renewal, and at once if electd crashes. The section
+    "Low-level holds" of electd-socket(7) has the whole contract.
 
     One thread reads the notices; any thread may call `let_go` and `close`. A forked child neither keeps nor ends
     the claim of its parent. electd elects a host, so all holds on that host get `held`.

@@ -177,19 +177,28 @@ class Presence:
         self._path = path
         self._program = program
         self._call: Call | None = None
+        # Whether `Program=` lists the name; None until electd has replied on the present connection.
+        self.counts: bool | None = None
+        # Why the last `renew` did not reach electd.
+        self.error: Error | None = None
 
     def renew(self) -> None:
         """Repeats the statement if electd has restarted. It never waits."""
         try:
             self._call = self._call or Call(self._path, "SetReady", name=self._program, ready=True)
-            run(self._call.reply(end=0))
+            if reply := run(self._call.reply(end=0)):
+                self.counts = reply["counts"]
+            self.error = None
         except Error as error:
+            self.error = error
             self.end()
             if error.name not in ("Unreachable", "Busy"):
                 raise
 
     def end(self) -> None:
-        call, self._call = self._call, None
+        call = self._call
+        self._call = None
+        self.counts = None
         if call:
             call.end()
 

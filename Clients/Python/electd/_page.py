@@ -34,6 +34,11 @@ class Answer(NamedTuple):
         """When work must stop unless the lease is renewed: with a third left, as under `electctl run`."""
         return self.valid_until - (self.valid_until - self.written_at) // 3
 
+    @property
+    def exit_margin(self) -> int:
+        """How long before the end of the leadership a process must exit, as in JobEnd.swift."""
+        return min((self.valid_until - self.written_at) // 8, 250_000_000)
+
 
 class Page:
     """The page with this path. Threads may share it."""

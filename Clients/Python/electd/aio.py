@@ -8,12 +8,42 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import Any, AsyncGenerator
+from typing import Any, AsyncGenerator, AsyncIterator, Awaitable, Callable
 
 from . import Event, Leader, Notice, _Holder, _leader, _Path, _set_ready, _socket_path, _wait_leader, _Watch
 from ._calls import Steps, T, ask
+from ._supervisor import Supervisor
+from ._tasks import TaskRunner, wait_despite_cancellation
 
-__all__ = ["Hold", "leader", "set_ready", "status", "wait_leader", "watch"]
+__all__ = ["Hold", "leader", "leading", "set_ready", "status", "wait_leader", "watch"]
+
+
+@contextlib.asynccontextmanager
+async def leading(
+    work: Callable[[int, asyncio.Event], Awaitable[object]],
+    *,
+    program: str,
+    on_overrun: Callable[[int], object] | None = None,
+    socket: _Path = None,
+) -> AsyncIterator[None]:
+    """`electd.leading` for `async with`, as in a web server's lifespan. It runs `await work(epoch, stop)` in a task.
+
+    The work gets the event `stop` and is not cancelled, because that would abandon a step in `asyncio.to_thread`.
+    A thread watches the lease, so the exit or `on_overrun` comes in time even if the loop is blocked.
+    """
+    runner = TaskRunner(work)
+    supervisor = Supervisor(runner.start, program, _socket_path(socket), on_overrun, retries=True)
+    runner.abandoned.add_done_callback(lambda _: supervisor.leave())
+    supervisor.start()
+    try:
+        yield
+    finally:
+        supervisor.leave()
+        ended = asyncio.wrap_future(supervisor.outcome)
+        try:
+            await wait_despite_cancellation(ended, runner.abandoned)
+        finally:
+            ended.cancel()  # or the supervisor would report its end to a closed loop
 
 
 async def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:

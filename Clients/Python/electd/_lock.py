@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The file lock that chooses one among the workers of a server.
+
+The only place where every service can write is the temporary directory, where another user could occupy a fixed
+name. The lock is therefore a private directory with a known prefix and a random ending, and those of other users
+are ignored. systemd-tmpfiles does not clean up a directory that is locked.
+
+Workers that start together may each create one. So a worker must lock all of them, and then find no further one.
+Of two workers, the one that looks later would see the directory of the other, so they cannot both succeed.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import hashlib
+import os
+import stat
+import tempfile
+import weakref
+
+# This entry stays in the directory if the lock's owner fails or is killed.
+_MARKER = "in-use"
+
+
+class WorkerLock:
+    def __init__(self, socket: str, program: str):
+        key = os.fsencode(f"{os.path.realpath(socket)}\0{program}")
+        self._prefix = f"electd-lock-{hashlib.sha256(key).hexdigest()[:16]}-"
+        self._descriptors: dict[str, int] = {}
+        self._is_acquired = False
+        # Whether the previous owner has failed or was killed.
+        self.follows_a_failure = False
+        _locks.add(self)
+
+    def try_acquire(self) -> bool:
+        if self._is_acquired:
+            return True
+        if not self._descriptors:
+            for path in self._find() or [tempfile.mkdtemp(prefix=self._prefix)]:
+                with contextlib.suppress(FileNotFoundError):  # its owner has just released it
+                    self._descriptors[path] = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
+        try:
+            # All workers lock in the same order, so one may keep its first locks while it waits for the next.
+            for descriptor in self._descriptors.values():
+                if _is_private(os.fstat(descriptor)):
+                    fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return False
+        if not self._descriptors or self._find() != list(self._descriptors):
+            self.close()
+            return False
+        for descriptor in self._descriptors.values():
+            try:
+                os.mkdir(_MARKER, dir_fd=descriptor)
+            except FileExistsError:
+                self.follows_a_failure = True
+        self._is_acquired = True
+        return True
+
+    def release(self, has_failed: bool) -> None:
+        if self._is_acquired and not has_failed:
+            for path, descriptor in self._descriptors.items():
+                with contextlib.suppress(OSError):
+                    os.rmdir(_MARKER, dir_fd=descriptor)
+                    os.rmdir(path)
+        self.close()
+
+    def close(self) -> None:
+        """Closes the descriptors. In a forked child, this leaves the lock with the parent."""
+        self._is_acquired = False
+        while self._descriptors:
+            os.close(self._descriptors.popitem()[1])
+
+    def _find(self) -> list[str]:
+        paths = []
+        for entry in os.scandir(tempfile.gettempdir()):
+            with contextlib.suppress(FileNotFoundError):
+                if entry.name.startswith(self._prefix) and _is_private(entry.stat(follow_symlinks=False)):
+                    paths.append(entry.path)
+        return sorted(paths)
+
+
+def _is_private(status: os.stat_result) -> bool:
+    return stat.S_ISDIR(status.st_mode) and status.st_uid == os.geteuid() and not status.st_mode & 0o077
+
+
+_locks: weakref.WeakSet[WorkerLock] = weakref.WeakSet()
+
+
+def _close_inherited() -> None:
+    for lock in _locks:
+        lock.close()
+
+
+os.register_at_fork(after_in_child=_close_inherited)

@@ -1,0 +1,308 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The loop behind `lead` and both forms of `leading`. The section "lead" of electd-socket(7) is its contract.
+
+    take the lock ──▶ report readiness ──▶ wait to lead ──▶ run the work ──▶ ask it to stop ──▶ let go
+                                                ▲                                                  │
+                                                └──────────────────────────────────────────────────┘
+
+It has a thread of its own, where neither a signal nor a blocked asyncio loop can interrupt it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import math
+import os
+import select
+import signal
+import sys
+import threading
+import time
+from concurrent import futures
+from typing import Any, Callable, Generic, Iterator, NoReturn
+
+from ._calls import PAUSE, Error, Presence, T, deadline, is_temporary
+from ._lock import WorkerLock
+from ._page import LEADER, Page, now
+from ._tenure import Tenure
+from ._work import Work, spawn
+
+_log = logging.getLogger("electd")
+
+# In seconds. The back-off is like that of electd for a host that keeps failing.
+_FIRST_BACKOFF = 2
+_LONGEST_BACKOFF = 60
+_FAILURE_MEMORY = 600
+_STANDBY_POLL = 0.2
+_SLOW_REPLY = 3
+
+
+class Supervisor(Generic[T]):
+    def __init__(
+        self,
+        start_work: Callable[[int], Work[T]],
+        program: str,
+        path: str,
+        on_overrun: Callable[[int], object] | None,
+        retries: bool,
+    ):
+        if not program:
+            raise ValueError("the program needs a name, as in Program= of electd.conf")
+        self._start_work = start_work
+        self._program = program
+        self._path = path
+        self._on_overrun = on_overrun
+        self._retries = retries
+        self._page = Page(os.path.join(os.path.dirname(path), "lease"))
+        self._presence = Presence(path, program)
+        self._lock = WorkerLock(path, program)
+        self._process = os.getpid()
+        self._logged: set[str] = set()
+        self._is_leaving = False
+        self.outcome: futures.Future[T | None] = futures.Future()
+
+    def start(self) -> None:
+        spawn("electd-lead", self._run, self.outcome)
+
+    def leave(self) -> None:
+        """Asks the loop to stop the work and end. It takes no lock, so a signal handler may call it."""
+        self._is_leaving = True
+
+    def wait(self) -> None:
+        # The timeout lets Python handle a signal that the kernel has delivered to another thread.
+        while not (self.outcome.done() or self._is_forked):
+            futures.wait([self.outcome], _STANDBY_POLL)
+
+    def __enter__(self) -> None:
+        try:
+            self.start()
+        except BaseException:
+            self.leave()
+            raise
+
+    def __exit__(self, *_: object) -> None:
+        self.leave()
+        self.wait()
+        if self.outcome.done():
+            self.outcome.result()  # a failed clean-up must not be hidden by a KeyboardInterrupt
+
+    @property
+    def _is_forked(self) -> bool:
+        """Threads do not survive a fork, but the greenlets that replace them under gevent do."""
+        return os.getpid() != self._process
+
+    @property
+    def _must_leave(self) -> bool:
+        return self._is_leaving or self._is_forked
+
+    def _run(self) -> T | None:
+        try:
+            if not self._retries:
+                return self._lead()
+            self._lead_with_retries()
+            return None
+        finally:
+            self._lock.release(has_failed=not self._is_leaving)
+
+    def _lead_with_retries(self) -> None:
+        """Keeps the lock during a back-off, so that no other worker makes this host ready in the meantime."""
+        backoff = 0
+        failed_at = -math.inf
+        while not self._must_leave:
+            failure = None
+            try:
+                self._lead()
+            except BaseException as error:
+                failure = error
+            if self._must_leave:
+                if failure:
+                    _log.error("electd: '%s' has failed while stopping", self._program, exc_info=failure)
+                return
+            is_relapse = time.monotonic() - failed_at < _FAILURE_MEMORY
+            backoff = min(2 * backoff, _LONGEST_BACKOFF) if is_relapse else _FIRST_BACKOFF
+            failed_at = time.monotonic()
+            cause = "has failed" if failure else "has returned without being asked to stop"
+            message = "electd: the work of '%s' %s; giving way to other hosts for %d s"
+            _log.error(message, self._program, cause, backoff, exc_info=failure)
+            self._sleep(backoff)
+
+    def _lead(self) -> T | None:
+        self._wait_for_lock()
+        try:
+            while not self._must_leave:
+                with contextlib.closing(Tenure(self._path, self._page)) as tenure:
+                    if not self._wait_to_lead(tenure):
+                        continue
+                    work = self._start_work(tenure.epoch)
+                    was_asked = self._supervise(work, tenure)
+                    if not work.outcome.done():
+                        self.leave()  # the event loop is closed, or this is a forked child
+                    elif not work.outcome.cancelled() and (not was_asked or work.outcome.exception()):
+                        return work.outcome.result()
+            return None
+        finally:
+            self._presence.end()
+
+    def _wait_for_lock(self) -> None:
+        while not (self._must_leave or self._lock.try_acquire()):
+            # This is normal in a server, but would be a surprise in a script that was started twice.
+            level = logging.INFO if self._retries else logging.WARNING
+            self._log_once("lock", f"waiting for the other worker that runs '{self._program}' on this host", level)
+            time.sleep(_STANDBY_POLL)
+        if self._lock.follows_a_failure:
+            # If this worker reported readiness at once, the host on which the work has failed could stay the leader.
+            self._lock.follows_a_failure = False
+            self._sleep(_FIRST_BACKOFF, only_while=self._host_leads)
+
+    def _host_leads(self) -> bool:
+        answer = self._page.read()
+        return answer is not None and answer.role == LEADER and now() < answer.valid_until
+
+    def _wait_to_lead(self, tenure: Tenure) -> bool:
+        """Returns whether the work may start. Otherwise the hold is of no more use."""
+        while self._wait_for_electd():
+            tenure.update()
+            if now() < tenure.stop_at:
+                return True
+            if tenure.is_ending:
+                time.sleep(PAUSE)
+                break
+            tenure.wait(_STANDBY_POLL)
+        return False
+
+    def _wait_for_electd(self) -> bool:
+        """Waits until electd knows that the program is ready. Returns False if the loop must end instead."""
+        slow_at = deadline(_SLOW_REPLY)
+        while not self._must_leave:
+            obstacle = self._report_readiness()
+            if self._presence.counts is not None:
+                self._logged.discard("daemon")
+                if not self._presence.counts:
+                    self._log_once(
+                        "unlisted",
+                        f"electd.conf does not list the program '{self._program}', so no other host takes over if it "
+                        f"fails; add Program={self._program} to [Ready] on each host",
+                    )
+                return True
+            if obstacle or time.monotonic() > slow_at:
+                self._log_once("daemon", f"waiting for electd at {self._path}: {obstacle or 'it does not reply'}")
+            time.sleep(_STANDBY_POLL if obstacle else PAUSE)
+        return False
+
+    def _report_readiness(self) -> str | None:
+        """Returns what prevents the report. A program that cannot watch the lease must not attract the leadership."""
+        if self._presence.counts is None and self._page.read() is None and os.path.exists(self._path):
+            self._presence.end()
+            reason = self._page.obstacle or "it is missing; a container needs the whole directory"
+            return f"cannot use the lease page {self._page.path}: {reason}"
+        self._presence.renew()
+        error = self._presence.error
+        if error is None:
+            return None
+        if not is_temporary(error):
+            raise error
+        number = error.parameters.get("errno")
+        return os.strerror(number) if number else str(error)
+
+    def _supervise(self, work: Work[T], tenure: Tenure) -> bool:
+        """Returns when the work has ended, with whether it was asked to."""
+        try:
+            return self._follow_deadlines(work, tenure)
+        except (KeyboardInterrupt, SystemExit):
+            # Under gevent, a signal handler raises its exception in whichever greenlet is running.
+            tenure.is_ending = True
+            self._supervise(work, tenure)
+            raise
+
+    def _follow_deadlines(self, work: Work[T], tenure: Tenure) -> bool:
+        """Logs nothing, because a handler of the log can block."""
+        was_asked = False
+        has_overrun = False
+        while not work.has_ended():
+            if self._is_forked:
+                work.ask_to_stop()
+                return True
+            moment = self._update(tenure)
+            if not was_asked and (self._must_leave or moment >= tenure.stop_at):
+                was_asked = True
+                work.ask_to_stop()
+            if not has_overrun and moment >= tenure.exit_at and not work.has_ended():
+                has_overrun = True
+                self._overrun(tenure.epoch)
+            if not was_asked:
+                tenure.wait(_poll_before(tenure.stop_at))
+            else:
+                futures.wait([work.outcome], PAUSE if has_overrun else _poll_before(tenure.exit_at))
+        return was_asked
+
+    def _update(self, tenure: Tenure) -> int:
+        """Raises nothing, because the deadlines must be kept even if the process has run out of descriptors."""
+        with contextlib.suppress(Error, OSError):
+            self._presence.renew()
+        return tenure.update()
+
+    def _overrun(self, epoch: int) -> None:
+        if self._on_overrun:
+            # If the callback cannot get a thread, only the exit is left.
+            with contextlib.suppress(RuntimeError):
+                threading.Thread(target=self._on_overrun, args=(epoch,), name="electd-overrun", daemon=True).start()
+                return
+        _exit(
+            f"electd: the work of '{self._program}' did not stop before the end of the leadership; "
+            "exiting so that it cannot run on two hosts\n"
+        )
+
+    def _sleep(self, seconds: float, only_while: Callable[[], bool] = lambda: True) -> None:
+        end = deadline(seconds)
+        while time.monotonic() < end and not self._must_leave and only_while():
+            time.sleep(_STANDBY_POLL)
+
+    def _log_once(self, topic: str, message: str, level: int = logging.WARNING) -> None:
+        if topic not in self._logged:
+            self._logged.add(topic)
+            _log.log(level, "electd: %s", message)
+
+
+def _poll_before(moment: int) -> float:
+    return max(0.001, min(PAUSE, (moment - now()) / 1e9))
+
+
+def _exit(message: str) -> NoReturn:
+    """Ends the process at once, without the message if standard error is full or closed."""
+    try:
+        if select.select([], [2], [], 0.01)[1]:
+            os.write(2, message.encode())
+    finally:
+        os._exit(os.EX_TEMPFAIL)
+
+
+class _SigtermHandler:
+    def __init__(self, supervisor: Supervisor[Any]):
+        self._supervisor = supervisor
+
+    def __call__(self, *_: object) -> None:
+        self._supervisor.leave()
+
+
+@contextlib.contextmanager
+def leave_at_sigterm(supervisor: Supervisor[Any]) -> Iterator[None]:
+    """Handles SIGTERM if it would otherwise kill the process, and with it the work in the middle of a step."""
+    # `threading.main_thread` is wrong under eventlet, and `signal.signal` accepts every greenlet of that thread.
+    greenlet = sys.modules.get("greenlet")
+    is_spawned = greenlet is not None and greenlet.getcurrent().parent is not None
+    with contextlib.ExitStack() as cleanup:
+        if not is_spawned and signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
+            with contextlib.suppress(ValueError):  # this is not the main thread
+                signal.signal(signal.SIGTERM, _SigtermHandler(supervisor))
+                cleanup.callback(_restore_sigterm)
+        yield
+
+
+def _restore_sigterm() -> None:
+    if isinstance(signal.getsignal(signal.SIGTERM), _SigtermHandler):
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+
+
+# Otherwise the children of the work, such as those of a multiprocessing pool, could not be terminated.
+os.register_at_fork(after_in_child=_restore_sigterm)

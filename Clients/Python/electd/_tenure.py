@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Holds the leadership for one run of the work, and tracks its two deadlines.
+
+Unlike a `Hold`, it keeps listening while the work stops, because a renewal or an aborted hand-over moves the end.
+"""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from ._calls import Call, Error, run
+from ._page import FOLLOWER, LEADER, Answer, Page, now
+
+
+class Tenure:
+    def __init__(self, path: str, page: Page):
+        self._path = path
+        self._page = page
+        self._call: Call | None = None
+        # The epoch of electd's first reply.
+        self.epoch = 0
+        # The latest reading of the page on which this host led under that epoch.
+        self._lease: Answer | None = None
+        # The last planned restart before electd's latest reply.
+        self._restarted_at = 0
+        self._let_go_by: int | None = None
+        self._is_lost = False
+        # Whether the work must stop even if the lease is renewed.
+        self.is_ending = False
+
+    @property
+    def stop_at(self) -> int:
+        """When the work must be asked to stop. This is in the past until electd has granted the hold."""
+        return self._lease.stop_at if self._lease and not self.is_ending else 0
+
+    @property
+    def exit_at(self) -> int:
+        """When the work must have ended."""
+        if self._is_lost or not self._lease:
+            return 0
+        return min(self._lease.valid_until, self._let_go_by or self._lease.valid_until) - self._lease.exit_margin
+
+    def update(self) -> int:
+        """Reads electd's replies and the lease page without waiting, and returns the time just before.
+
+        A deadline before that time has really passed, even if this thread has been stalled since.
+        """
+        moment = now()
+        has_replied = False
+        try:
+            self._call = self._call or Call(self._path, "Hold", more=True)
+            while self._call and (reply := run(self._call.reply(end=0))):
+                has_replied = True
+                self._take(reply)
+        except (Error, OSError):
+            self.close()
+        if self.epoch:
+            self._read_page(has_replied)
+        return moment
+
+    def wait(self, seconds: float) -> None:
+        """Waits for a reply, at most for this long."""
+        if self._call:
+            self._call.wait(seconds)
+        else:
+            time.sleep(seconds)
+
+    def close(self) -> None:
+        if self._call:
+            self._call.end()
+        self._call = None
+
+    def _take(self, reply: dict[str, Any]) -> None:
+        self.epoch = self.epoch or reply["epoch"]
+        self._let_go_by = reply.get("let_go_by_boottime_ns")
+        if reply["state"] != "held" or reply["epoch"] != self.epoch:
+            self.is_ending = True
+        if reply["state"] == "lost":
+            self._is_lost = True
+            self.close()  # electd has ended the stream
+
+    def _read_page(self, has_replied: bool) -> None:
+        answer = self._page.read() or self._lease
+        if answer is None:
+            return
+        if answer.role == LEADER and answer.epoch == self.epoch:
+            self._lease = answer
+        else:
+            self.is_ending = True
+        if answer.role == FOLLOWER:
+            self._is_lost = True
+        if has_replied:
+            self._restarted_at = answer.restarted_at
+        if not self._call and answer.restarted_at == self._restarted_at:
+            self.is_ending = True  # electd has crashed, and the work may need the rest of the lease to stop

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One run of the user's work, as the supervisor's thread sees it."""
+
+from __future__ import annotations
+
+import contextvars
+import inspect
+import threading
+from concurrent.futures import Future
+from dataclasses import dataclass
+from typing import Callable, Generic
+
+from ._calls import T
+
+
+@dataclass(frozen=True)
+class Work(Generic[T]):
+    outcome: Future[T]
+    ask_to_stop: Callable[[], object]
+    has_ended: Callable[[], bool]
+
+
+def in_a_thread(function: Callable[[int, threading.Event], T]) -> Callable[[int], Work[T]]:
+    """Returns a function that starts the work under an epoch, with the present context variables."""
+    if inspect.iscoroutinefunction(function):
+        raise TypeError("the work is a coroutine function, so pass it to electd.aio.leading")
+    context = contextvars.copy_context()
+
+    def start(epoch: int) -> Work[T]:
+        stop = threading.Event()
+        outcome: Future[T] = Future()
+        spawn("electd-work", lambda: context.copy().run(function, epoch, stop), outcome)
+        return Work(outcome, stop.set, outcome.done)
+
+    return start
+
+
+def spawn(name: str, function: Callable[[], T], outcome: Future[T]) -> None:
+    """Runs the function in a daemon thread, so that the work and its supervisor both end with the process."""
+
+    def run() -> None:
+        try:
+            if outcome.set_running_or_notify_cancel():
+                outcome.set_result(function())
+        except BaseException as error:
+            outcome.set_exception(error)
+
+    threading.Thread(target=run, name=name, daemon=True).start()
