@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package electd
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"time"
+)
+
+const reconnectDelay = 100 * time.Millisecond
+
+// A connection makes Varlink calls: JSON objects that each end with a NUL byte.
+type connection struct {
+	socket net.Conn
+	reader *bufio.Reader
+}
+
+func (c *connection) call(method string, parameters map[string]any, result any) error {
+	message, err := json.Marshal(map[string]any{"method": "io.electd." + method, "parameters": parameters})
+	if err != nil {
+		return err
+	}
+	if _, err := c.socket.Write(append(message, 0)); err != nil {
+		return err
+	}
+	return c.receive(result)
+}
+
+func (c *connection) receive(result any) error {
+	message, err := c.reader.ReadBytes(0)
+	if err != nil {
+		return fmt.Errorf("the connection has ended: %w", err)
+	}
+	var reply struct {
+		Error      string
+		Parameters json.RawMessage
+	}
+	if err := json.Unmarshal(message[:len(message)-1], &reply); err != nil {
+		return err
+	}
+	if reply.Error != "" {
+		return refusal{reply.Error, string(reply.Parameters)}
+	}
+	return json.Unmarshal(reply.Parameters, result)
+}
+
+// A refusal is an error reply of electd.
+type refusal struct{ name, details string }
+
+func (r refusal) Error() string { return r.name + " " + r.details }
+
+// isPermanent reports whether trying again is useless without an operator's help.
+func isPermanent(err error) bool {
+	var r refusal
+	return errors.Is(err, os.ErrPermission) || (errors.As(err, &r) && r.name != "io.electd.Busy")
+}
+
+// A link is a connection that is made again whenever it ends. It does not depend on the caller's
+// context, because it must stay open while the work stops.
+type link struct {
+	cancel context.CancelFunc
+	closed chan struct{}
+}
+
+func (l *link) close() {
+	l.cancel()
+	<-l.closed
+}
+
+type session func(context.Context, *connection) error
+
+// keepConnected runs the session on each new connection, and tells onError why it has ended.
+func keepConnected(path string, run session, onError func(context.Context, error)) *link {
+	ctx, cancel := context.WithCancel(context.Background())
+	l := &link{cancel, make(chan struct{})}
+	go func() {
+		defer close(l.closed)
+		for ctx.Err() == nil {
+			if err := connect(ctx, path, run); ctx.Err() == nil {
+				onError(ctx, err)
+			}
+			select {
+			case <-ctx.Done():
+			case <-time.After(reconnectDelay):
+			}
+		}
+	}()
+	return l
+}
+
+func connect(ctx context.Context, path string, run session) error {
+	socket, err := new(net.Dialer).DialContext(ctx, "unix", path)
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		<-ctx.Done()
+		socket.Close() // interrupts a read
+	}()
+	return run(ctx, &connection{socket, bufio.NewReader(socket)})
+}
+
+// A grant is a reply to KeepHold, or the error that came instead. Its durations count from the
+// moment when the call was sent, so they are right however late the reply is read.
+type grant struct {
+	err       error
+	state     string
+	epoch     uint64
+	sent      time.Time
+	workFor   time.Duration
+	endWithin time.Duration
+}
+
+// keepHolding calls KeepHold again and again. Closing the link lets go of the leadership.
+func keepHolding(path string, grants chan<- grant) *link {
+	deliver := func(ctx context.Context, g grant) {
+		select {
+		case grants <- g:
+		case <-ctx.Done():
+		}
+	}
+	return keepConnected(path, func(ctx context.Context, c *connection) error {
+		for {
+			var reply struct {
+				State     string
+				Epoch     uint64
+				WorkFor   int64 `json:"work_for_ms"`
+				EndWithin int64 `json:"end_within_ms"`
+			}
+			sent := time.Now()
+			if err := c.call("KeepHold", map[string]any{}, &reply); err != nil {
+				return err
+			}
+			deliver(ctx, grant{
+				state:     reply.State,
+				epoch:     reply.Epoch,
+				sent:      sent,
+				workFor:   time.Duration(reply.WorkFor) * time.Millisecond,
+				endWithin: time.Duration(reply.EndWithin) * time.Millisecond,
+			})
+		}
+	}, func(ctx context.Context, err error) {
+		deliver(ctx, grant{err: err})
+	})
+}
