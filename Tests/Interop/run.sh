@@ -46,7 +46,7 @@ if wanted the_page_ every_answer_is_true; then
     unpack sbin/nginx nginx
 fi
 if wanted a_late_reply_ every_answer_is_true; then
-    Packaging/need.sh golang-go nodejs
+    Packaging/need.sh golang-go nodejs npm
 fi
 if wanted a_textfile_; then
     unpack bin/prometheus-node-exporter prometheus-node-exporter

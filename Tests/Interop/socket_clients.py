@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The clients of electd-socket(7). Each prints `working …` when its work starts, and `stopped` when it has ended."""
+"""The clients of KeepHold. Each prints `working …` when its work starts, and `stopped` when it has ended."""
 
 import contextlib
 import os
@@ -8,18 +8,16 @@ import subprocess
 import time
 
 import pytest
-from servers import SERVERS, Cluster, eventually, expect, pages
+from Clients import installing
+from servers import Cluster, eventually, expect
 
 
 def commands(directory):
     """The command of each client, by its name. `ELECTD_CLIENT` is the shell command of one more."""
-    for file, beginning in (("client.go", "package main"), ("client.js", "const net")):
-        found = (text for page, text in pages.examples() if page == "electd-socket.7" and text.startswith(beginning))
-        (directory / file).write_text(next(found))
-    build = ["env", f"GOCACHE={SERVERS}/go", "CGO_ENABLED=0", "go", "build", "client.go"]
-    subprocess.run(build, cwd=directory, check=True)
+    go = installing.go_program(directory / "go", installing.HERE / "probe/main.go")
+    node = installing.node_program(directory / "node", installing.HERE / "probe/main.mjs")
     own = {"ELECTD_CLIENT": ["sh", "-c", f"exec {line}"]} if (line := os.environ.get("ELECTD_CLIENT")) else {}
-    return {"Go KeepHold": [directory / "client"], "Node KeepHold": ["node", directory / "client.js"], **own}
+    return {"Go KeepHold": go, "Node KeepHold": node, **own}
 
 
 class Output:

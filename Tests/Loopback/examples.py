@@ -32,8 +32,6 @@ ELSEWHERE = {
     ("electd-status.5", "var page = "): ("Tests/Unit/ElectClientTests/LeasePageReaderTests.swift", None),
     ("electd-socket.7", "printf "): ("Tests/Loopback/socket_calls.py", "pages.listings(PAGE)[0]"),
     ("electd-socket.7", "> "): ("Tests/Loopback/socket_calls.py", "pages.exchanges(PAGE)"),
-    ("electd-socket.7", "package main"): (CLIENTS, '"package main"'),
-    ("electd-socket.7", "const net"): (CLIENTS, '"const net"'),
     ("README.md", "import electd"): (CLIENTS, '"import electd"'),
     ("ElectClient.md", "import ElectClient\n\n///"): (CLIENTS, r'"import ElectClient\n\n///"'),
     ("electd-http.8", "backend leader"): ("Tests/Interop/balancing.py", '"backend leader"'),
@@ -157,9 +155,11 @@ def readme_shows_the_demo():
 
 
 @pytest.mark.case
-def one_loop_in_python():
-    """electd-socket(7) has the same loop as README.md, which Tests/Interop/Clients runs"""
-    expect(text("electd-socket.7", "import electd") == text("README.md", "import electd"), "the loops differ")
+def one_example_in_python():
+    """electd-socket(7) and the module have the same example as README.md, which Tests/Interop/Clients runs"""
+    example = text("README.md", "import electd")
+    expect(text("electd-socket.7", "import electd") == example, "the manual has another example")
+    expect(example in (ROOT / "Clients/Python/README.md").read_text(), "the module has another example")
 
 
 @pytest.mark.case

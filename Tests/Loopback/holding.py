@@ -9,7 +9,6 @@ import os
 import pathlib
 import pickle
 import queue
-import re
 import resource
 import shutil
 import signal
@@ -17,13 +16,11 @@ import socket
 import struct
 import subprocess
 import sys
-import textwrap
 import threading
 import time
 import unittest
 import unittest.mock
 
-import pages
 import pytest
 from hosts import EXPIRING_LEASE, LONG_LEASE, PATIENCE, ROOT, Cluster, bound_socket, eventually
 from module import PROGRAMS, electd, expect
@@ -32,9 +29,6 @@ from electd import aio
 
 raises = unittest.TestCase().assertRaises
 forks = multiprocessing.get_context("fork")
-
-ASYNCIO_LOOP = re.findall(r"```python\n(.*?)```", (ROOT / "Clients/Python/README.md").read_text(), re.S)[2]
-[THREAD_LOOP] = [text for page, text in pages.examples() if page == "README.md" and text.startswith("import electd")]
 
 
 @contextlib.contextmanager
@@ -204,9 +198,13 @@ def values_and_errors_cross_processes():
 
 @pytest.mark.case
 def works_with_asyncio():
-    """cancelled waits leave nothing behind, and the task of the README lets go when it fails or at a hand-over"""
-    example = {}
-    exec(ASYNCIO_LOOP, example)
+    """cancelled waits leave nothing behind, and a hold lets go after an exception or at a hand-over"""
+
+    async def hold_for(work):
+        async with aio.Hold(program="app") as hold:
+            async for held in hold:
+                await work(held.epoch, hold.next)
+                hold.let_go()
 
     async def main(host):
         before = len(os.listdir("/proc/self/fd")), threading.active_count()
@@ -215,23 +213,21 @@ def works_with_asyncio():
                 await asyncio.wait_for(aio.wait_leader("not_self"), 0.01)
         expect(len(os.listdir("/proc/self/fd")) <= before[0] and threading.active_count() <= before[1], "a leak")
 
-        async def fail(_):
+        async def fail(*_):
             raise KeyError
 
         with raises(KeyError):
-            await example["lead"](fail)
+            await hold_for(fail)
         eventually("the end of the hold", lambda: "\nelectd_job_running 0" in host.electctl("metrics")[1])
         seen = asyncio.Queue()
 
-        async def work(epoch):
-            try:
-                seen.put_nowait(epoch)
-                await asyncio.Event().wait()
-            finally:
-                await asyncio.sleep(0.2)
-                seen.put_nowait(electd.Lease().epoch())
+        async def work(epoch, next_notice):
+            seen.put_nowait(epoch)
+            await next_notice()
+            await asyncio.sleep(0.2)
+            seen.put_nowait(electd.Lease().epoch())
 
-        job = asyncio.create_task(example["lead"](work))
+        job = asyncio.create_task(hold_for(work))
         epoch = await seen.get()
         operator = asyncio.create_task(asyncio.to_thread(hand_over, host))
         async for event in aio.watch():
@@ -245,68 +241,6 @@ def works_with_asyncio():
 
     with leading() as (_, host):
         asyncio.run(asyncio.wait_for(main(host), PATIENCE))
-
-
-# The clean-up lasts until the test sends a line, and fails if standard input is closed instead.
-WORK = """
-def start(epoch):
-    print("started")
-
-def stop():
-    print("stopping")
-    input()
-    print("stopped")
-
-async def work(epoch):
-    start(epoch)
-    try:
-        await asyncio.Event().wait()
-    finally:
-        await asyncio.to_thread(stop)
-        await asyncio.sleep(0.1)
-        print("task ended")
-"""
-LOOPS = {THREAD_LOOP: "stopped\n", ASYNCIO_LOOP + "asyncio.run(lead(work))": "stopped\ntask ended\n"}
-
-
-@contextlib.contextmanager
-def cleaning_up(loop, cause):
-    """A program with this loop, whose work has begun to stop because of a `transfer` or `SIGTERM`."""
-    words = [sys.executable, "-Buc", f"import signal; signal.alarm({int(PATIENCE)})\n{WORK}{loop}"]
-    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
-    with leading() as (_, host), subprocess.Popen(words, cwd=ROOT / "Clients/Python", text=True, **pipes) as program:
-        operator = threading.Thread(target=program.terminate if cause == "SIGTERM" else lambda: hand_over(host))
-        expect(program.stdout.readline() == "started\n", "the work does not start")
-        operator.start()
-        try:
-            expect(program.stdout.readline() == "stopping\n", f"no clean-up after {cause}")
-            yield program
-        finally:
-            program.kill()
-            operator.join()
-
-
-@pytest.mark.case
-def examples_clean_up_at_sigterm():
-    """SIGTERM makes the documented loops run their clean-up, and does not interrupt one that has begun"""
-    in_help = textwrap.indent(THREAD_LOOP.split("\n", 1)[1], "    ")
-    expect(in_help in pathlib.Path(electd.__file__).read_text(), "help(Hold) has another loop")
-    for loop, ending in LOOPS.items():
-        for cause in ("SIGTERM", "transfer"):
-            with cleaning_up(loop, cause) as program:
-                program.terminate()
-                said = program.communicate("\n")
-                expect((program.returncode, *said) == (0, ending, ""), f"{cause}: {program.returncode}, {said}")
-
-
-@pytest.mark.case
-def examples_report_a_failed_clean_up():
-    """an exception while the work stops ends the documented loops with a traceback"""
-    for loop in LOOPS:
-        for cause in ("transfer", "SIGTERM"):
-            with cleaning_up(loop, cause) as program:
-                errors = program.communicate()[1]
-                expect(program.returncode == 1 and "EOFError" in errors, f"{cause}: {program.returncode}, {errors}")
 
 
 @pytest.mark.case

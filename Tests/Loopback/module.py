@@ -58,6 +58,7 @@ def has_the_version_of_the_release():
     """the module's version is that of electd"""
     version = electd.status(socket=str(leader.socket))["version"]
     expect(electd.__version__ == version, f"{electd.__version__} is not {version}")
+    expect(f'"version": "{version}"' in (ROOT / "Clients/Node/package.json").read_text(), "Node has another version")
 
 
 @pytest.mark.case
@@ -175,7 +176,7 @@ def watches_and_holds():
 def the_example_fences():
     """the example of the README writes as the leader, and exits if the fence has a newer epoch"""
     text = (ROOT / "Clients" / "Python" / "README.md").read_text()
-    example = re.findall(r"```python\n(.*?)```", text, re.S)[1]
+    [example] = [block for block in re.findall(r"```python\n(.*?)```", text, re.S) if "UPDATE fence" in block]
     os.environ["ELECTD_SOCKET"] = str(leader.socket)
     try:
         names = {}

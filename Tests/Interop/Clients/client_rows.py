@@ -1,22 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 """The rows of the table: each published listing as it is printed, with the job of trial.py as its work.
 
-A new client needs one more entry in `CURRENT`.
+A new client needs one more entry in `CURRENT` and in `ENDINGS`.
 """
 
 import dataclasses
 import pathlib
 import re
 import subprocess
+import sys
 import textwrap
 import typing
 
+import installing
 import pages
 import pytest
 import situations
 import swift_program
 from hosts import ROOT
-from trial import PROGRAMS, expect
+from trial import PROGRAMS, TIME_TO_STOP, expect
 
 HERE = pathlib.Path(__file__).parent
 # Debian's gevent, eventlet and APScheduler belong to Debian's Python.
@@ -34,6 +36,12 @@ class Row:
     outlasts_a_restart: bool = True
     # Such a program is not ready for a moment, so the leadership moves.
     exits_at_a_stop: bool = False
+    # A web server, which keeps answering on the socket `http` after its work has ended.
+    is_server: bool = False
+    # Whether work that ignores the request to stop costs only a child process.
+    outlasts_an_overrun: bool = False
+    time_to_stop: float = TIME_TO_STOP
+    hold_limit: int | None = None
     situations: dict = dataclasses.field(default_factory=situations.ALL.copy)
 
 
@@ -48,7 +56,8 @@ def with_work(text, pattern, work):
     return text
 
 
-def python(*parts, module=MODULE):
+def python(*parts, module=None):
+    module = module or installing.python_package()
     return ["env", f"PYTHONPATH={module}:{HERE}", PYTHON, "-Bc", "\n".join(parts)]
 
 
@@ -62,59 +71,57 @@ EVENTLET = "import eventlet; eventlet.monkey_patch()"
 THREAD = "from job import start, stop"
 # The import is slow, and must not count as a gap of the job.
 SCHEDULER = "import apscheduler.schedulers.background; from job import start_scheduler as start, stop_scheduler as stop"
-README_LOOP = listing("README.md", "import electd")
-DOCSTRING_LOOP = loop_of_the_docstring((MODULE / "electd/__init__.py").read_text())
+HOLD = """
+import electd
+with electd.Hold(program="app") as hold:
+    for held in hold:
+        start(held.epoch)
+        hold.next()
+        stop()
+        hold.let_go()
+"""
+PYTHON_WORK = r"^(async )?def work\(.*?\n\n"
+LEAD = with_work(listing("README.md", "import electd"), PYTHON_WORK, "from job import work_in_a_thread as work\n")
 
 
-def with_asyncio(_):
-    [text] = re.findall(r"(?s)```python\n(import asyncio.*?)```", (MODULE / "README.md").read_text())
-    return python(text, "import job; asyncio.run(lead(job.work_in_a_task))")
+def web_server(path, files, *arguments):
+    path.mkdir()
+    for name, text in files.items():
+        (path / name).write_text(text)
+    return ["env", f"PYTHONPATH={installing.python_package()}:{HERE}:{path}", sys.executable, "-Bm", *arguments]
+
+
+def in_uvicorn(path):
+    example = installing.example("Python", "fastapi")
+    files = {"web.py": with_work(example, PYTHON_WORK, "from job import work_in_a_task as work\n")}
+    return web_server(path, files, "uvicorn", "--uds=http", "web:app")
+
+
+def in_gunicorn(*options):
+    files = {
+        "gunicorn.conf.py": installing.example("Python", "post_worker_init"),
+        "myapp.py": "from job import work_in_a_thread as work\nfrom wsgiref.simple_server import demo_app as app\n",
+    }
+    arguments = ["--workers=4", "--bind=unix:http", *options, "myapp:app"]
+    return lambda path: web_server(path, files, "gunicorn", f"--config={path}/gunicorn.conf.py", *arguments)
 
 
 def in_a_shell(_):
     return ["sh", "-c", listing("README.md", "while :; ").replace("the-one-job", f"{PYTHON} -B {HERE}/job.py")]
 
 
-GO_WORK = """func work(ctx context.Context, epoch uint64) {
-	file, _ := os.OpenFile(os.Getenv("JOB_LOG"), os.O_APPEND|os.O_WRONLY, 0)
-	defer file.Close()
-	tick := func(state string) {
-		fmt.Fprintln(file, float64(time.Now().UnixMicro())/1e6, os.Getenv("HOST"), epoch, state)
-		time.Sleep(50 * time.Millisecond)
-	}
-	for ctx.Err() == nil {
-		tick("works")
-	}
-	span, _ := time.ParseDuration(os.Getenv("JOB_STOP") + "s")
-	for end := time.Now().Add(span); time.Now().Before(end); {
-		tick("stops")
-	}
-}"""
-
-
 def in_go(path):
     source = path.with_suffix(".go")
-    source.write_text(with_work(listing("electd-socket.7", "package main"), r"^func work\(.*?^}", GO_WORK))
-    settings = [f"GOCACHE={ROOT}/.build-outside/go", "CGO_ENABLED=0"]
-    subprocess.run(["env", *settings, "go", "build", "-o", path, source], check=True)
-    return [path]
-
-
-NODE_WORK = """async function work(epoch, signal) {
-  const { JOB_LOG, JOB_STOP, HOST } = process.env;
-  function tick(state) {
-    require("node:fs").appendFileSync(JOB_LOG, `${Date.now() / 1000} ${HOST} ${epoch} ${state}\\n`);
-    return new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  while (!signal.aborted) await tick("works");
-  for (const end = Date.now() + JOB_STOP * 1000; Date.now() < end; ) await tick("stops");
-}"""
+    source.write_text(with_work(installing.example("Go", "func main"), r"^func work\(.*?^}", "var work = Work"))
+    return installing.go_program(path, source, HERE / "job.go")
 
 
 def in_node(path):
-    source = path.with_suffix(".js")
-    source.write_text(with_work(listing("electd-socket.7", "const net"), r"^async function work\(.*?^}", NODE_WORK))
-    return ["node", source]
+    text = installing.example("Node", "function work")
+    text = with_work(text, r"^async function work\(.*?^}", f'import {{ work }} from "{HERE}/job.mjs";')
+    source = path.with_suffix(".mjs")
+    source.write_text(with_work(text, r"^await lead.*", installing.example("Node", "SIGTERM")))
+    return installing.node_program(path, source)
 
 
 # `start` and `stop` for Swift. Like those for Python, they fail unless they are called in turns.
@@ -147,23 +154,34 @@ def in_swift(path):
 
 CURRENT = [
     Row("run", in_a_shell, program="run", exits_at_a_stop=True),
-    Row("threads", lambda _: python(THREAD, DOCSTRING_LOOP)),
-    Row("asyncio", with_asyncio),
-    Row("gevent", lambda _: python(GEVENT, THREAD, README_LOOP)),
-    Row("eventlet", lambda _: python(EVENTLET, THREAD, README_LOOP)),
-    Row("APScheduler", lambda _: python(SCHEDULER, README_LOOP)),
+    Row("threads", lambda _: python(LEAD)),
+    Row("uvicorn", in_uvicorn),
+    Row("gevent", lambda _: python(GEVENT, LEAD)),
+    Row("Hold-eventlet", lambda _: python(EVENTLET, THREAD, HOLD)),
+    Row("Hold-APScheduler", lambda _: python(SCHEDULER, HOLD)),
     Row("Swift", in_swift),
     Row("Go", in_go, outlasts_a_restart=False),
     Row("Node", in_node, outlasts_a_restart=False),
 ]
 
-INTERRUPTED = [
-    Row("README", lambda _: python(THREAD, README_LOOP), situations=situations.INTERRUPTED),
-    Row("threads", lambda _: python(THREAD, DOCSTRING_LOOP), situations=situations.INTERRUPTED),
-    Row("asyncio", with_asyncio, situations=situations.INTERRUPTED),
+
+def ending(name, build, situations=situations.ENDINGS, **traits):
+    """A row of the second table. Its times are short, because one situation waits for all of `HoldLimit=`."""
+    return Row(name, build, time_to_stop=0.5, hold_limit=3, situations=situations, **traits)
+
+
+WITH_WORKERS = {"situations": situations.WORKERS, "is_server": True, "outlasts_an_overrun": True}
+ENDINGS = [
+    ending("threads", lambda _: python(LEAD)),
+    ending("eventlet", lambda _: python(EVENTLET, LEAD)),
+    ending("uvicorn", in_uvicorn, is_server=True),
+    ending("gunicorn", in_gunicorn("--preload"), **WITH_WORKERS),
+    ending("gunicorn-gevent", in_gunicorn("--worker-class=gevent"), **WITH_WORKERS),
+    ending("Go", in_go),
+    ending("Node", in_node),
 ]
 
-RELEASES = ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2"]
+RELEASES = ["d1de0b7", "d4ef23d", "176cabd3", "d61960b2", "3569cfdd"]
 
 
 def git(*words):
@@ -202,4 +220,8 @@ def earlier():
             loop = loop_of_the_docstring(git("show", f"{release}:Clients/Python/electd/__init__.py").decode())
             programs[loop] = with_todays_module(release, loop)
             modules.append(with_its_module(release, loop))
+    readme = git("show", "3569cfdd:Clients/Python/README.md").decode()
+    [tasks] = re.findall(r"(?s)```python\n(import asyncio.*?)```", readme)
+    main = "import job; asyncio.run(lead(job.work_until_cancelled))"
+    programs[tasks] = row("asyncio-3569cfdd", lambda _: python(tasks, main))
     return [*modules, *programs.values()]

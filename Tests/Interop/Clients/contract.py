@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 
 import client_rows as rows
+import installing
 import pytest
 import swift_program
 from hosts import Cluster, Failed
@@ -31,21 +32,29 @@ def play(number, row, command):
     return gaps, None
 
 
-def run_table(chosen):
+def print_table(results):
+    columns = dict.fromkeys(name for row, _ in results for name in row.situations)
+    print(f"\n   {'longest gap in s':22}", *columns, sep="  ")
+    for row, gaps in results:
+        print(f"   {row.name:22}", *(gaps.get(name, "-").rjust(len(name)) for name in columns), sep="  ")
+
+
+def run_tables(*tables):
+    """The rows mostly wait, so they all run side by side."""
     names = os.environ.get("ELECTD_ROWS", "").split()
-    chosen = [row for row in chosen if not names or row.name in names]
+    chosen = [row for table in tables for row in table if not names or row.name in names]
     if not chosen:
         pytest.skip("ELECTD_ROWS selects no row of this table")
+    installing.python_package()
     with tempfile.TemporaryDirectory(dir="/var/tmp") as place:
         # Compilers would disturb the timing, so they all end before the first cluster starts.
+        paths = {row.build: pathlib.Path(place, f"program{index}") for index, row in enumerate(chosen)}
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as threads:
-            commands = list(threads.map(lambda row: row.build(pathlib.Path(place, row.name.replace(".", "_"))), chosen))
+            commands = dict(zip(paths, threads.map(lambda build: build(paths[build]), paths)))
         with concurrent.futures.ThreadPoolExecutor(len(chosen)) as threads:
-            results = list(threads.map(play, range(len(chosen)), chosen, commands))
-    columns = chosen[0].situations
-    print(f"   {'longest gap in s':22}", *columns, sep="  ")
-    for row, (gaps, _) in zip(chosen, results):
-        print(f"   {row.name:22}", *(gaps.get(name, "-").rjust(len(name)) for name in columns), sep="  ")
+            results = list(threads.map(play, range(len(chosen)), chosen, [commands[row.build] for row in chosen]))
+    for table in tables:
+        print_table([(row, gaps) for row, (gaps, _) in zip(chosen, results) if row in table])
     if failures := [failure for _, failure in results if failure]:
         raise Failed("\n".join(failures))
 
@@ -66,19 +75,13 @@ def no_call_outlasts_its_timeout():
 @pytest.mark.case
 def every_client_keeps_the_contract():
     """no client's job runs on two hosts, or stays away for long, in any situation"""
-    run_table(rows.CURRENT)
-
-
-@pytest.mark.case
-def an_exception_stops_the_job():
-    """after Ctrl-C, each listing for Python ends its job before another host begins"""
-    run_table(rows.INTERRUPTED)
+    run_tables(rows.CURRENT, rows.ENDINGS)
 
 
 @pytest.mark.case
 def earlier_releases_still_work():
     """released programs work with today's libraries, and released Python modules with today's electd"""
-    run_table(rows.earlier())
+    run_tables(rows.earlier())
 
 
 TIMEOUTS = """

@@ -13,23 +13,55 @@ running = []
 def note(epoch, state):
     # A job of `electctl run` is still stopping while its trial is removed, and must not create the log again.
     with open(os.open(os.environ["JOB_LOG"], os.O_WRONLY | os.O_APPEND), "a") as log:
-        log.write(f"{time.time()} {os.environ['HOST']} {epoch} {state}\n")
+        log.write(f"{time.time()} {os.environ['HOST']} {epoch} {state} {os.getpid()}\n")
 
 
-def stopping(epoch):
-    """Yields once for each tick that the job needs to end."""
-    end = time.monotonic() + float(os.environ["JOB_STOP"])
-    while time.monotonic() < end:
-        note(epoch, "stops")
-        yield
+def take(order):
+    """Whether the trial has given this order. Only one run of the job gets it."""
+    try:
+        os.unlink(f"{os.environ['JOB_ORDERS']}/{order}")
+    except FileNotFoundError:
+        return False
+    return True
+
+
+def keep_noting(epoch, state, seconds):
+    end = time.monotonic() + seconds
+    while (left := end - time.monotonic()) > 0:
+        note(epoch, state)
+        time.sleep(min(TICK, left))
+
+
+def steps(epoch, must_stop):
+    """Yields the state and the duration of each step, which nothing can interrupt."""
+    while not must_stop():
+        if take("fail"):
+            raise RuntimeError("the job has failed")
+        if take("return"):
+            return
+        if take("ignore"):
+            yield "ignores", 3600
+        yield ("steps", 1) if take("step") else ("works", TICK)
+    yield "stops", float(os.environ["JOB_STOP"])
+    note(epoch, "ended")
 
 
 def work(epoch, must_stop):
-    while not must_stop():
-        note(epoch, "works")
-        time.sleep(TICK)
-    for _ in stopping(epoch):
-        time.sleep(TICK)
+    for step in steps(epoch, must_stop):
+        keep_noting(epoch, *step)
+
+
+def work_in_a_thread(epoch, stop):
+    work(epoch, stop.is_set)
+
+
+async def work_in_a_task(epoch, stop):
+    import asyncio
+
+    for state, seconds in steps(epoch, stop.is_set):
+        if state == "ignores":
+            keep_noting(epoch, state, seconds)  # blocks the event loop
+        await asyncio.to_thread(keep_noting, epoch, state, seconds)
 
 
 def start(epoch):
@@ -70,7 +102,7 @@ def stop_scheduler():
     scheduler.shutdown()
 
 
-async def work_in_a_task(epoch):
+async def work_until_cancelled(epoch):
     import asyncio
 
     try:
@@ -78,8 +110,7 @@ async def work_in_a_task(epoch):
             note(epoch, "works")
             await asyncio.sleep(TICK)
     finally:
-        for _ in stopping(epoch):
-            await asyncio.sleep(TICK)
+        await asyncio.to_thread(work, epoch, lambda: True)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,10 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
 export ELECTD_PROGRAMS=${ELECTD_PROGRAMS:-$PWD/.build/debug}
-Packaging/need.sh git golang-go iproute2 nftables nodejs python3-apscheduler python3-eventlet python3-gevent util-linux
+Packaging/need.sh git golang-go iproute2 nftables nodejs npm python3-apscheduler python3-eventlet python3-gevent util-linux
+# Debian 12 has a FastAPI without lifespans.
+MAKEFLAGS='' make --silent .venv/ready
+[ -x .venv/bin/uvicorn ] || .venv/bin/pip install --quiet \
+    fastapi==0.118.0 gevent==25.9.1 gunicorn==23.0.0 httpx==0.28.1 setuptools==80.9.0 uvicorn==0.37.0
 
 PATH=$PATH:/usr/sbin exec Tests/Harness/pytest.sh clients Tests/Interop/Clients -vs "$@"

@@ -2,8 +2,10 @@
 """The columns of the table. Each begins with a job that works on `trial.leader`, apart from the first."""
 
 import contextlib
+import os
 import shutil
 import signal
+import socket
 import threading
 import time
 
@@ -123,10 +125,74 @@ def killed_program(trial):
     trial.wait_for_job("works", above=trial.epoch)
 
 
-def interrupted_program(trial):
-    """An exception ends the hold, but Python keeps running as long as the thread of the job does."""
-    trial.interrupt_program(trial.leader)
-    trial.wait_for_job("works", above=trial.epoch)
+@contextlib.contextmanager
+def takeover(trial):
+    """Another host is ready before the block, and must run the job after it."""
+
+    def has_a_standby():
+        unready = electd.status(socket=trial.leader.socket).get("unready", [])
+        return any(host.name not in unready for host in trial.cluster.others(trial.leader))
+
+    trial.wait("a host that is ready", has_a_standby)
+    yield
+    line = trial.wait_for_job("works", above=trial.epoch)
+    expect(line.host != trial.leader.name, f"the job has stayed on {line.host}")
+
+
+def expect_a_clean_up(trial):
+    expect(any((line.epoch, line.state) == (trial.epoch, "ended") for line in trial.lines()), "the job was cut short")
+
+
+def expect_an_answer(trial):
+    with socket.socket(socket.AF_UNIX) as client:
+        client.settimeout(LEASE)
+        client.connect(str(trial.leader.directory / "http"))
+        client.sendall(b"GET /docs HTTP/1.0\r\n\r\n")
+        expect(b" 200 " in client.recv(100), "the web server does not answer")
+
+
+def work_ends(trial, order, status):
+    with contextlib.nullcontext() if trial.row.is_server else trial.program_exits(status), takeover(trial):
+        trial.order(order)
+    if trial.row.is_server:
+        expect_an_answer(trial)
+
+
+def work_fails(trial):
+    work_ends(trial, "fail", 1)
+    expect("the job has failed" in trial.output(trial.leader), "the failure is not reported")
+
+
+def work_returns(trial):
+    work_ends(trial, "return", 0)
+
+
+def step_in_a_thread(trial):
+    with takeover(trial):
+        trial.order("step")
+        trial.wait_for_job("steps")
+        transfer(trial)
+    expect_a_clean_up(trial)
+
+
+def work_ignores(trial, fault):
+    with contextlib.nullcontext() if trial.row.outlasts_an_overrun else trial.program_exits(75), takeover(trial):
+        trial.order("ignore")
+        trial.wait_for_job("ignores")
+        fault(trial)
+
+
+def signalled_program(trial, number):
+    with trial.program_exits(0, -number) as program, takeover(trial):
+        program.send_signal(number)
+    expect_a_clean_up(trial)
+
+
+def killed_worker(trial):
+    """Its siblings get the lock, but must leave the job to another host."""
+    with takeover(trial):
+        os.kill(trial.lines()[-1].process, signal.SIGKILL)
+    expect_an_answer(trial)
 
 
 # For an election and the start of a job on a busy machine. It is well below the lease, so that a planned move
@@ -151,5 +217,16 @@ ALL = {
     "lost page, transfer": (lost_page_and_transfer, LEASE + SLACK),
     "killed program": (killed_program, SLACK),
 }
-INTERRUPTED = {"no daemon yet": ALL["no daemon yet"], "interrupted program": (interrupted_program, SLACK)}
+# The ways in which the work or its program ends, for the clients that supervise the work.
+ENDINGS = {
+    "no daemon yet": ALL["no daemon yet"],
+    "step in a thread": (step_in_a_thread, SLACK),
+    "fails": (work_fails, SLACK),
+    "returns": (work_returns, SLACK),
+    "ignores a transfer": (lambda trial: work_ignores(trial, transfer), SLACK),
+    "SIGTERM": (lambda trial: signalled_program(trial, signal.SIGTERM), SLACK),
+    "ignores a cut": (lambda trial: work_ignores(trial, cut), LEASE / 2 + SLACK),
+    "Ctrl-C": (lambda trial: signalled_program(trial, signal.SIGINT), SLACK),
+}
+WORKERS = {**ENDINGS, "killed worker": (killed_worker, SLACK)}
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}

@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """One row of the table: three hosts that each run the same client, and the log by which it is judged.
 
-The job appends a line `time host epoch state` to `$JOB_LOG` twenty times a second. The state is `works`, and then
-`stops` for the `$JOB_STOP` seconds that the job needs to end.
+The job appends a line `time host epoch state process` to `$JOB_LOG` twenty times a second. The state is `works`, then
+`stops` for the `$JOB_STOP` seconds that the job needs to end, and at last `ended`.
+
+A file in `$JOB_ORDERS` is an order, which the job removes and obeys: `fail`, `return`, `step` for one second in the
+state `steps`, or `ignore` to stay in the state `ignores` forever.
 """
 
 import contextlib
+import itertools
 import os
 import signal
 import subprocess
@@ -26,6 +30,7 @@ class Line(typing.NamedTuple):
     host: str
     epoch: int
     state: str
+    process: int
 
 
 def expect(is_so, what):
@@ -38,10 +43,12 @@ class Trial:
         self.row, self._command = row, command
         endpoints = [f"127.0.{number}.{host}:7377" for host in (1, 2, 3)]
         settings = f"Lease={LEASE}s\nHeartbeat=1s\n" + (f"[Ready]\nProgram={row.program}" if row.program else "")
+        if row.hold_limit:
+            settings += f"\n[Node]\nHoldLimit={row.hold_limit}s"
         self.cluster = Cluster(PROGRAMS, endpoints, election=settings)
         self._log = self.cluster.directory / "job.log"
         self._lines, self._programs = [], {}
-        self._interrupted = None
+        self._may_exit = None
 
     def __enter__(self):
         self.cluster.prepare()
@@ -60,12 +67,19 @@ class Trial:
             "ELECTD_SOCKET": str(host.socket),
             "HOST": host.name,
             "JOB_LOG": str(self._log),
-            "JOB_STOP": str(TIME_TO_STOP),
+            "JOB_STOP": str(self.row.time_to_stop),
+            "JOB_ORDERS": str(host.directory),
+            "TMPDIR": str(host.directory),
             "PATH": f"{PROGRAMS}:{os.environ['PATH']}",
         }
         with open(host.directory / "output", "ab") as output:
             self._programs[host] = subprocess.Popen(
-                self._command, env={**os.environ, **names}, stdout=output, stderr=output, start_new_session=True
+                self._command,
+                cwd=host.directory,
+                env={**os.environ, **names},
+                stdout=output,
+                stderr=output,
+                start_new_session=True,
             )
 
     def kill_program(self, host):
@@ -74,10 +88,23 @@ class Trial:
             os.killpg(program.pid, signal.SIGKILL)
         program.wait()
 
-    def interrupt_program(self, host):
-        """Like Ctrl-C. The program may exit from now on."""
-        self._interrupted = host
-        self._programs[host].send_signal(signal.SIGINT)
+    def order(self, name):
+        (self.leader.directory / name).touch()
+
+    def output(self, host):
+        return (host.directory / "output").read_text()
+
+    @contextlib.contextmanager
+    def program_exits(self, *statuses):
+        """Yields the leader's program, which must exit with one of these statuses, and is then started again."""
+        host = self._may_exit = self.leader
+        program = self._programs[host]
+        yield program
+        self.wait("the exit of the program", lambda: program.poll() is not None)
+        expect(program.returncode in statuses, f"the program has exited with {program.returncode}, not {statuses}")
+        self.kill_program(host)
+        self.start_program(host)
+        self._may_exit = None
 
     @contextlib.contextmanager
     def cut_off(self, host):
@@ -92,8 +119,8 @@ class Trial:
 
     def lines(self):
         for text in self._file.readlines():
-            moment, host, epoch, state = text.split()
-            self._lines.append(Line(float(moment), host, int(epoch), state))
+            moment, host, epoch, state, process = text.split()
+            self._lines.append(Line(float(moment), host, int(epoch), state, int(process)))
         return self._lines
 
     def wait(self, what, is_so):
@@ -101,7 +128,7 @@ class Trial:
         end = time.monotonic() + 3 * LEASE
         while not (seen := is_so()):
             for host, program in self._programs.items():
-                is_fine = program.poll() is None or host is self._interrupted
+                is_fine = program.poll() is None or host is self._may_exit
                 expect(is_fine, f"the program on {host.name} has exited with {program.returncode}")
             expect(time.monotonic() < end, f"{what}: not within {3 * LEASE} s")
             time.sleep(0.05)
@@ -140,10 +167,12 @@ class Trial:
             # All hosts append to one file, so its order shows an overlap without any clock.
             is_in_order = after.epoch > one.epoch or (after.epoch, after.host) == (one.epoch, one.host)
             expect(is_in_order, f"the job runs on two hosts: {after} follows {one}")
+        runs = [run for run, _ in itertools.groupby((line.epoch, line.process) for line in lines)]
+        expect(len(runs) == len(set(runs)), f"the job runs in two processes of one host: {runs[:6]}")
         gap = max((after.time - one.time for one, after in pairs), default=0)
         expect(gap <= longest_gap, f"the job ran nowhere for {gap:.1f} s, but {longest_gap} s are allowed")
         return gap
 
     def evidence(self):
-        texts = [(host.name, host.journal + (host.directory / "output").read_text()) for host in self.cluster.hosts]
+        texts = [(host.name, host.journal + self.output(host)) for host in self.cluster.hosts]
         return "\n".join(f"      {name}: {line}" for name, text in texts for line in text.splitlines()[-12:])

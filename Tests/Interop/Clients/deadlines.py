@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the table cannot see in the job's log: the messages of `lead`, its callback, and exits that must not happen.
+
+The probes of all languages run side by side on one host. Each prints what its work does. With `$PROBE_WAITS` the work
+stops only after a line on standard input, and `$PROBE_CALLBACK` replaces the exit.
+"""
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import time
+
+import electd
+import installing
+import pytest
+from hosts import PATIENCE, Cluster, eventually, free_ports
+from trial import PROGRAMS
+
+LEASE = 3
+
+
+@pytest.fixture(scope="module")
+def commands(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("probes")
+    return {
+        "Python": [sys.executable, "-B", installing.HERE / "probe/main.py"],
+        "Go": installing.go_program(directory / "go", installing.HERE / "probe/main.go"),
+        "Node": installing.node_program(directory / "node", installing.HERE / "probe/main.mjs"),
+    }
+
+
+@pytest.fixture
+def host(monkeypatch):
+    """The only host of a cluster, which has not started yet."""
+    endpoints = [f"127.0.0.1:{port}" for port in free_ports(1)]
+    with Cluster(PROGRAMS, endpoints, election=f"Lease={LEASE}s\nHeartbeat=100ms") as cluster:
+        cluster.prepare()
+        monkeypatch.setattr("hosts.LONGEST_POLL_INTERVAL", 0.02)
+        monkeypatch.setenv("ELECTD_SOCKET", str(cluster.hosts[0].socket))
+        monkeypatch.setenv("PYTHONPATH", str(installing.python_package()))
+        monkeypatch.setenv("TMPDIR", str(cluster.directory))
+        yield cluster.hosts[0]
+
+
+class Probes(contextlib.ExitStack):
+    def __init__(self, host, commands, **variables):
+        super().__init__()
+        self.processes = []
+        self._logs = [host.directory / name for name in commands]
+        for log, command in zip(self._logs, commands.values()):
+            with log.open("a") as output:
+                options = {"stdin": subprocess.PIPE, "stdout": output, "stderr": output, "bufsize": 0}
+                process = subprocess.Popen(command, env={**os.environ, "PROBE_WAITS": "1", **variables}, **options)
+            self.processes.append(self.enter_context(process))
+            self.callback(process.kill)
+            self.callback(lambda log=log: sys.exc_info()[0] and print(log.name, log.read_text()))
+
+    def counts(self, text):
+        return {log.read_text().count(text) for log in self._logs}
+
+    def wait_for(self, text, count=1):
+        eventually(f"each probe prints '{text}' {count} times", lambda: self.counts(text) == {count})
+
+    def send(self, number):
+        for process in self.processes:
+            process.send_signal(number)
+
+    def finish(self):
+        for process in self.processes:
+            process.stdin.write(b"\n")
+
+
+def outlast_the_lease(host):
+    end = host.page().valid_until
+    eventually("the end of the present lease", lambda: electd.now() > end)
+
+
+@pytest.mark.case
+def only_an_ending_lease_ends_the_process(host, commands):
+    """slow work survives a late renewal, a stalled process and a restart of electd, but not a crash"""
+    with Probes(host, commands) as probes:
+        probes.wait_for(f"waiting for electd at {host.socket}")
+        time.sleep(0.5)  # several more attempts, which must not be logged
+        host.start()
+        probes.wait_for("working")
+        assert probes.counts("waiting for electd") == {1}
+
+        host.send(signal.SIGSTOP)
+        probes.wait_for("stopping")
+        host.send(signal.SIGCONT)
+        probes.send(signal.SIGSTOP)
+        eventually("a renewal", lambda: electd.Lease().epoch(guard=LEASE / 2))
+        outlast_the_lease(host)
+        probes.send(signal.SIGCONT)
+        time.sleep(0.5)  # an exit would come now
+
+        end = host.page().valid_until
+        host.send(signal.SIGUSR1)
+        host.ended()
+        host.start()
+        eventually("the end of the lease before the restart", lambda: electd.now() > end)
+        probes.finish()
+        probes.wait_for("working", 2)
+        assert probes.counts("add Program=app") == {1}
+
+        host.kill()
+        probes.wait_for("stopping", 2)
+        assert probes.counts("exiting") == {0}
+        assert [process.wait(PATIENCE) for process in probes.processes] == [75, 75, 75]
+        assert electd.now() < host.page().valid_until + LEASE * 10**8, "the next leader could have started"
+        assert probes.counts("exiting") == {1}
+
+
+@pytest.mark.case
+def a_callback_replaces_the_exit(host, commands):
+    """it is called once, and the call holds the leadership again instead of starting the work twice"""
+    host.start()
+    with Probes(host, commands, PROBE_CALLBACK="1") as probes:
+        probes.wait_for("working")
+        host.kill()
+        probes.wait_for(f"overrun {host.page().epoch}")
+        host.start()
+        eventually("a hold", lambda: "\nelectd_job_running 1" in host.electctl("metrics")[1])
+        assert probes.counts("working") == {1}
+        probes.finish()
+        probes.wait_for("working", 2)
+        assert probes.counts("overrun") == {1}
+
+
+@pytest.mark.case
+def a_forbidden_socket_is_an_error(host, commands):
+    """waiting would not help a user who is not in the group"""
+    host.start()
+    electd.wait_leader(timeout=PATIENCE)
+    host.socket.chmod(0)
+    unprivileged = ["setpriv", "--bounding-set=-dac_override"] if os.geteuid() == 0 else []
+    for command in commands.values():
+        done = subprocess.run([*unprivileged, *command], capture_output=True, text=True, timeout=PATIENCE)
+        assert done.returncode == 1
+        assert "permission denied" in done.stderr.lower() or "EACCES" in done.stderr
+
+
+TEST_CLIENT = """
+import threading, fastapi.testclient
+worked = threading.Event()
+def print(*_): worked.set()
+for _ in range(2):
+    with fastapi.testclient.TestClient(app) as client:
+        worked.wait()
+        assert client.get("/docs").status_code == 200
+    worked.clear()
+    assert not worked.wait(0.3), "the work has outlived the lifespan"
+"""
+
+
+@pytest.mark.case
+def fastapi_runs_under_its_test_client(host):
+    """the published lifespan also works outside the main thread, and more than once"""
+    host.start()
+    script = installing.example("Python", "fastapi") + TEST_CLIENT
+    subprocess.run([sys.executable, "-Bc", script], check=True, timeout=PATIENCE)

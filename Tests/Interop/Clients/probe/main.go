@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The probe of deadlines.py in Go.
+package main
+
+import (
+	"context"
+	"electd"
+	"fmt"
+	"log"
+	"os"
+)
+
+func work(ctx context.Context, epoch uint64) error {
+	fmt.Println("working under epoch", epoch)
+	<-ctx.Done()
+	if os.Getenv("PROBE_WAITS") != "" {
+		fmt.Println("stopping")
+		fmt.Scanln()
+	}
+	fmt.Println("stopped")
+	return nil
+}
+
+func main() {
+	var options []electd.Option
+	if os.Getenv("PROBE_CALLBACK") != "" {
+		options = append(options, electd.OnOverrun(func(epoch uint64) { fmt.Println("overrun", epoch) }))
+	}
+	log.Fatal(electd.Lead(context.Background(), "app", work, options...))
+}

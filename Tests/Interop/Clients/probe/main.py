@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The probe of deadlines.py in Python."""
+
+import os
+
+import electd
+
+
+def work(epoch, stop):
+    os.write(1, b"working under epoch %d\n" % epoch)
+    stop.wait()
+    if "PROBE_WAITS" in os.environ:
+        os.write(1, b"stopping\n")
+        input()
+    os.write(1, b"stopped\n")
+
+
+def report(epoch):
+    os.write(1, b"overrun %d\n" % epoch)
+
+
+electd.lead(work, program="app", on_overrun=report if "PROBE_CALLBACK" in os.environ else None)

@@ -1,0 +1,265 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What is special about `lead` in Python: signals, cancellation, forks and the workers' lock.
+
+Tests/Interop/Clients tests the contract that all languages share.
+"""
+
+import asyncio
+import contextlib
+import fcntl
+import logging
+import multiprocessing
+import os
+import queue
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+import electd.aio
+import pytest
+from electd._lock import WorkerLock
+from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, eventually, free_ports
+from module import PROGRAMS
+
+forks = multiprocessing.get_context("fork")
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    endpoints = [f"127.0.0.1:{port}" for port in free_ports(1)]
+    with Cluster(PROGRAMS, endpoints, election=f"{LONG_LEASE}\n[Ready]\nProgram=app") as cluster:
+        cluster.start()
+        yield cluster
+
+
+@pytest.fixture(autouse=True)
+def host(cluster, monkeypatch, tmp_path):
+    monkeypatch.setenv("ELECTD_SOCKET", str(cluster.hosts[0].socket))
+    monkeypatch.setenv("PYTHONPATH", str(ROOT / "Clients/Python"))
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    return cluster.hosts[0]
+
+
+def is_held():
+    reply = electd._calls.run(electd._calls.ask(os.environ["ELECTD_SOCKET"], "GetMetrics", PATIENCE))
+    return "\nelectd_job_running 1" in reply["text"]
+
+
+@pytest.mark.case
+def returns_the_result_of_the_work(host, caplog):
+    """and leaves neither a hold, a signal handler nor a message behind"""
+    before = signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    try:
+        assert electd.lead(lambda epoch, stop: epoch, program="app") == host.page().epoch
+    finally:
+        assert signal.signal(signal.SIGTERM, before) == signal.SIG_DFL
+    eventually("the end of the hold", lambda: not is_held())
+    assert not caplog.text
+    with pytest.raises(TypeError, match="electd.aio.leading"):
+        electd.lead(asyncio.sleep, program="app")
+
+
+# The clean-up lasts until the test sends a line, and fails if standard input is closed instead.
+WORK = """
+import electd, multiprocessing, os, signal, sys, time
+
+def work(epoch, stop):
+    print("started")
+    stop.wait()
+    print("stopping")
+    input()
+    print("stopped")
+"""
+
+
+@contextlib.contextmanager
+def working(setup=""):
+    script = f"{WORK}signal.alarm({int(PATIENCE)})\n{setup}\nelectd.lead(work, program='app')"
+    pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+    with subprocess.Popen([sys.executable, "-Buc", script], text=True, **pipes) as program:
+        try:
+            assert program.stdout.readline() == "started\n"
+            yield program
+        finally:
+            program.kill()
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("cause", ["SIGTERM", "jobs=off"])
+@pytest.mark.parametrize("fails", [False, True])
+def the_clean_up_runs_to_its_end(host, cause, fails):
+    """SIGTERM does not interrupt a clean-up, and an exception in it is reported"""
+    with working() as program, contextlib.ExitStack() as cleanup:
+        if cause == "SIGTERM":
+            program.terminate()
+        else:
+            cleanup.callback(host.electctl, "set", "jobs=on")
+            electd._calls.run(electd._calls.ask(str(host.socket), "Set", PATIENCE, jobs=False))
+        assert program.stdout.readline() == "stopping\n"
+        if fails:
+            assert "EOFError" in program.communicate()[1]
+        else:
+            program.terminate()
+            assert program.communicate("\n") == ("stopped\n", "")
+        assert program.returncode == int(fails)
+
+
+@pytest.mark.case
+def the_application_keeps_its_handler():
+    """its exception waits for the work, which is still held"""
+    with working("signal.signal(signal.SIGTERM, lambda *_: sys.exit(7))") as program:
+        program.terminate()
+        assert program.stdout.readline() == "stopping\n"
+        assert is_held()
+        assert program.communicate("\n") == ("stopped\n", "")
+        assert program.returncode == 7
+
+
+FORKING_WORK = """
+def work(epoch, stop):
+    if os.fork() == 0:
+        print("started" if signal.getsignal(signal.SIGTERM) == signal.SIG_DFL else "SIGTERM is handled")
+        os.read(0, 1)
+        os._exit(0)
+    stop.wait()
+"""
+
+
+@pytest.mark.case
+def a_child_keeps_nothing(host):
+    """after its parent is killed, a child has neither the hold, the readiness nor the lock"""
+    with working(FORKING_WORK) as program, contextlib.closing(WorkerLock(host.socket, "app")) as lock:
+        assert is_held() and not lock.try_acquire()
+        program.kill()
+        eventually("the lock", lock.try_acquire)
+        eventually("the end of the hold", lambda: not is_held())
+        eventually("the end of the readiness", lambda: "Program=app" in str(electd.status()))
+
+
+@pytest.mark.case
+def a_sibling_gives_way_after_a_failure(caplog):
+    """it takes the work only when other hosts have had their chance"""
+    caplog.set_level(logging.INFO)
+    times = queue.Queue()
+
+    def sibling(epoch, stop):
+        times.put(time.monotonic())
+        stop.wait()
+
+    def fail(epoch, stop):
+        siblings.enter_context(electd.leading(sibling, program="app"))
+        eventually("the sibling waits", lambda: "other worker" in caplog.text)
+        raise KeyError(time.monotonic())
+
+    with contextlib.ExitStack() as siblings:
+        with pytest.raises(KeyError) as failure:
+            electd.lead(fail, program="app")
+        assert times.get(timeout=PATIENCE) >= failure.value.args[0] + 2
+
+
+@pytest.mark.case
+def the_background_form_tries_again(caplog):
+    """each failure is logged, and the back-off grows"""
+    with electd.leading(lambda epoch, stop: 1 / 0, program="app"):
+        eventually("the second failure", lambda: "for 4 s" in caplog.text)
+    first, second = caplog.records
+    assert first.exc_info[0] is ZeroDivisionError
+    assert second.created - first.created >= 2
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("cancels", ["the caller", "all tasks"])
+def cancelling_awaits_a_step_in_a_thread(cancels, caplog):
+    """the hold outlasts the step, even after a second cancellation or when `asyncio.run` ends"""
+    started = threading.Event()
+    seen = []
+
+    def step(stop):
+        started.set()
+        eventually("the request to stop", stop.is_set)
+        time.sleep(0.3)  # a hold that ends too early would end now
+        seen.append(is_held())
+
+    async def serve():
+        async with electd.aio.leading(lambda epoch, stop: asyncio.to_thread(step, stop), program="app"):
+            await asyncio.Event().wait()
+
+    async def main():
+        server = asyncio.create_task(serve())
+        assert await asyncio.to_thread(started.wait, PATIENCE)
+        if cancels == "the caller":
+            while server.cancel():
+                await asyncio.sleep(0.05)
+            assert server.cancelled() and seen
+
+    asyncio.run(main())
+    assert seen == [True]
+    eventually("the end of the thread", lambda: all(one.name != "electd-lead" for one in threading.enumerate()))
+    assert not caplog.text
+
+
+@pytest.mark.case
+def a_socket_without_its_page_starts_no_work(host, caplog):
+    """as in a container that mounts only the socket"""
+    socket = host.directory / "alone.sock"
+    socket.symlink_to(host.socket)
+    with electd.leading(lambda epoch, stop: stop.wait(), program="app", socket=socket):
+        eventually("the message", lambda: "the whole directory" in caplog.text)
+        assert not is_held()
+
+
+def take_turns(witness):
+    for turn in range(50):
+        lock = WorkerLock("socket", "app")
+        while not lock.try_acquire():
+            time.sleep(0.0005)
+        witness.mkdir()  # fails if another process has the lock too
+        time.sleep(0.0005)
+        witness.rmdir()
+        lock.release(has_failed=turn % 5 == 0)
+
+
+@pytest.mark.case
+def one_worker_has_the_lock(tmp_path):
+    """also while workers create and remove its directory at the same time"""
+    with forks.Pool(4) as pool:
+        pool.map_async(take_turns, [tmp_path / "witness"] * 4).get(PATIENCE)
+    assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.case
+def other_users_cannot_take_the_lock(tmp_path):
+    """it is private, and a directory with its name counts for nothing if another user can lock it"""
+    with contextlib.closing(WorkerLock("socket", "app")) as lock:
+        assert lock.try_acquire()
+    [directory] = tmp_path.iterdir()
+    assert directory.stat().st_mode & 0o777 == 0o700
+    with contextlib.closing(WorkerLock("socket", "app")) as lock, contextlib.ExitStack() as cleanup:
+        descriptor = os.open(directory, os.O_RDONLY)
+        cleanup.callback(os.close, descriptor)
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        if os.geteuid() == 0:
+            os.chown(directory, 65534, 65534)
+        else:
+            directory.chmod(0o755)
+        assert lock.try_acquire()
+
+
+@pytest.mark.case
+def the_published_failover_test_passes(tmp_path):
+    """with the first example and the command of the module's README"""
+    readme = (ROOT / "Clients/Python/README.md").read_text()
+    examples = re.findall(r"(?s)```python\n(.*?)```", readme)
+    (tmp_path / "app.py").write_text(examples[0])
+    (tmp_path / "test_app.py").write_text(next(text for text in examples if "def test_" in text))
+    command = re.search(r"`(electctl sandbox .*?)`", readme)[1]
+    path = f"{PROGRAMS}:{os.path.dirname(sys.executable)}:{os.environ['PATH']}"
+    # The path of a socket must be short.
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as directory:
+        environment = {**os.environ, "PATH": path, "TMPDIR": directory}
+        subprocess.run(command.split(), cwd=tmp_path, env=environment, check=True, timeout=3 * PATIENCE)
