@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: Apache-2.0
+root: true
+extends: eslint:recommended
+env: { es6: true, node: true }
+globals: { AbortController: readonly }
+parserOptions: { ecmaVersion: 2020 }
+rules:
+  eqeqeq: error
+  max-len: [error, 120]
+  prefer-const: error
+overrides:
+  - files: "*.mjs"
+    parserOptions: { sourceType: module }
