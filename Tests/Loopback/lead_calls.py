@@ -66,7 +66,7 @@ def returns_the_result_of_the_work(host, caplog):
 
 # The clean-up lasts until the test sends a line, and fails if standard input is closed instead.
 WORK = """
-import electd, multiprocessing, os, signal, sys, time
+import electd, os, signal, sys
 
 def work(epoch, stop):
     print("started")
@@ -111,10 +111,12 @@ def the_clean_up_runs_to_its_end(host, cause, fails):
 
 @pytest.mark.case
 def the_application_keeps_its_handler():
-    """its exception waits for the work, which is still held"""
+    """its exception waits for the work, which is still held, even if the signal comes twice"""
     with working("signal.signal(signal.SIGTERM, lambda *_: sys.exit(7))") as program:
         program.terminate()
         assert program.stdout.readline() == "stopping\n"
+        program.terminate()
+        time.sleep(0.3)  # an exit would come now
         assert is_held()
         assert program.communicate("\n") == ("stopped\n", "")
         assert program.returncode == 7

@@ -83,7 +83,12 @@ class Supervisor(Generic[T]):
 
     def __exit__(self, *_: object) -> None:
         self.leave()
-        self.wait()
+        try:
+            self.wait()
+        except SystemExit:
+            # A signal handler, such as gunicorn's, must not cut the clean-up short. Only another Ctrl-C may.
+            self.__exit__()
+            raise
         if self.outcome.done():
             self.outcome.result()  # a failed clean-up must not be hidden by a KeyboardInterrupt
 
