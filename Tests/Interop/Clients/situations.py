@@ -133,6 +133,7 @@ def takeover(trial):
         unready = electd.status(socket=trial.leader.socket).get("unready", [])
         return any(host.name not in unready for host in trial.cluster.others(trial.leader))
 
+    trial.keep_a_standby()
     trial.wait("a host that is ready", has_a_standby)
     yield
     line = trial.wait_for_job("works", above=trial.epoch)

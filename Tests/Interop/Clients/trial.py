@@ -45,7 +45,8 @@ class Trial:
         settings = f"Lease={LEASE}s\nHeartbeat=1s\n" + (f"[Ready]\nProgram={row.program}" if row.program else "")
         if row.hold_limit:
             settings += f"\n[Node]\nHoldLimit={row.hold_limit}s"
-        self.cluster = Cluster(PROGRAMS, endpoints, election=settings)
+        # Linux divides the processor among sessions, so daemons that shared one would starve beside the programs.
+        self.cluster = Cluster(PROGRAMS, endpoints, inside=[["setsid"]] * 3, election=settings)
         self._log = self.cluster.directory / "job.log"
         self._lines, self._programs = [], {}
         self._may_exit = None
@@ -96,15 +97,19 @@ class Trial:
 
     @contextlib.contextmanager
     def program_exits(self, *statuses):
-        """Yields the leader's program, which must exit with one of these statuses, and is then started again."""
+        """Yields the leader's program, which must exit with one of these statuses."""
         host = self._may_exit = self.leader
         program = self._programs[host]
         yield program
         self.wait("the exit of the program", lambda: program.poll() is not None)
         expect(program.returncode in statuses, f"the program has exited with {program.returncode}, not {statuses}")
         self.kill_program(host)
-        self.start_program(host)
         self._may_exit = None
+
+    def keep_a_standby(self):
+        """Starts a program only if the leader's is the last one, because starting a web server is expensive."""
+        if len(self._programs) == 1:
+            self.start_program(self.cluster.others(self.leader)[0])
 
     @contextlib.contextmanager
     def cut_off(self, host):
