@@ -208,7 +208,7 @@ class Supervisor(Generic[T]):
         if not is_temporary(error):
             raise error
         number = error.parameters.get("errno")
-        return os.strerror(number) if number else str(error)
+        return os.strerror(number) if number else "the connection has ended"
 
     def _supervise(self, work: Work[T], tenure: Tenure) -> bool:
         """Returns when the work has ended, with whether it was asked to."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextvars
 import inspect
+import os
 import threading
 from concurrent.futures import Future
 from dataclasses import dataclass
@@ -20,6 +21,20 @@ class Work(Generic[T]):
     has_ended: Callable[[], bool]
 
 
+class _Stop(threading.Event):
+    """Counts as set in a forked child, because under gevent the child has a running copy of the work."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._process = os.getpid()
+
+    def is_set(self) -> bool:
+        return super().is_set() or os.getpid() != self._process
+
+    def wait(self, timeout: float | None = None) -> bool:
+        return self.is_set() or super().wait(timeout) or self.is_set()
+
+
 def in_a_thread(function: Callable[[int, threading.Event], T]) -> Callable[[int], Work[T]]:
     """Returns a function that starts the work under an epoch, with the present context variables."""
     if inspect.iscoroutinefunction(function):
@@ -27,7 +42,7 @@ def in_a_thread(function: Callable[[int, threading.Event], T]) -> Callable[[int]
     context = contextvars.copy_context()
 
     def start(epoch: int) -> Work[T]:
-        stop = threading.Event()
+        stop = _Stop()
         outcome: Future[T] = Future()
         spawn("electd-work", lambda: context.copy().run(function, epoch, stop), outcome)
         return Work(outcome, stop.set, outcome.done)

@@ -161,3 +161,30 @@ def fastapi_runs_under_its_test_client(host):
     host.start()
     script = installing.example("Python", "fastapi") + TEST_CLIENT
     subprocess.run([sys.executable, "-Bc", script], check=True, timeout=PATIENCE)
+
+
+FORK_UNDER_GEVENT = """
+import gevent.monkey; gevent.monkey.patch_all()
+import os, time, electd
+processes = set()
+def work(epoch, stop):
+    while not stop.wait(0.01):
+        processes.add(os.getpid())
+with electd.leading(work, program="app"):
+    while not processes:
+        time.sleep(0.01)
+    child = os.fork()
+    processes.clear()
+    time.sleep(0.3)
+    assert processes == ({os.getpid()} if child else set())
+assert not child or os.waitpid(child, 0)[1] == 0
+"""
+
+
+@pytest.mark.case
+def a_fork_does_not_double_the_work(host):
+    """under gevent, the child inherits the greenlet of the work, which must not take another step"""
+    host.start()
+    command = [sys.executable, "-Bc", FORK_UNDER_GEVENT]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE)
+    assert done.returncode == 0, done.stderr
