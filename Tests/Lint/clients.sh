@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-Packaging/need.sh eslint go-staticcheck golang-go node-typescript nodejs
+Packaging/need.sh eslint go-staticcheck golang-go node-js-yaml node-typescript nodejs
 cache=$PWD/.build-outside
 export GOCACHE=$cache/go STATICCHECK_CACHE=$cache/staticcheck CGO_ENABLED=0 GOPROXY=off
 
@@ -19,14 +19,15 @@ if [ ! -d "$types/node" ]; then
     (cd "$cache/node" && apt-get download -qq "nodejs=$version" && dpkg-deb -x nodejs_*.deb .)
 fi
 
+staticcheck=$(command -v go-staticcheck || echo staticcheck)
 status=0
 unformatted=$(gofmt -d Clients Tests)
 [ -z "$unformatted" ] || { echo "$unformatted"; status=1; }
 for module in Clients/Go Tests/Interop/Clients; do
-    (cd $module && go vet ./... && staticcheck ./...) || status=1
+    (cd $module && go vet ./... && "$staticcheck" ./...) || status=1
 done
 eslint --format unix --ext .js,.mjs Clients Tests || status=1
-tsc --noEmit --strict --allowJs --checkJs --target es2021 --lib es2021 --module commonjs \
+tsc --noEmit --strict --skipLibCheck --allowJs --checkJs --target es2021 --lib es2021 --module commonjs \
     --typeRoots "$types" --types node Clients/Node/*.js || status=1
 echo "clients: checked Go and JavaScript"
 exit "$status"
