@@ -80,6 +80,13 @@ with electd.Hold(program="app") as hold:
         stop()
         hold.let_go()
 """
+LEADING = """
+import asyncio, electd.aio, job
+async def main():
+    async with electd.aio.leading(job.work_in_a_task, program="app"):
+        await asyncio.Event().wait()
+asyncio.run(main())
+"""
 PYTHON_WORK = r"^(async )?def work\(.*?\n\n"
 LEAD = with_work(listing("README.md", "import electd"), PYTHON_WORK, "from job import work_in_a_thread as work\n")
 
@@ -155,7 +162,7 @@ def in_swift(path):
 CURRENT = [
     Row("run", in_a_shell, program="run", exits_at_a_stop=True),
     Row("threads", lambda _: python(LEAD)),
-    Row("uvicorn", in_uvicorn),
+    Row("asyncio", lambda _: python(LEADING)),
     Row("gevent", lambda _: python(GEVENT, LEAD)),
     Row("Hold-eventlet", lambda _: python(EVENTLET, THREAD, HOLD)),
     Row("Hold-APScheduler", lambda _: python(SCHEDULER, HOLD)),
@@ -173,7 +180,7 @@ def ending(name, build, situations=situations.ENDINGS, **traits):
 WITH_WORKERS = {"situations": situations.WORKERS, "is_server": True, "outlasts_an_overrun": True}
 ENDINGS = [
     ending("threads", lambda _: python(LEAD)),
-    ending("eventlet", lambda _: python(EVENTLET, LEAD)),
+    ending("eventlet", lambda _: python(EVENTLET, LEAD), situations.SIGNALS),
     ending("uvicorn", in_uvicorn, is_server=True),
     ending("gunicorn", in_gunicorn("--preload"), **WITH_WORKERS),
     ending("gunicorn-gevent", in_gunicorn("--worker-class=gevent"), **WITH_WORKERS),

@@ -229,5 +229,6 @@ ENDINGS = {
     "ignores a cut": (lambda trial: work_ignores(trial, cut), LEASE / 2 + SLACK),
     "Ctrl-C": (lambda trial: signalled_program(trial, signal.SIGINT), SLACK),
 }
+SIGNALS = {name: ENDINGS[name] for name in ("no daemon yet", "SIGTERM", "Ctrl-C")}
 WORKERS = {**ENDINGS, "killed worker": (killed_worker, SLACK)}
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}
