@@ -30,11 +30,16 @@ def run(script, directory, **variables):
         raise Failed(f"{script}: {done.stdout}{done.stderr}")
 
 
+def lasting_directory():
+    directory = pathlib.Path(tempfile.mkdtemp(dir="/var/tmp"))
+    atexit.register(shutil.rmtree, directory)
+    return directory
+
+
 @functools.cache
 def python_package():
     """Returns the directory for `PYTHONPATH`."""
-    directory = pathlib.Path(tempfile.mkdtemp(dir="/var/tmp"))
-    atexit.register(shutil.rmtree, directory)
+    directory = lasting_directory()
     shutil.copytree(ROOT / "Clients/Python", directory / "Clients/Python")
     command = example("Python", "pip install").strip()
     run(f"'{sys.executable}' -m {command} --no-index --no-build-isolation --target installed", directory)
@@ -51,10 +56,16 @@ def go_program(directory, *sources):
     return [directory / "app"]
 
 
-def node_program(directory, source):
-    """Puts this file into a new project, and returns the command."""
-    directory.mkdir()
+@functools.cache
+def node_project():
+    directory = lasting_directory()
     (directory / "package.json").write_text("{}")
     (directory / ".npmrc").write_text("offline=true\naudit=false\nupdate-notifier=false\ncache=cache\n")
     run(example("Node", "npm install").replace("path/to/electd", f"'{ROOT}'"), directory)
+    return directory
+
+
+def node_program(directory, source):
+    """Puts this file into a new project, and returns the command."""
+    shutil.copytree(node_project(), directory)
     return ["node", shutil.copy(source, directory)]

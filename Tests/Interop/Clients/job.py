@@ -12,8 +12,9 @@ running = []
 
 def note(epoch, state):
     # A job of `electctl run` is still stopping while its trial is removed, and must not create the log again.
-    with open(os.open(os.environ["JOB_LOG"], os.O_WRONLY | os.O_APPEND), "a") as log:
-        log.write(f"{time.time()} {os.environ['HOST']} {epoch} {state} {os.getpid()}\n")
+    log = os.open(os.environ["JOB_LOG"], os.O_WRONLY | os.O_APPEND)
+    os.write(log, f"{time.time()} {os.environ['HOST']} {epoch} {state} {os.getpid()}\n".encode())
+    os.close(log)
 
 
 def take(order):

@@ -2,6 +2,7 @@
 """The columns of the table. Each begins with a job that works on `trial.leader`, apart from the first."""
 
 import contextlib
+import json
 import os
 import shutil
 import signal
@@ -129,12 +130,15 @@ def killed_program(trial):
 def takeover(trial):
     """Another host is ready before the block, and must run the job after it."""
 
-    def has_a_standby():
-        unready = electd.status(socket=trial.leader.socket).get("unready", [])
-        return any(host.name not in unready for host in trial.cluster.others(trial.leader))
+    def is_ready(host):
+        # The file is cheap to poll, but may lag. A new leader also needs a moment to learn who is not ready.
+        if "unready_reasons" in json.loads((host.runtime / "status.json").read_text()):
+            return False
+        statuses = (electd.status(socket=one.socket) for one in (host, trial.leader))
+        return all("unready_reasons" not in one and host.name not in one.get("unready", []) for one in statuses)
 
     trial.keep_a_standby()
-    trial.wait("a host that is ready", has_a_standby)
+    trial.wait("a host that is ready", lambda: any(map(is_ready, trial.cluster.others(trial.leader))))
     yield
     line = trial.wait_for_job("works", above=trial.epoch)
     expect(line.host != trial.leader.name, f"the job has stayed on {line.host}")
@@ -226,9 +230,10 @@ ENDINGS = {
     "returns": (work_returns, SLACK),
     "ignores a transfer": (lambda trial: work_ignores(trial, transfer), SLACK),
     "SIGTERM": (lambda trial: signalled_program(trial, signal.SIGTERM), SLACK),
-    "ignores a cut": (lambda trial: work_ignores(trial, cut), LEASE / 2 + SLACK),
     "Ctrl-C": (lambda trial: signalled_program(trial, signal.SIGINT), SLACK),
+    # This comes last, because for most of a lease the next leader does not learn that the former one is ready.
+    "ignores a cut": (lambda trial: work_ignores(trial, cut), LEASE / 2 + SLACK),
 }
 SIGNALS = {name: ENDINGS[name] for name in ("no daemon yet", "SIGTERM", "Ctrl-C")}
-WORKERS = {**ENDINGS, "killed worker": (killed_worker, SLACK)}
+WORKERS = {"no daemon yet": ALL["no daemon yet"], "killed worker": (killed_worker, SLACK), **ENDINGS}
 RELEASED = {"daemon first": (daemon_first, SLACK), "transfer": ALL["transfer"]}

@@ -179,5 +179,5 @@ class Trial:
         return gap
 
     def evidence(self):
-        texts = [(host.name, host.journal + self.output(host)) for host in self.cluster.hosts]
+        texts = [(host.name, text) for host in self.cluster.hosts for text in (host.journal, self.output(host))]
         return "\n".join(f"      {name}: {line}" for name, text in texts for line in text.splitlines()[-12:])
