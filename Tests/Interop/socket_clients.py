@@ -2,6 +2,7 @@
 """The clients of KeepHold. Each prints `working …` when its work starts, and `stopped` when it has ended."""
 
 import contextlib
+import functools
 import os
 import signal
 import subprocess
@@ -12,6 +13,7 @@ from Clients import installing
 from servers import Cluster, eventually, expect
 
 
+@functools.cache
 def commands(directory):
     """The command of each client, by its name. `ELECTD_CLIENT` is the shell command of one more."""
     go = installing.go_program(directory / "go", installing.HERE / "probe/main.go")
