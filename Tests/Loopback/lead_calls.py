@@ -12,6 +12,7 @@ import multiprocessing
 import os
 import queue
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -232,6 +233,28 @@ def one_worker_has_the_lock(tmp_path):
     with forks.Pool(4) as pool:
         pool.map_async(take_turns, [tmp_path / "witness"] * 4).get(PATIENCE)
     assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.case
+def the_lock_outlasts_a_cleaner(host, tmp_path):
+    """its owner replaces the directory, or stops the work if a new worker was faster"""
+    with working() as program, contextlib.closing(WorkerLock(host.socket, "app")) as newcomer:
+        shutil.rmtree(*tmp_path.iterdir())
+        eventually("a new lock", lambda: list(tmp_path.glob("*/in-use")))
+        assert not newcomer.try_acquire()
+        newcomer.close()
+
+        program.send_signal(signal.SIGSTOP)
+        os.waitpid(program.pid, os.WUNTRACED)
+        shutil.rmtree(*tmp_path.iterdir())
+        assert newcomer.try_acquire()
+        program.send_signal(signal.SIGCONT)
+        assert program.stdout.readline() == "stopping\n"
+        print(file=program.stdin, flush=True)
+        assert program.stdout.readline() == "stopped\n"
+        assert "other worker" in program.stderr.readline()
+        newcomer.release(has_failed=False)
+        assert program.stdout.readline() == "started\n"
 
 
 @pytest.mark.case

@@ -3,7 +3,7 @@
 
 The only place where every service can write is the temporary directory, where another user could occupy a fixed
 name. The lock is therefore a private directory with a known prefix and a random ending, and those of other users
-are ignored. systemd-tmpfiles does not clean up a directory that is locked.
+are ignored. If a cleaner of temporary files removes it, its owner creates a new one.
 
 Workers that start together may each create one. So a worker must lock all of them, and then find no further one.
 Of two workers, the one that looks later would see the directory of the other, so they cannot both succeed.
@@ -25,6 +25,8 @@ _MARKER = "in-use"
 
 class WorkerLock:
     def __init__(self, socket: str, program: str):
+        self._socket = socket
+        self._program = program
         key = os.fsencode(f"{os.path.realpath(socket)}\0{program}")
         self._prefix = f"electd-lock-{hashlib.sha256(key).hexdigest()[:16]}-"
         self._descriptors: dict[str, int] = {}
@@ -34,8 +36,10 @@ class WorkerLock:
         _locks.add(self)
 
     def try_acquire(self) -> bool:
-        if self._is_acquired:
+        if self.keep():
             return True
+        if self._is_acquired:
+            self.close()
         if not self._descriptors:
             for path in self._find() or [tempfile.mkdtemp(prefix=self._prefix)]:
                 with contextlib.suppress(FileNotFoundError):  # its owner has just released it
@@ -57,6 +61,22 @@ class WorkerLock:
                 self.follows_a_failure = True
         self._is_acquired = True
         return True
+
+    def keep(self) -> bool:
+        """Returns whether this worker still has the lock, and replaces a directory that has been removed."""
+        if not self._is_acquired:
+            return False
+        with contextlib.suppress(OSError):
+            if any(os.fstat(descriptor).st_nlink for descriptor in self._descriptors.values()):
+                return True
+            # The old descriptors stay locked meanwhile, because other workers are waiting for them.
+            with contextlib.closing(WorkerLock(self._socket, self._program)) as new:
+                if new.try_acquire():
+                    old = self._descriptors
+                    self._descriptors = new._descriptors
+                    new._descriptors = old
+                    return True
+        return False
 
     def release(self, has_failed: bool) -> None:
         if self._is_acquired and not has_failed:

@@ -133,9 +133,9 @@ class Supervisor(Generic[T]):
             self._sleep(backoff)
 
     def _lead(self) -> T | None:
-        self._wait_for_lock()
         try:
             while not self._must_leave:
+                self._wait_for_lock()
                 with contextlib.closing(Tenure(self._path, self._page)) as tenure:
                     if not self._wait_to_lead(tenure):
                         continue
@@ -151,6 +151,7 @@ class Supervisor(Generic[T]):
 
     def _wait_for_lock(self) -> None:
         while not (self._must_leave or self._lock.try_acquire()):
+            self._presence.end()
             # This is normal in a server, but would be a surprise in a script that was started twice.
             level = logging.INFO if self._retries else logging.WARNING
             self._log_once("lock", f"waiting for the other worker that runs '{self._program}' on this host", level)
@@ -166,7 +167,7 @@ class Supervisor(Generic[T]):
 
     def _wait_to_lead(self, tenure: Tenure) -> bool:
         """Returns whether the work may start. Otherwise the hold is of no more use."""
-        while self._wait_for_electd():
+        while self._wait_for_electd() and self._lock.keep():
             tenure.update()
             if now() < tenure.stop_at:
                 return True
@@ -245,6 +246,8 @@ class Supervisor(Generic[T]):
         """Raises nothing, because the deadlines must be kept even if the process has run out of descriptors."""
         with contextlib.suppress(Error, OSError):
             self._presence.renew()
+        if not self._lock.keep():
+            tenure.is_ending = True
         return tenure.update()
 
     def _overrun(self, epoch: int) -> None:
