@@ -276,6 +276,16 @@ def other_users_cannot_take_the_lock(tmp_path):
 
 
 @pytest.mark.case
+def a_lock_that_cannot_be_private_is_an_error(monkeypatch, tmp_path):
+    """as in a shared folder that gives all files the same owner"""
+    user = os.geteuid()
+    with monkeypatch.context() as patch, pytest.raises(PermissionError, match="TMPDIR"):
+        patch.setattr("os.geteuid", lambda: user + 1)
+        WorkerLock("socket", "app").try_acquire()
+    assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.case
 def the_published_failover_test_passes(tmp_path):
     """with the first example and the command of the module's README"""
     readme = (ROOT / "Clients/Python/README.md").read_text()

@@ -41,7 +41,7 @@ class WorkerLock:
         if self._is_acquired:
             self.close()
         if not self._descriptors:
-            for path in self._find() or [tempfile.mkdtemp(prefix=self._prefix)]:
+            for path in self._find() or [self._create()]:
                 with contextlib.suppress(FileNotFoundError):  # its owner has just released it
                     self._descriptors[path] = os.open(path, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
         try:
@@ -91,6 +91,14 @@ class WorkerLock:
         self._is_acquired = False
         while self._descriptors:
             os.close(self._descriptors.popitem()[1])
+
+    def _create(self) -> str:
+        path = tempfile.mkdtemp(prefix=self._prefix)
+        with contextlib.suppress(FileNotFoundError):  # another worker has already used and released it
+            if not _is_private(os.lstat(path)):
+                os.rmdir(path)
+                raise PermissionError(f"cannot make the lock {path} private; set TMPDIR to a local file system")
+        return path
 
     def _find(self) -> list[str]:
         paths = []
