@@ -166,6 +166,13 @@ def a_sibling_gives_way_after_a_failure(caplog):
 
 
 @pytest.mark.case
+def the_background_form_needs_no_reference():
+    """a start-up hook may enter the block and never leave it"""
+    with working("electd.leading(work, program='app').__enter__(); signal.pause()"):
+        assert is_held()
+
+
+@pytest.mark.case
 def the_background_form_tries_again(caplog):
     """each failure is logged, and the back-off grows"""
     with electd.leading(lambda epoch, stop: 1 / 0, program="app"):

@@ -134,21 +134,19 @@ def lead(
     return supervisor.outcome.result()
 
 
-@contextlib.contextmanager
 def leading(
     work: Callable[[int, threading.Event], object],
     *,
     program: str,
     on_overrun: Optional[Callable[[int], object]] = None,
     socket: _Path = None,
-) -> Iterator[None]:
+) -> contextlib.AbstractContextManager[None]:
     """Like `lead`, but in the background of a `with` block, for a server that needs its main thread.
 
     If the work fails or returns without being asked to, that is logged, and this host gives way for a back-off.
     Leaving the block stops the work and waits for it. No signal is handled.
     """
-    with Supervisor(in_a_thread(work), program, _socket_path(socket), on_overrun, retries=True):
-        yield
+    return Supervisor(in_a_thread(work), program, _socket_path(socket), on_overrun, retries=True)
 
 
 def leader(*, socket: _Path = None, timeout: float = 5) -> Leader:
