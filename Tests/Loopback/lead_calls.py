@@ -214,6 +214,23 @@ def cancelling_awaits_a_step_in_a_thread(cancels, caplog):
 
 
 @pytest.mark.case
+def a_loop_that_outlives_its_tasks_is_reported(caplog, monkeypatch):
+    """the work is gone, but the hold must stay, because a step may still be running in a thread"""
+    monkeypatch.setattr("electd._tasks._SLOW_CLOSE", 0)
+
+    async def main():
+        started = asyncio.Event()
+        async with electd.aio.leading(lambda epoch, stop: started.set() or stop.wait(), program="app"):
+            await started.wait()
+            for task in asyncio.all_tasks() - {asyncio.current_task()}:
+                task.cancel()
+            await asyncio.to_thread(eventually, "the message", lambda: "cancel all tasks" in caplog.text)
+
+    asyncio.run(main())
+    eventually("the end of the hold", lambda: not is_held())
+
+
+@pytest.mark.case
 def a_socket_without_its_page_starts_no_work(host, caplog):
     """as in a container that mounts only the socket"""
     socket = host.directory / "alone.sock"

@@ -6,10 +6,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
+import logging
 from concurrent.futures import Future
 from typing import Any, Awaitable, Callable
 
 from ._work import Work
+
+# In seconds.
+_SLOW_CLOSE = 10
 
 
 class TaskRunner:
@@ -44,6 +48,7 @@ class TaskRunner:
         def report(task: asyncio.Task[object]) -> None:
             if sentinel.cancelled():
                 self.abandoned.set_result(None)
+                self._loop.call_later(_SLOW_CLOSE, _warn_of_open_loop)
             elif task.cancelled() and stop.is_set():
                 outcome.set_result(None)
             else:
@@ -59,6 +64,13 @@ class TaskRunner:
         self._stop = stop
         self._task = self._loop.create_task(work(), name="electd-work")
         self._task.add_done_callback(report)
+
+
+def _warn_of_open_loop() -> None:
+    logging.getLogger("electd").error(
+        "electd: the work was cancelled along with all other tasks, and no host can take over until this event loop "
+        "is closed; leave the block of 'leading' before you cancel all tasks"
+    )
 
 
 async def wait_despite_cancellation(*futures: asyncio.Future[Any]) -> None:
