@@ -231,7 +231,8 @@ ENDINGS = {
     "ignores a transfer": (lambda trial: work_ignores(trial, transfer), SLACK),
     "SIGTERM": (lambda trial: signalled_program(trial, signal.SIGTERM), SLACK),
     "Ctrl-C": (lambda trial: signalled_program(trial, signal.SIGINT), SLACK),
-    # This comes last, because for most of a lease the next leader does not learn that the former one is ready.
+    # This comes last, because the former leader's grant to itself lasts for up to another lease (R8, voter guard).
+    # Meanwhile it refuses heartbeats, and a refusal does not tell the new leader that the host is ready again.
     "ignores a cut": (lambda trial: work_ignores(trial, cut), LEASE / 2 + SLACK),
 }
 SIGNALS = {name: ENDINGS[name] for name in ("no daemon yet", "SIGTERM", "Ctrl-C")}
