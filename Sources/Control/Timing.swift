@@ -302,6 +302,9 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
     public var own: [OwnAddress]
     /// An address that has sent with another cluster key in the last minute.
     public var otherKey: String?
+    /// The connected programs that report their readiness under a name that `Program=` does not
+    /// list; nil if there are none.
+    public var unlistedPrograms: [String]?
 
     public init(
         configuration: String,
@@ -322,6 +325,7 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
     private enum CodingKeys: String, CodingKey {
         case configuration, key, listen, own
         case otherKey = "other_key"
+        case unlistedPrograms = "unlisted_programs"
         case keyIsCredential = "key_is_credential"
         case stateDirectory = "state_dir"
         case runtimeDirectory = "runtime_dir"
@@ -337,6 +341,7 @@ public struct Setup: Hashable, Sendable, Decodable, JSONWritable {
             writer.field("own", own)
             if let keyIsCredential { writer.field("key_is_credential", keyIsCredential) }
             if let otherKey { writer.field("other_key", otherKey) }
+            if let unlistedPrograms { writer.field("unlisted_programs", unlistedPrograms) }
         }
     }
 }

@@ -9,7 +9,7 @@ internal import Linux
 
 extension ControlServer {
     private static let reasonLimit = 200
-    private static let unlistedLimit = 32
+    static let unlistedLimit = 32
 
     func setReady(_ call: SetReady, of connection: Connection) {
         guard host.jobs.readiness.isOpen(call.name) || allows(connection) else { return }

@@ -3,6 +3,7 @@
 internal import Config
 internal import Control
 internal import Election
+internal import Jobs
 internal import Linux
 internal import Paxos
 internal import Session
@@ -249,6 +250,11 @@ extension Node {
         setup?.own = network.own.results
         if let obstacle = obstacle(at: now), obstacle.kind == .otherKey {
             setup?.otherKey = "\(obstacle.source)"
+        }
+        // Any client can report under any name, so only those that `Program=` accepts are advised.
+        let unlisted = jobs.readiness.unlistedPrograms.compactMap { try? OperatorValue.name($0) }
+        if !unlisted.isEmpty {
+            setup?.unlistedPrograms = Array(unlisted.prefix(ControlServer.unlistedLimit))
         }
         return MeasureReply(hosts: hosts, setup: setup)
     }

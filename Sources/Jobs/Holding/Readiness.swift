@@ -101,6 +101,9 @@ package struct Readiness {
         name.hasPrefix(ReadySettings.ownPrefix) || settings.conditions.contains { $0.name == name }
     }
 
+    /// The connected programs whose failure would cause no failover, for `electctl doctor`.
+    package var unlistedPrograms: [String] { Set(unlisted.map(\.name)).sorted() }
+
     /// Whether a program without administrator rights may report under this name.
     package func isOpen(_ name: String) -> Bool {
         !counts(name) || settings.values(of: .program).contains(name)

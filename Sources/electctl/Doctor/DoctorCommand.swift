@@ -138,7 +138,7 @@ extension Diagnosis {
             examine(versions: figures.hosts, daemon: status.version, program: Release.version),
         ]
         if let job = examine(jobOf: status, at: .now()) { examinations.append(job) }
-        if let ready = examine(readinessOf: status, configuration) {
+        if let ready = examine(readinessOf: status, figures.setup, configuration) {
             examinations.append(ready)
         }
         if let renewals = timing.examineRenewals(stopGuard: configuration?.stopGuard) {

@@ -11,6 +11,7 @@ enum ReadyFinding: Finding, Equatable {
     case user(String)
     case members([String])
     case leaderUnit(String)
+    case unlisted(program: String)
 
     var word: String {
         switch self {
@@ -19,12 +20,13 @@ enum ReadyFinding: Finding, Equatable {
         case .user: "ready-user"
         case .members: "members-not-ready"
         case .leaderUnit: "ready-leader-unit"
+        case .unlisted: "ready-program-unlisted"
         }
     }
 
     var isFault: Bool {
         switch self {
-        case .members, .recovering: false
+        case .members, .recovering, .unlisted: false
         case .host, .user, .leaderUnit: true
         }
     }
@@ -37,6 +39,8 @@ enum ReadyFinding: Finding, Equatable {
             "these members are not ready to run the job: \(names.joined(separator: ", "))"
         case .leaderUnit(let unit):
             "Unit= in [Ready] names \(unit), which runs only on the leader, so no follower is ready"
+        case .unlisted(let program):
+            "electd.conf does not list the program '\(program)', so no other host takes over if it fails"
         }
     }
 
@@ -55,12 +59,17 @@ enum ReadyFinding: Finding, Equatable {
         case .user: "correct it, then run 'systemctl reload electd'"
         case .members: "run 'electctl status' there to see why"
         case .leaderUnit: "remove it from Unit=; electd-recipes(7) has a probe for such a job"
+        case .unlisted(let program):
+            "if it runs permanently, add Program=\(program) to [Ready] on each host, and run "
+                + "'systemctl reload electd'"
         }
     }
 }
 
-/// Returns nil if this host has no conditions and all members are ready.
-func examine(readinessOf status: Status, _ configuration: Configuration?) -> Examination? {
+/// Returns nil if this host has no conditions and there is nothing to report.
+func examine(readinessOf status: Status, _ setup: Setup?, _ configuration: Configuration?)
+    -> Examination?
+{
     let settings = configuration?.ready ?? ReadySettings()
     var findings = status.unreadyReasons.map { reason -> ReadyFinding in
         reason.hasPrefix("it has just recovered")
@@ -69,6 +78,7 @@ func examine(readinessOf status: Status, _ configuration: Configuration?) -> Exa
     if let problem = configuration?.userProblem(exists: Launch.hasUser) {
         findings.insert(.user(problem.description), at: 0)
     }
+    findings += (setup?.unlistedPrograms ?? []).map { .unlisted(program: $0) }
     let others = status.unready.filter { $0 != status.selfName }
     if !others.isEmpty { findings.append(.members(others)) }
     for unit in settings.values(of: .unit) {
