@@ -18,7 +18,7 @@ package import Linux
 /// ```
 ///
 /// Work of the leader keeps the epoch under which it began, and passes it along with its writes. A
-/// long-running program uses a ``Hold``, which tells it when to start and to stop.
+/// long-running program leaves starting and stopping to ``lead(program:socket:onOverrun:log:work:)``.
 public struct Electd: ~Copyable {
     /// The socket of a default installation.
     public static let defaultSocket = "/run/electd/electd.sock"

@@ -18,24 +18,19 @@ public enum HoldNotice: Hashable, Sendable {
     case gap
 }
 
-/// Runs a job only while this host leads. electd waits for this program before a planned hand-over.
+/// A claim on the leadership, for which electd waits before a planned hand-over.
 ///
-/// ```swift
-/// var hold = Hold(program: "app")
-/// while let notice = try hold.next() {
-///     switch notice {
-///     case .held(let reply): startUnlessRunning(reply.epoch)
-///     case .letGo, .lost: stop(); hold.letGo()
-///     case .gap: break
-///     }
-/// }
-/// ```
+/// This is the low level, whose calls block a thread. Most programs should use
+/// ``Electd/lead(program:socket:onOverrun:log:work:)`` instead.
+///
+/// Start the job when ``next(timeout:)`` returns `held`, unless it is already running. After `letGo`
+/// or `lost`, stop the job, and then call ``letGo()``.
 ///
 /// The claim lasts as long as the value, across leadership changes and restarts of electd.
 ///
 /// `lost` comes when a third of the lease is left without a renewal, even if electd is dead or
-/// hangs. A hand-over then waits until the program lets go or asks for the next notice, so `stop`
-/// must not return before the job has ended. WORKING ON THE LEADER in electd-socket(7) has the whole
+/// hangs. A hand-over then waits until the program lets go or asks for the next notice, so do
+/// neither before the job has ended. WORKING ON THE LEADER in electd-socket(7) has the whole
 /// contract. A program that cannot use the lease page beside the socket gets `lost` only from electd.
 public struct Hold: ~Copyable {
     /// When a lease that is not renewed counts as lost.
@@ -112,7 +107,7 @@ public struct Hold: ~Copyable {
         if case .stopping = phase { letGo() }
         repeat {
             readiness?.renew()
-            if held == nil, isRenewalLate {
+            if held == nil, loss == .early, page?.isRenewalLate() == true {
                 sleep(for: max(.zero, min(Self.pollInterval, end - .now())))
                 continue
             }
@@ -147,13 +142,6 @@ public struct Hold: ~Copyable {
 
     private func stopAt(_ writtenAt: Instant, _ validUntil: Instant) -> Instant {
         loss == .early ? JobEnd(writtenAt: writtenAt, validUntil: validUntil).stopAt : validUntil
-    }
-
-    /// Whether electd would say `held` for a lease that is too near its end to start work.
-    private var isRenewalLate: Bool {
-        guard let fields = page?.read(), fields.answer == .leader else { return false }
-        let (now, end) = (Instant.now(), Instant(fields.validUntil))
-        return stopAt(Instant(fields.writtenAt), end) <= now && now < end
     }
 
     /// Returns false if the page contradicts the reply, or an earlier epoch must be lost first.

@@ -2,7 +2,7 @@
 
 public import Control
 import Glibc
-import Linux
+package import Linux
 import SystemPackage
 
 /// Answers "does this host lead right now?" without a system call.
@@ -67,6 +67,18 @@ public struct LeasePageReader: ~Copyable {
 
     /// Whether the times of the page are on a clock that differs from this process's.
     package var hasOtherClock: Bool { read()?.clock.agrees(with: clock) == false }
+
+    /// Whether electd would grant a hold although the lease is too near its end to start work.
+    package func isRenewalLate(_ warning: JobEnd.Warning = .standard) -> Bool {
+        guard let fields = read(), fields.answer == .leader else { return false }
+        let now = Instant.now()
+        let validUntil = Instant(fields.validUntil)
+        let end = JobEnd(writtenAt: Instant(fields.writtenAt), validUntil: validUntil, warning)
+        return end.stopAt <= now && now < validUntil
+    }
+
+    /// Changes whenever electd exits for a planned restart, but not when it crashes.
+    var restartedAt: UInt64 { page.load64(at: LeasePageLayout.restartedAtOffset, .acquire) }
 
     /// Returns whether this host leads, with a lease that does not expire within `nanoseconds`. A
     /// hand-over can end it earlier, unless the program has a ``Hold``.

@@ -14,6 +14,8 @@ package final class ReadyReporter {
     package private(set) var failure: ClientError?
     /// When electd last read its configuration, by its replies to checks.
     package private(set) var configuredAt: UInt64?
+    /// For a reporter of one program: gets one warning if `Program=` does not list its name.
+    package var warnIfUnlisted: ((String) -> Void)?
 
     package init(socket: String) { channel = ReportChannel(socket: socket) }
 
@@ -27,7 +29,11 @@ package final class ReadyReporter {
         do { try channel.send(statements.flatMap { $0.bytes() }) } catch { failure = error }
     }
 
-    package func renew() { state(stated) }
+    package func renew() {
+        // A program that fails within its first second needs the warning too.
+        if warnIfUnlisted != nil { readReplies() }
+        state(stated)
+    }
 
     /// Makes the host unready, without any configuration, until the reason is nil.
     package func report(_ reason: String?, of part: String) {
@@ -42,8 +48,15 @@ package final class ReadyReporter {
     private func readReplies() {
         for message in channel.takeReplies() {
             do throws(ControlError) {
-                configuredAt = try Reply<SetReadyReply>(message).content.configuredAt
+                let reply = try Reply<SetReadyReply>(message).content
+                configuredAt = reply.configuredAt
                 failure = nil
+                if !reply.counts, let name = stated.first?.name, let warn = warnIfUnlisted.take() {
+                    warn(
+                        "electd.conf does not list the program '\(name)', so no other host takes "
+                            + "over if it fails; add Program=\(name) to [Ready] on each host"
+                    )
+                }
             } catch {
                 failure = .answered(error)
             }

@@ -126,7 +126,7 @@ public struct Worker: ~Copyable, Sendable {
 }
 
 /// All signals are blocked in the thread, and the process may end before it.
-func startThread(
+package func startThread(
     stackBytes: Int,
     _ body: @escaping @Sendable () -> Void
 ) throws(SystemError) {

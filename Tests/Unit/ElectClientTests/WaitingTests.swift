@@ -34,6 +34,32 @@ struct WaitingTests {
         #expect((1...60_000).contains(sent.timeoutMilliseconds))
     }
 
+    @Test("the asynchronous wait continues after an attempt has timed out")
+    func asynchronous() async throws {
+        let answer = Samples.answer()
+        let daemon = try FakeDaemon(in: directory.path) { connection, _ in
+            [.send(connection == 0 ? ControlError.timedOut("none").reply() : answer.reply())]
+        }
+        #expect(try await Electd.leader(matching: WaitLeader(), socket: daemon.socket) == answer)
+    }
+
+    @Test("while electd hangs, the asynchronous wait ends by cancellation or by its timeout")
+    func cancelled() async throws {
+        let calls = AsyncStream.makeStream(of: Void.self)
+        let daemon = try FakeDaemon(in: directory.path) { _, _ in
+            calls.continuation.finish()
+            return []
+        }
+        let task = Task { try await Electd.leader(matching: WaitLeader(), socket: daemon.socket) }
+        for await _ in calls.stream {}
+        task.cancel()
+        await #expect(throws: CancellationError.self) { try await task.value }
+        let error = await #expect(throws: ClientError.self) {
+            try await Electd.leader(matching: WaitLeader(), socket: daemon.socket, timeout: .zero)
+        }
+        #expect(error?.exitCode.rawValue == 124)
+    }
+
     @Test("without a timeout the wait has no end")
     func forEver() throws {
         let answer = Samples.answer()

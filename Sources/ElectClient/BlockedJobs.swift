@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+
+/// Whether `jobs=off` or `Strict=` forbids the job, by the file `blocked` of electd-status(5).
+///
+/// Check this before starting work under a new hold. A restarted electd grants every hold at first,
+/// because it takes the caller for one whose work is still running.
+package func areJobsBlocked(beside socket: String) -> Bool {
+    let directory = socket.lastIndex(of: "/").map { socket[...$0] } ?? ""
+    return unsafe access("\(directory)blocked", F_OK) == 0
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Glibc
+import SystemPackage
+
+/// The arguments of `Electd.lead`, and what happens in place of a callback that was left out.
+struct LeadOptions: Sendable {
+    let program: String
+    let socket: String
+    let onOverrun: (@Sendable (UInt64) -> Void)?
+    let log: (@Sendable (String) -> Void)?
+
+    func warn(_ message: String) {
+        guard let log else { return writeToStandardError(message) }
+        callInBackground { log(message) }
+    }
+
+    func handleOverrun(epoch: UInt64) {
+        if let onOverrun { return callInBackground { onOverrun(epoch) } }
+        writeToStandardError(
+            "the work of '\(program)' did not stop before the end of the leadership; exiting so that "
+                + "it cannot run on two hosts"
+        )
+        // exit(3) would run handlers that can block, while the work continues.
+        _exit(ExitCode.lost.rawValue)
+    }
+
+    /// Drops the message if standard error is a full pipe, because the deadlines matter more.
+    private func writeToStandardError(_ message: String) {
+        var stream = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+        guard unsafe poll(&stream, 1, 0) == 1 else { return }
+        _ = try? FileDescriptor.standardError.writeAll("electd: \(message)\n".utf8)
+    }
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Linux
+import SystemPackage
+
+/// The loop behind `Electd.lead`: acquire a hold, run the work, let go, and begin again.
+///
+/// It has a thread of its own and never waits for a reply, so it keeps the deadlines even if electd
+/// hangs or the application occupies every thread of Swift concurrency.
+struct LeadSupervisor<Success: Sendable>: ~Copyable {
+    private let options: LeadOptions
+    private let wakeup: Wakeup
+    private let runs: AsyncStream<WorkRun<Success>>.Continuation
+    private let readiness: ReadyReporter
+    private var hold: Subscription
+    private var page: LeasePageReader?
+    /// Whether the connection has closed since electd last granted the hold.
+    private var wasDisconnected = false
+    /// The page's `restartedAt` at that grant.
+    private var lastRestart: UInt64?
+    private var hasLoggedWait = false
+
+    /// The time between two reads of the lease page, or two attempts to connect. It is well below
+    /// the second that a restarted electd gives its holders to return.
+    private static var pollInterval: Span { .milliseconds(50) }
+
+    init(
+        _ options: LeadOptions,
+        _ wakeup: Wakeup,
+        _ runs: AsyncStream<WorkRun<Success>>.Continuation
+    ) {
+        self.options = options
+        self.wakeup = wakeup
+        self.runs = runs
+        hold = Subscription(.hold, socket: options.socket)
+        readiness = ReadyReporter(socket: options.socket)
+        readiness.warnIfUnlisted = options.warn
+    }
+
+    mutating func supervise() throws -> Success {
+        readiness.state([SetReady(name: options.program, isReady: true)])
+        while true {
+            let deadlines = try acquire()
+            if case .finished(let result) = try runWork(deadlines) { return try result.get() }
+            hold.close()
+        }
+    }
+
+    /// Waits until electd has granted a hold that the lease page confirms.
+    private mutating func acquire() throws -> WorkDeadlines {
+        while !wakeup.isCancelled {
+            if page?.isRenewalLate() == true {
+                // A hold would make electd report that the job runs.
+                hold.close()
+                readiness.renew()
+            } else if let reply = try receive().last, reply.state != .lost {
+                try noteGrant()
+                var deadlines = WorkDeadlines(epoch: reply.epoch)
+                deadlines.update(from: reply)
+                if let fields = page?.read() { deadlines.update(from: fields) }
+                if .now() < deadlines.stopAt, !areJobsBlocked(beside: options.socket) {
+                    return deadlines
+                }
+                hold.close()
+            }
+            wait(until: hold.descriptor == nil ? .now() + Self.pollInterval : readiness.due)
+        }
+        throw CancellationError()
+    }
+
+    /// Starts the work, and neither returns nor throws until it has ended.
+    private mutating func runWork(_ initial: WorkDeadlines) throws -> WorkRun<Success>.Outcome {
+        var deadlines = initial
+        var failure: ClientError?
+        var hasOverrun = false
+        let run = WorkRun<Success>(epoch: deadlines.epoch, wakeup: wakeup)
+        runs.yield(run)
+        while true {
+            // The clock comes first, so that a pause of this thread cannot make a lease that has
+            // been renewed look expired.
+            let now = Instant.now()
+            do throws(ClientError) {
+                for reply in try receive() {
+                    deadlines.update(from: reply)
+                    if reply.state == .held { try noteGrant() }
+                }
+            } catch {
+                failure = error
+            }
+            if let fields = page?.read() { deadlines.update(from: fields) }
+
+            if hasDaemonCrashed || deadlines.stopAt <= now || wakeup.isCancelled || failure != nil {
+                run.stop()
+            }
+            if let outcome = run.outcome {
+                if case .stopped = outcome, let failure { throw failure }
+                return outcome
+            }
+            if deadlines.endBy <= now, !hasOverrun {
+                hasOverrun = true
+                options.handleOverrun(epoch: deadlines.epoch)
+            }
+            let upcoming = [deadlines.stopAt, deadlines.endBy].filter { $0 > now }
+            wait(until: upcoming.reduce(now + Self.pollInterval, min))
+        }
+    }
+
+    /// Returns the replies that have arrived, and keeps the hold and the readiness registered.
+    private mutating func receive() throws(ClientError) -> [HoldReply] {
+        readiness.renew()
+        var replies: [HoldReply] = []
+        do throws(ClientError) {
+            while let message = try hold.next(until: .now()) {
+                let reply: HoldReply
+                do { reply = try Reply(message).content } catch { throw .answered(error) }
+                replies.append(reply)
+                if reply.state == .lost { try hold.callAgain(until: .now()) }
+            }
+            if hold.descriptor == nil { logWait("it is not running") }
+        } catch .disconnected, .silent {
+            wasDisconnected = true
+            // The hold has gone with the connection, but a request to stop still counts.
+            replies.removeAll { $0.state == .held }
+        } catch .answered(.busy) {
+            hold.close()
+            logWait("it has too many clients")
+        }
+        return replies
+    }
+
+    private mutating func logWait(_ reason: String) {
+        if !hasLoggedWait { options.warn("waiting for electd at \(options.socket): \(reason)") }
+        hasLoggedWait = true
+    }
+
+    /// After a crash, no renewal is to be expected, and the work gets the rest of the lease to stop.
+    private var hasDaemonCrashed: Bool {
+        mutating get { page?.restartedAt == lastRestart && wasDisconnected }
+    }
+
+    private mutating func noteGrant() throws(ClientError) {
+        // A restarted electd may have created a new page.
+        page = try openPage()
+        lastRestart = page?.restartedAt
+        wasDisconnected = false
+    }
+
+    private func openPage() throws(ClientError) -> LeasePageReader {
+        let path = LeasePageReader.path(beside: options.socket)
+        let problem: String
+        do {
+            let page = try LeasePageReader(path: path)
+            if !page.hasOtherClock { return page }
+            problem = "the clock of electd has another offset; use the same time namespace"
+        } catch {
+            problem =
+                "\(path) or the boot ID in /proc cannot be read; in a container, mount the whole "
+                + "directory of the socket"
+        }
+        throw .answered(.refused("cannot tell when the lease ends, because \(problem)"))
+    }
+
+    private mutating func wait(until end: Instant) {
+        let descriptors = [wakeup.event.descriptor, hold.descriptor]
+        waitForInput(at: descriptors.map { $0?.rawValue }, timeout: end - .now())
+        wakeup.event.clear()
+    }
+}

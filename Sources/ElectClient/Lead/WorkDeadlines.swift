@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Linux
+
+/// Decides when the work of one epoch is asked to stop, and by when it must have ended.
+///
+/// Each renewal moves both deadlines, even while the work is stopping, so one late renewal does not
+/// end the process. This type reads no clock, which lets tests replay any sequence of events.
+struct WorkDeadlines {
+    let epoch: UInt64
+    private var writtenAt = Instant.zero
+    private var validUntil = Instant.zero
+    /// When a hand-over gives up waiting.
+    private var letGoBy: Instant?
+    private var isRevoked = false
+
+    init(epoch: UInt64) { self.epoch = epoch }
+
+    var stopAt: Instant { isRevoked ? .zero : jobEnd.stopAt }
+
+    var endBy: Instant {
+        let timeToExit = validUntil - jobEnd.killAt
+        return min(jobEnd.killAt, letGoBy.map { $0 - timeToExit } ?? .never)
+    }
+
+    private var jobEnd: JobEnd { JobEnd(writtenAt: writtenAt, validUntil: validUntil) }
+
+    mutating func update(from page: LeaseFields) {
+        if page.answer == .leader, page.epoch == epoch {
+            writtenAt = Instant(page.writtenAt)
+            validUntil = Instant(page.validUntil)
+            return
+        }
+        // The voters' grants outlast a daemon that has crashed, so the last lease
+        // remains the deadline, unless another host is known to lead.
+        isRevoked = true
+        if page.answer == .follower { validUntil = .zero }
+    }
+
+    mutating func update(from reply: HoldReply) {
+        if reply.state != .held || reply.epoch != epoch { isRevoked = true }
+        switch reply.state {
+        // `held` after `let_go` means that the hand-over was aborted.
+        case .held, .letGo: letGoBy = reply.letGoBy.map { Instant($0) }
+        // The reply may be old, so a later reading of the page can still show a renewed lease.
+        case .lost: validUntil = .zero
+        }
+    }
+}

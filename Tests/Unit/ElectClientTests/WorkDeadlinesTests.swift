@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Linux
+import Testing
+
+@testable import ElectClient
+
+@Suite("The deadlines of the work under lead")
+struct WorkDeadlinesTests {
+    private var deadlines = WorkDeadlines(epoch: 3)
+
+    init() { readPage(.leader, writtenAt: 0) }
+
+    private func time(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
+
+    /// Each lease lasts for 1,200 ms.
+    private mutating func readPage(_ answer: LeaseAnswer, epoch: UInt64 = 3, writtenAt: Int) {
+        var page = LeaseFields(
+            answer: answer.rawValue,
+            words: Array(repeating: 0, count: LeasePageLayout.wordCount)
+        )
+        page.epoch = epoch
+        page.writtenAt = UInt64(time(writtenAt))
+        page.validUntil = UInt64(time(writtenAt + 1200))
+        deadlines.update(from: page)
+    }
+
+    private mutating func receive(_ state: HoldReply.State, letGoBy: Int? = nil) {
+        let limit = letGoBy.map { UInt64(time($0)) }
+        deadlines.update(
+            from: HoldReply(state, epoch: 3, bootID: "", validUntil: 0, letGoBy: limit)
+        )
+    }
+
+    @Test("a renewal that comes after the request to stop still postpones the exit")
+    mutating func lateRenewal() {
+        #expect(deadlines.stopAt == time(800))
+        #expect(deadlines.endBy == time(1050))
+        receive(.lost)
+        readPage(.leader, writtenAt: 1000)
+        #expect(deadlines.endBy == time(2050))
+    }
+
+    @Test("a hand-over limits the time to stop, unless it is aborted")
+    mutating func handOver() {
+        receive(.letGo, letGoBy: 1500)
+        #expect(deadlines.stopAt == .zero)
+        #expect(deadlines.endBy == time(1050))
+        readPage(.leader, writtenAt: 1000)
+        #expect(deadlines.endBy == time(1350))
+        receive(.held)
+        #expect(deadlines.endBy == time(2050))
+    }
+
+    @Test(
+        "the last lease stays the deadline if a new daemon does not continue it",
+        arguments: [LeaseAnswer.unsure, .closed, .leader]
+    )
+    mutating func crash(answer: LeaseAnswer) {
+        readPage(answer, epoch: 4, writtenAt: 100)
+        #expect(deadlines.stopAt == .zero)
+        #expect(deadlines.endBy == time(1050))
+    }
+
+    @Test("no time is left once another host may lead", arguments: [true, false])
+    mutating func lost(byReply: Bool) {
+        if byReply { receive(.lost) } else { readPage(.follower, epoch: 4, writtenAt: 100) }
+        #expect(deadlines.endBy <= .zero)
+    }
+}
