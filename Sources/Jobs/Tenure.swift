@@ -57,7 +57,7 @@ package struct Tenure {
     private static let loneWatch = Span.milliseconds(100)
     /// The default grace period otherwise. An expiring lease cuts it short, and in a hand-over
     /// `letGoBy` applies instead.
-    private static let timeToStop = Span.seconds(10)
+    package static let timeToStop = Span.seconds(10)
 
     /// Records a reading of the lease page.
     ///

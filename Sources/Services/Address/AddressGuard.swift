@@ -12,13 +12,18 @@ import SystemPackage
 package struct AddressGuard {
     /// The name of the process that calls `export`.
     package static let processName = "run-guard"
-    /// Both ends stay open until the process exits.
+    /// Both ends stay open until `close`.
     private let pipe: (read: FileDescriptor, write: FileDescriptor)
 
     package init() throws(SystemError) {
         let ends = try Launch.pipe()
         for end in [ends.read, ends.write] { _ = fcntl(end, F_SETFL, O_NONBLOCK) }
         pipe = (FileDescriptor(rawValue: ends.read), FileDescriptor(rawValue: ends.write))
+    }
+
+    package func close() {
+        try? pipe.read.close()
+        try? pipe.write.close()
     }
 
     /// The pipe of each `run` above this process, as `PID:DESCRIPTOR`.

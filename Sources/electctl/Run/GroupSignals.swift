@@ -34,6 +34,13 @@ struct GroupSignals {
         return try? launch.start()
     }
 
+    /// The sleeper may have been reaped unnoticed, and its number may then be another program's.
+    mutating func close() {
+        guard let process = sleeper.take(), waitpid(process, nil, WNOHANG) == 0 else { return }
+        kill(process, SIGKILL)
+        waitpid(process, nil, 0)
+    }
+
     mutating func noteEnd(of process: Int32) {
         if process == sleeper { sleeper = nil }
     }

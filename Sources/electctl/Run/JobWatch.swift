@@ -47,6 +47,12 @@ struct JobRecord: ~Copyable {
         get { Tenure.EndReason(rawValue: memory.load32(at: 8, .acquire)) }
         nonmutating set { memory.store32(newValue?.rawValue ?? 0, at: 8, .release) }
     }
+
+    /// The signal that has told `run --forever` to exit; 0 until then.
+    var exitSignal: Int32 {
+        get { Int32(bitPattern: memory.load32(at: 16, .acquire)) }
+        nonmutating set { memory.store32(UInt32(bitPattern: newValue), at: 16, .release) }
+    }
 }
 
 struct JobWatch: ~Copyable {
@@ -58,6 +64,8 @@ struct JobWatch: ~Copyable {
     private var page: LeasePageReader
     private var hold: Hold?
     var readiness: ReadyReporter?
+    /// Signals that are not only forwarded, but also end electctl once the command has ended.
+    var exitSignals: [Int32] = []
     /// When to claim leadership again after electd refused it.
     private var claimAt = Instant.zero
     private let signals: SignalSource
@@ -119,6 +127,10 @@ struct JobWatch: ~Copyable {
                 standardError("electctl: a virtual IP may stay until it expires: \(error)")
             }
             hold?.letGo()
+            addresses.close()
+            groupSignals?.close()
+            while try nextSignal() != nil {}
+            if record.exitSignal != 0 { die(of: record.exitSignal) }
             if let failure { return failure }
         } catch {
             throw Failure(.failure, error.description)
@@ -144,6 +156,7 @@ struct JobWatch: ~Copyable {
         timer = try BootTimer()
         hold = nil
         readiness = nil
+        exitSignals = []
         // The lease may have ended since electctl saw it.
         pollLease()
         if case .end = tenure.decide(at: .now()) {
@@ -166,6 +179,10 @@ struct JobWatch: ~Copyable {
     /// status of the guard if it could not start the command.
     private mutating func accompany(_ guardian: Int32) throws(SystemError) -> Int32? {
         while true {
+            let hasStarted = record.process != 0 || record.status != nil
+            if hasStarted { try passSignals() }
+            // This wakes the guard, which limits the time that the command takes to react.
+            if record.exitSignal != 0 { kill(guardian, SIGCHLD) }
             // In a container electctl may be process 1, which has other children as well.
             while let news = try Children.next() {
                 if news.status != nil { groupSignals?.noteEnd(of: news.process) }
@@ -176,8 +193,6 @@ struct JobWatch: ~Copyable {
                 try endInTime(for: nil)
                 return nil
             }
-            let hasStarted = record.process != 0 || record.status != nil
-            if hasStarted { try passSignals() }
             pollLease()
             let now = Instant.now()
             switch tenure.decide(at: now) {
@@ -202,15 +217,20 @@ struct JobWatch: ~Copyable {
     ///   command. Nil if electctl itself calls this.
     private mutating func endInTime(for electctl: Int32?) throws(SystemError) {
         var lingerUntil = Instant.never
-        while try reap(electctl) {
-            while try signals.next() != nil {}
+        while true {
+            // In the other order, the SIGCHLD of a process that ends in between would be lost.
+            while try nextSignal() != nil {}
+            guard try reap(electctl) else { return }
             pollLease()
             let now = Instant.now()
             if let status = record.status {
                 // A signal that has ended a wrapper was meant for its children too.
                 lingerUntil = min(lingerUntil, status > 128 ? now : now + Self.linger)
-                if now >= lingerUntil { tenure.end(.leftBehind, at: now) }
             }
+            if record.exitSignal != 0 {
+                lingerUntil = min(lingerUntil, now + (tenure.grace ?? Tenure.timeToStop))
+            }
+            if now >= lingerUntil { tenure.end(.leftBehind, at: now) }
             if let electctl, getppid() != electctl { tenure.end(.unguarded, at: now) }
             switch tenure.decide(at: now) {
             case .run(let until): try wait(until: min(until, lingerUntil))
@@ -258,9 +278,15 @@ struct JobWatch: ~Copyable {
         }
     }
 
+    private func nextSignal() throws(SystemError) -> (signal: Int32, isFromKernel: Bool)? {
+        let next = try signals.nextWithSender()
+        if let signal = next?.signal, exitSignals.contains(signal) { record.exitSignal = signal }
+        return next
+    }
+
     private mutating func passSignals() throws(SystemError) {
         if hasTerminal, groupSignals == nil { groupSignals = GroupSignals() }
-        while let (signal, isFromKernel) = try signals.nextWithSender() {
+        while let (signal, isFromKernel) = try nextSignal() {
             // A key of the terminal reaches the command directly.
             let isKey = isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(signal)
             let process = record.process

@@ -15,11 +15,14 @@ struct RunCommand: ParsableCommand {
         abstract: "Run a command while this host leads, and end it before another host may lead.",
         discussion: """
             The exit status is that of the command; 75 if the command was ended because leadership \
-            was lost; with --no-wait 3 if this host does not lead, and 4 if that is unknown.
+            was lost, except with --forever; with --no-wait 3 if this host does not lead, and 4 if \
+            that is unknown.
             """
     )
 
     @OptionGroup var socket: SocketOption
+    @Flag(help: "Start the command again each time that this host becomes the leader.")
+    var forever = false
     @Flag(help: "Wait until this host leads. This is the default.") var wait = false
     @Flag(help: "If another host leads, exit with status 3 and no message.") var noWait = false
     @Option(
@@ -41,6 +44,7 @@ struct RunCommand: ParsableCommand {
 
     func validate() throws {
         if wait, noWait { throw ValidationError("--wait and --no-wait exclude each other") }
+        if forever, noWait { throw ValidationError("--forever and --no-wait exclude each other") }
         do { _ = try OperatorValue.name(program) } catch {
             throw ValidationError("--as: \(error)")
         }
@@ -48,9 +52,7 @@ struct RunCommand: ParsableCommand {
 
     func run() throws {
         // A process inherits blocked signals from its parent.
-        var none = sigset_t()
-        unsafe sigemptyset(&none)
-        unsafe sigprocmask(SIG_SETMASK, &none, nil)
+        unblockSignals()
         // It also inherits ignored ones. Without SIGCHLD, no exit status could be read.
         signal(SIGCHLD, SIG_DFL)
         ignoreReloads()
@@ -71,15 +73,6 @@ struct RunCommand: ParsableCommand {
         }
     }
 
-    /// The bytes of `command`. A `String` replaces those that are not UTF-8.
-    private var exactCommand: [[CChar]] {
-        let all = (0..<Int(CommandLine.argc)).map { index -> [CChar] in
-            guard let word = unsafe CommandLine.unsafeArgv[index] else { return [0] }
-            return unsafe Array(UnsafeBufferPointer(start: word, count: strlen(word) + 1))
-        }
-        return Array(all.drop { !$0.elementsEqual("--".utf8CString) }.dropFirst())
-    }
-
     /// Only a follower is silent: in every other case the command may run on no host.
     private func demandLeadership() throws(Failure) {
         do { try printRole(askingAt: socket.path, quiet: true) } catch {
@@ -94,12 +87,30 @@ struct RunCommand: ParsableCommand {
         if !noWait { lockMemory() }
         // A command that does not wait must not attract leadership.
         readiness.state(noWait ? [] : [SetReady(name: program, isReady: true)])
+        guard forever else { return try runOnce(readiness) }
+        readiness.warnIfUnlisted = { standardError("electctl: \($0)") }
+        while true {
+            do { return try runOnce(readiness) } catch {
+                guard error.status == .lost else { throw error }
+                unblockSignals()
+                standardError("electctl: \(error.message); waiting to run it again")
+            }
+        }
+    }
+
+    /// Waits for the leadership and runs the command. None of its processes is left afterwards.
+    private func runOnce(_ readiness: ReadyReporter) throws(Failure) -> Int32 {
         var reported: String?
         while true {
             if noWait {
                 try demandLeadership()
             } else {
                 try waitForLeadership(readiness)
+            }
+            // A lease that was too short to continue the command is still valid for a moment.
+            if forever, try openPage().isRenewalLate(grace.map { .grace($0) } ?? .standard) {
+                sleep(for: .milliseconds(100))
+                continue
             }
             var hold: Hold?
             var epoch: UInt64?
@@ -112,10 +123,11 @@ struct RunCommand: ParsableCommand {
             } catch {
                 if noWait { throw Failure(error) }
             }
-            // After a restart, electd takes every holder for one whose job still runs.
-            if let epoch, let hold = hold.take(), !isBlocked(beside: socket.path) {
+            if let epoch, let hold = hold.take(), !areJobsBlocked(beside: socket.path) {
                 var page = try openPage()
-                if page.lease()?.epoch == epoch { return try run(epoch, page, hold, readiness) }
+                if page.lease()?.epoch == epoch, let status = try readStatus() {
+                    return try run(epoch, status, page, hold, readiness)
+                }
             }
             let obstacle = block(beside: socket.path)
             if noWait {
@@ -175,37 +187,42 @@ struct RunCommand: ParsableCommand {
         return page
     }
 
+    /// Returns nil if electd has just gone away, and `--forever` must wait for it again.
+    private func readStatus() throws(Failure) -> Status? {
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket.path)
+            return try electd.status()
+        } catch {
+            if forever, error.exitCode == .unreachable { return nil }
+            throw Failure(error)
+        }
+    }
+
     private func run(
         _ epoch: UInt64,
+        _ status: Status,
         _ page: consuming LeasePageReader,
         _ hold: consuming Hold,
         _ readiness: ReadyReporter
     ) throws(Failure) -> Int32 {
-        var electd = try socket.connect()
-        let status: Status
-        do { status = try electd.status() } catch { throw Failure(error) }
         unsafe setenv("ELECTD_EPOCH", "\(epoch)", 1)
         unsafe setenv("ELECTD_LEADER", status.selfName, 1)
         unsafe setenv("ELECTD_CLUSTER", status.cluster, 1)
         let tenure = Tenure(epoch: epoch, grace: grace)
         var watch: JobWatch
-        do { watch = try JobWatch(exactCommand, socket: socket.path, tenure, page, hold) } catch {
+        do { watch = try JobWatch(exactCommand(), socket: socket.path, tenure, page, hold) } catch {
             throw Failure(.failure, error.description)
         }
         watch.readiness = readiness
+        if forever { watch.exitSignals = [SIGINT, SIGTERM].filter { !isIgnored(signal: $0) } }
         return try watch.run()
     }
 }
 
 /// Why jobs are forbidden on this host now; nil if they are not.
 func block(beside socket: String) -> String? {
-    guard isBlocked(beside: socket) else { return nil }
+    guard areJobsBlocked(beside: socket) else { return nil }
     var electd = try? Electd(socket: socket)
     let isOff = (try? electd?.status())?.settings?.jobs == false
     return isOff ? "the cluster has jobs=off" : "this host is not ready"
-}
-
-private func isBlocked(beside socket: String) -> Bool {
-    let directory = socket.lastIndex(of: "/").map { socket[...$0] } ?? ""
-    return unsafe access("\(directory)\(JobBlock.fileName)", F_OK) == 0
 }

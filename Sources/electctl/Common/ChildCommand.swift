@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What `run` and `sandbox` need to wrap the user's command.
+
+import Glibc
+
+/// The arguments after `--` as bytes, because a `String` replaces those that are not UTF-8.
+func exactCommand() -> [[CChar]] {
+    let all = (0..<Int(CommandLine.argc)).map { index -> [CChar] in
+        guard let word = unsafe CommandLine.unsafeArgv[index] else { return [0] }
+        return unsafe Array(UnsafeBufferPointer(start: word, count: strlen(word) + 1))
+    }
+    return Array(all.drop { !$0.elementsEqual("--".utf8CString) }.dropFirst())
+}
+
+func unblockSignals() {
+    var none = sigset_t()
+    unsafe sigemptyset(&none)
+    unsafe sigprocmask(SIG_SETMASK, &none, nil)
+}
+
+/// Whether the parent wants a signal ignored, as nohup(1) does. signalfd(2) would still report it.
+func isIgnored(signal number: Int32) -> Bool {
+    let status = HostProbe.file("/proc/self/status") ?? ""
+    let ignored = HostProbe.value("SigIgn", in: status).flatMap { UInt64($0, radix: 16) } ?? 0
+    return ignored >> UInt64(number - 1) & 1 == 1
+}
+
+/// Ends this process by a signal that it has intercepted. An exit status would not do: bash
+/// continues a script after Ctrl-C unless its child has died of SIGINT.
+func die(of number: Int32) -> Never {
+    signal(number, SIG_DFL)
+    raise(number)
+    unblockSignals()
+    // The first process of a container survives its own signals.
+    exit(128 + number)
+}

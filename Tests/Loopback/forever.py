@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`electctl run --forever` beside a real daemon. Tests/Interop/Clients takes it through failovers."""
+
+import contextlib
+import os
+import pathlib
+import pty
+import signal
+
+import electd
+import pytest
+from commands import alone, configure, does, findings, started
+from hosts import LONG_LEASE, PATIENCE, eventually
+
+LISTED = f"{LONG_LEASE}\n[Ready]\nProgram=run"
+JOB = "echo start; exec sleep 600"
+# After SIGTERM, this job ends only when it has read a line.
+SLOW_JOB = "trap 'echo stopping; read line <&3; echo end; exit' TERM; (echo start; exec sleep 600) & wait"
+
+
+def forever(host, script, *options, **process_options):
+    return started(host, "run", "--forever", *options, "--", "sh", "-c", f"exec 3<&0; {script}", **process_options)
+
+
+def next_line(process):
+    """The next line of the job itself; empty at the end."""
+    return next((line for line in process.stdout if not line.startswith(b"electctl: ")), b"").decode().strip()
+
+
+def expect_waiting(process):
+    assert process.stdout.readline().endswith(b"waiting to run it again\n")
+
+
+@contextlib.contextmanager
+def terminal():
+    """Yields the keyboard of a terminal, and options for a bash script that runs electctl on it."""
+    keyboard, device = pty.openpty()
+    script = ["setsid", "--ctty", "bash", "-c", '"$@"; echo the script continues', "-"]
+    try:
+        yield keyboard, {"inside": script, "stdin": device, "start_new_session": False}
+    finally:
+        os.close(keyboard)
+        os.close(device)
+
+
+def children(process):
+    found = []
+    for file in pathlib.Path("/proc").glob("[0-9]*/status"):
+        with contextlib.suppress(OSError):
+            if f"\nPPid:\t{process}\n" in file.read_text():
+                found.append(file.parent.name)
+    return found
+
+
+@pytest.mark.case
+def exits_with_its_command():
+    """a command that ends by itself is not repeated, even with the status that stands for a lost leadership"""
+    with alone(election=LISTED) as host:
+        for status in (0, 75):
+            with forever(host, f"echo once; exit {status}") as run:
+                assert run.wait(PATIENCE) == status
+                assert run.stdout.read() == b"once\n"
+        words = ["run", "--forever", "--no-wait", f"--socket={host.socket}", "--", "true"]
+        assert "exclude" in does(host, *words, status=2, ask=False)
+
+
+@pytest.mark.case
+def waits_through_jobs_off():
+    """the host stays ready, and no turn leaves a process or a pipe behind"""
+    with alone(election=LISTED) as host, terminal() as (_, options), forever(host, JOB, **options) as script:
+        for _ in range(3):
+            assert next_line(script) == "start"
+            does(host, "set", "jobs=off")
+            expect_waiting(script)
+            assert "unready_reasons" not in host.status()
+            [run] = children(script.pid)
+            assert children(run) == []
+            assert {file.name for file in pathlib.Path(f"/proc/{run}/fd").iterdir() if file.is_fifo()} == {"1", "2"}
+            does(host, "set", "jobs=on")
+        os.kill(int(run), signal.SIGTERM)
+
+
+@pytest.mark.case
+def waits_through_strict():
+    with alone(election=f"{LISTED}\nProgram=disk\nStrict=yes") as host, forever(host, JOB) as run:
+        for _ in range(2):
+            electd.set_ready("disk", duration=600, socket=host.socket)
+            assert next_line(run) == "start"
+            electd.set_ready("disk", ready=False, socket=host.socket)
+            expect_waiting(run)
+        run.terminate()
+        assert run.wait(PATIENCE) == -signal.SIGTERM
+
+
+@pytest.mark.case
+def waits_for_descendants():
+    """the command starts again only after a process that has left its session has ended"""
+    with alone(election=LISTED) as host, forever(host, f'setsid sh -c "{SLOW_JOB}" & wait') as run:
+        assert next_line(run) == "start"
+        with started(host, "set", "jobs=off"):
+            assert next_line(run) == "stopping"
+        does(host, "set", "jobs=on")
+        renewed = host.page().valid_until + 300_000_000
+        eventually("some heartbeats", lambda: host.page().valid_until > renewed)
+        run.stdin.write(b"\n")
+        assert [next_line(run), next_line(run)] == ["end", "start"]
+
+
+@pytest.mark.case
+def remembers_a_signal():
+    """SIGTERM ends run even if it arrives while the command is being stopped for another reason"""
+    with alone(election=LISTED) as host, forever(host, f'sh -c "{SLOW_JOB}" & wait') as run:
+        assert next_line(run) == "start"
+        with started(host, "set", "jobs=off"):
+            assert next_line(run) == "stopping"
+        run.terminate()
+        run.stdin.write(b"\n")
+        assert next_line(run) == "end"
+        assert run.wait(PATIENCE) == -signal.SIGTERM
+
+
+@pytest.mark.case
+def stops_a_command_that_ignores_sigterm():
+    with alone(election=LISTED) as host, forever(host, f"trap '' TERM; {JOB}", "--grace", "100ms") as run:
+        assert next_line(run) == "start"
+        run.terminate()
+        assert run.wait(PATIENCE) == -signal.SIGTERM
+        assert next_line(run) == ""
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("is_waiting", [False, True])
+def ctrl_c_ends_a_script(is_waiting):
+    """this holds even if the command handles SIGINT and exits with 0"""
+    job = "trap 'exit 0' INT; echo start; read line"
+    with alone(election=LISTED) as host, terminal() as (keyboard, options), forever(host, job, **options) as script:
+        assert next_line(script) == "start"
+        if is_waiting:
+            does(host, "set", "jobs=off")
+            expect_waiting(script)
+        os.write(keyboard, b"\x03")
+        assert script.wait(PATIENCE) == -signal.SIGINT
+        assert next_line(script) == ""
+
+
+@pytest.mark.case
+def reports_a_missing_program_line():
+    """run warns, and doctor reports the program until it is listed"""
+    with alone(election=LONG_LEASE) as host, forever(host, "exec sleep 600", "--as", "app") as run:
+        assert b"add Program=app to [Ready]" in run.stdout.readline()
+        assert "ready-program-unlisted" in findings(host)
+        configure(host, "[Paths]", "[Ready]\nProgram=app\n[Paths]")
+        host.send(signal.SIGHUP)
+        assert "ready-program-unlisted" not in findings(host)
