@@ -21,6 +21,7 @@ struct Electctl: ParsableCommand {
             PauseCommand.self, ResumeCommand.self, HoldAddressCommand.self, CheckCommand.self,
             AddCommand.self, RemoveCommand.self, ReplaceCommand.self, SetCommand.self,
             InitCommand.self, KeyCommand.self, RecoverCommand.self, CompletionCommand.self,
+            SandboxCommand.self,
         ]
     )
 

@@ -24,7 +24,7 @@ extension Electctl {
 
         Diagnosis:    job, watch, settings, history, timing, metrics, check
         Maintenance:  drain, undrain, pause, resume, token, add, remove, replace
-        Advanced:     init, key, recover, hold-address, completion
+        Advanced:     init, key, recover, hold-address, sandbox, completion
 
         See also 'electctl help COMMAND', 'electctl --version' and 'man 7 electd'.
         """

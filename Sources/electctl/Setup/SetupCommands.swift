@@ -36,6 +36,9 @@ struct SetupOptions: ParsableArguments {
 }
 
 struct CreateCommand: ParsableCommand {
+    static let recommendedLease = "2s"
+    static let recommendedHeartbeat = "200ms"
+
     static let configuration = CommandConfiguration(
         commandName: "create",
         abstract: "Create a cluster on this host, and print the join token for the others.",
@@ -77,7 +80,9 @@ struct CreateCommand: ParsableCommand {
             )
         }
         if configuration.places[.lease] == nil, configuration.places[.heartbeat] == nil {
-            host.additions += [(.lease, "2s"), (.heartbeat, "200ms")]
+            host.additions += [
+                (.lease, Self.recommendedLease), (.heartbeat, Self.recommendedHeartbeat),
+            ]
         }
         // Hosts that join later then cannot outvote the first three.
         if configuration.places[.maxVoters] == nil { host.additions.append((.maxVoters, "5")) }

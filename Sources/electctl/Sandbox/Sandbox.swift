@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import Election
+import FoundationEssentials
+import Glibc
+import Linux
+import SystemPackage
+
+/// A cluster on loopback, whose daemons are children of this process.
+struct Sandbox: ~Copyable {
+    /// A signal that ends this process once the sandbox has been removed.
+    struct Interruption: Error {
+        let signal: Int32
+    }
+
+    private(set) var hosts: [SandboxHost] = []
+    private let directory: String
+    private let signals: SignalSource
+
+    private static let startTimeout = Span.seconds(30)
+    /// With these, a daemon would take the key of the caller's service, or report in its name.
+    private static let serviceVariables = ["CREDENTIALS_DIRECTORY", "NOTIFY_SOCKET"]
+
+    init() throws(SystemError) {
+        // If SIGCHLD were inherited as ignored, no exit status could be read.
+        signal(SIGCHLD, SIG_DFL)
+        let wanted = [SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM].filter { !isIgnored(signal: $0) }
+        let signals = try SignalSource(wanted)
+        directory = try Self.createDirectory()
+        self.signals = signals
+    }
+
+    /// Returns when all hosts follow the first one.
+    mutating func start(hostCount: Int, programs: [String]) throws {
+        hosts = try Self.freeAddresses(count: hostCount).enumerated().map { index, address in
+            let name = "db\(index + 1)"
+            return SandboxHost(name: name, address: address, directory: "\(directory)/\(name)")
+        }
+        let members = InitialList(hosts.map { .init(name: $0.name, addresses: [$0.address]) })
+        let keyFile = "\(directory)/cluster.key"
+        try ClusterKey.make().write(to: FilePath(keyFile))
+        for host in hosts {
+            try host.prepare(members: members, keyFile: keyFile, programs: programs)
+        }
+        try startDaemons()
+        let deadline = Instant.now() + Self.startTimeout
+        while let host = hosts.first(where: { !followsFirstHost($0) }) {
+            try wait(timeout: .milliseconds(20))
+            if let failed = hosts.first(where: { !$0.isRunning }) {
+                throw Failure(.failure, "cannot start electd for \(failed.name):\n\(failed.log)")
+            }
+            guard .now() < deadline else {
+                throw Failure(.failure, "\(host.name) has found no leader in time:\n\(host.log)")
+            }
+        }
+    }
+
+    /// Runs a command against the cluster, and returns its exit status.
+    mutating func run(_ command: [[CChar]]) throws -> Int32 {
+        let variables = [
+            "ELECTD_SOCKET": [hosts[0].socket],
+            "ELECTD_SANDBOX_HOSTS": hosts.map(\.name),
+            "ELECTD_SANDBOX_SOCKETS": hosts.map(\.socket),
+            "ELECTD_SANDBOX_PIDS": hosts.map { "\($0.process)" },
+        ]
+        for (name, values) in variables { unsafe setenv(name, values.joined(separator: " "), 1) }
+        var launch = Launch(bytes: command)
+        launch.signalAtParentEnd = SIGTERM
+        let process = try launch.start()
+        var wasInterrupted = false
+        while true {
+            waitForInput(at: [signals.descriptor.rawValue])
+            while let (signal, isFromKernel) = try signals.nextWithSender() {
+                if signal == SIGINT { wasInterrupted = true }
+                // A key of the terminal reaches the command directly.
+                let isKey = isFromKernel && [SIGINT, SIGQUIT].contains(signal)
+                if signal != SIGCHLD, !isKey { kill(process, signal) }
+            }
+            guard let status = reap()[process] else { continue }
+            if wasInterrupted, status == 128 + SIGINT { throw Interruption(signal: SIGINT) }
+            return status
+        }
+    }
+
+    /// Waits until a daemon ends or the timeout has passed. Throws `Interruption` after a signal.
+    mutating func wait(timeout: Span? = nil) throws {
+        waitForInput(at: [signals.descriptor.rawValue], timeout: timeout)
+        while let signal = try signals.next() {
+            if signal != SIGCHLD { throw Interruption(signal: signal) }
+        }
+        _ = reap()
+    }
+
+    /// Uses SIGKILL, because no state is worth a hand-over, and a test may have frozen a daemon.
+    func remove() {
+        for host in hosts where host.isRunning {
+            kill(host.process, SIGKILL)
+            waitpid(host.process, nil, 0)
+        }
+        do { try FileManager.default.removeItem(atPath: directory) } catch {
+            standardError("electctl: cannot remove \(directory): \(error)")
+        }
+    }
+
+    private mutating func startDaemons() throws(SystemError) {
+        let inherited = ProcessInfo.processInfo.environment
+        let hidden = inherited.filter { Self.serviceVariables.contains($0.key) }
+        for name in inherited.keys where name.hasPrefix("ELECTD_") || hidden[name] != nil {
+            unsafe unsetenv(name)
+        }
+        for index in hosts.indices { try hosts[index].start() }
+        for (name, value) in hidden { unsafe setenv(name, value, 1) }
+    }
+
+    /// If another host has won the first election, this asks it to hand over, so that a program
+    /// that only knows $ELECTD_SOCKET gets to work.
+    private func followsFirstHost(_ host: SandboxHost) -> Bool {
+        guard let status = host.status, let leader = status.answer.leader else { return false }
+        if leader == hosts[0].name {
+            return status.members.count { $0.role == .voter && $0.reachable } == hosts.count
+        }
+        var electd = try? Electd(socket: host.socket)
+        _ = try? electd?.transfer(to: hosts[0].name, timeout: .seconds(1))
+        return false
+    }
+
+    /// Returns the exit statuses of the children that have ended, by their process IDs.
+    private mutating func reap() -> [Int32: Int32] {
+        var statuses: [Int32: Int32] = [:]
+        while let child = try? Children.next() { statuses[child.process] = child.status }
+        for index in hosts.indices where statuses[hosts[index].process] != nil {
+            hosts[index].isRunning = false
+        }
+        return statuses
+    }
+
+    private static func freeAddresses(count: Int) throws(SystemError) -> [String] {
+        var addresses: Set<String> = []
+        while addresses.count < count {
+            let socket = try UDPSocket(bind: SocketAddress(ipv4: (127, 0, 0, 1), port: 0))
+            addresses.insert(socket.local.description)
+        }
+        return addresses.sorted()
+    }
+
+    private static func createDirectory() throws(SystemError) -> String {
+        let preferred = ProcessInfo.processInfo.environment["TMPDIR"] ?? ""
+        // The path of a socket is limited to 107 bytes, and scripts use these paths without quotes.
+        let isUsable =
+            preferred.hasPrefix("/") && preferred.utf8.count <= 60
+            && preferred.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
+        let parent = FilePath(isUsable ? preferred : "/tmp").string
+        var path = Array("\(parent)/electd-sandbox.XXXXXX".utf8CString)
+        guard unsafe mkdtemp(&path) != nil else {
+            throw SystemError("create a directory in", parent, Errno(rawValue: errno))
+        }
+        return String(decoding: path.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)
+    }
+}
