@@ -33,7 +33,9 @@ ELSEWHERE = {
     ("electd-socket.7", "printf "): ("Tests/Loopback/socket_calls.py", "pages.listings(PAGE)[0]"),
     ("electd-socket.7", "> "): ("Tests/Loopback/socket_calls.py", "pages.exchanges(PAGE)"),
     ("README.md", "import electd"): (CLIENTS, '"import electd"'),
-    ("ElectClient.md", "import ElectClient\n\n///"): (CLIENTS, r'"import ElectClient\n\n///"'),
+    ("ElectClient.md", "import ElectClient\n\ntry await"): (CLIENTS, r'"import ElectClient\n\ntry await"'),
+    ("ElectClient.md", "import ElectClient\nimport Service"): ("Tests/Interop/Clients/swift_service.py", "import Service"),
+    ("electctl.1", "electctl sandbox "): ("Tests/Loopback/sandbox.py", '"electctl sandbox "'),
     ("electd-http.8", "backend leader"): ("Tests/Interop/balancing.py", '"backend leader"'),
     ("electd-http.8", "location "): ("Tests/Interop/browsing.py", '"location "'),
     ("electd-http.8", "scrape_configs:"): ("Tests/Interop/watching.py", '"scrape_configs:"'),
@@ -140,12 +142,11 @@ def configuration_files():
 def begins_a_job():
     """a job starts on the leader and on no other host"""
     world_.program("the-one-job", "echo it runs")
-    loop = text("README.md", "while :; ")
-    expect(text("electctl.1", "while :; ") == loop, "electctl(1) has another loop than the one that Tests/Interop/Clients runs")
-    script = loop.split("; ")[1].removeprefix("do ")
-    expect(hosts[0].does(script) == "it runs\n", "the job does not run")
+    script = text("README.md", "electctl run --forever ")
+    expect(text("electctl.1", "electctl run --forever ") == script, "electctl(1) has another command than README.md")
+    expect("it runs" in hosts[0].does(script).splitlines(), "the job does not run")
     status, said = hosts[1].run('timeout 1 sh -c "$1"', script)
-    expect(status == 124 and not said, f"on a follower it ends with {status}: {said}")
+    expect(status == 124 and "it runs" not in said, f"on a follower it ends with {status}: {said}")
 
 
 @pytest.mark.case
