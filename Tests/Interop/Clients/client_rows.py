@@ -34,8 +34,6 @@ class Row:
     # The name for `Program=`.
     program: str | None = "app"
     outlasts_a_restart: bool = True
-    # Such a program is not ready for a moment, so the leadership moves.
-    exits_at_a_stop: bool = False
     # A web server, which keeps answering on the socket `http` after its work has ended.
     is_server: bool = False
     # Whether work that ignores the request to stop costs only a child process.
@@ -113,8 +111,8 @@ def in_gunicorn(*options):
     return lambda path: web_server(path, files, "gunicorn", f"--config={path}/gunicorn.conf.py", *arguments)
 
 
-def in_a_shell(_):
-    return ["sh", "-c", listing("README.md", "while :; ").replace("the-one-job", f"{PYTHON} -B {HERE}/job.py")]
+def under_run(_):
+    return [*listing("README.md", "electctl run --forever ").split()[:-1], PYTHON, "-B", HERE / "job.py"]
 
 
 def in_go(path):
@@ -152,20 +150,33 @@ func stop() {{
     job = nil
 }}
 """
+SWIFT_HOLD = """
+var hold = Hold(program: "app")
+while let notice = try hold.next() {
+    switch notice {
+    case .held(let reply): startUnlessRunning(reply.epoch)
+    case .letGo, .lost: stop(); hold.letGo()
+    case .gap: break
+    }
+}
+"""
 
 
 def in_swift(path):
-    guide = listing("ElectClient.md", "import ElectClient\n\n///")
-    return [swift_program.build(f"{SWIFT_JOB}{guide}try lead(start: start, stop: stop)\n", path, PROGRAMS)]
+    example = listing("ElectClient.md", "import ElectClient\n\ntry await").removeprefix("import ElectClient")
+    example = with_work(example, r"^    while true.*?^    }", "try await Job(epoch: epoch).run()")
+    source = (HERE / "job.swift").read_text() + f"func example() async throws {{{example}}}"
+    return [swift_program.build(source, path, PROGRAMS)]
 
 
 CURRENT = [
-    Row("run", in_a_shell, program="run", exits_at_a_stop=True),
+    Row("run", under_run, program="run"),
     Row("threads", lambda _: python(LEAD)),
     Row("asyncio", lambda _: python(LEADING)),
     Row("gevent", lambda _: python(GEVENT, LEAD)),
     Row("Hold-eventlet", lambda _: python(EVENTLET, THREAD, HOLD)),
     Row("Hold-APScheduler", lambda _: python(SCHEDULER, HOLD)),
+    Row("Hold-Swift", lambda path: [swift_program.build(SWIFT_JOB + SWIFT_HOLD, path, PROGRAMS)]),
     Row("Swift", in_swift),
     Row("Go", in_go, outlasts_a_restart=False),
     Row("Node", in_node, outlasts_a_restart=False),
@@ -179,11 +190,13 @@ def ending(name, build, situations=situations.ENDINGS, **traits):
 
 WITH_WORKERS = {"situations": situations.WORKERS, "is_server": True, "outlasts_an_overrun": True}
 ENDINGS = [
+    ending("run", under_run, program="run", outlasts_an_overrun=True),
     ending("threads", lambda _: python(LEAD)),
     ending("eventlet", lambda _: python(EVENTLET, LEAD), situations.SIGNALS),
     ending("uvicorn", in_uvicorn, is_server=True),
     ending("gunicorn", in_gunicorn("--preload"), **WITH_WORKERS),
     ending("gunicorn-gevent", in_gunicorn("--worker-class=gevent"), **WITH_WORKERS),
+    ending("Swift", in_swift),
     ending("Go", in_go),
     ending("Node", in_node),
 ]

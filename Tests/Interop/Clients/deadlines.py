@@ -15,6 +15,7 @@ import time
 import electd
 import installing
 import pytest
+import swift_program
 from hosts import PATIENCE, Cluster, eventually, free_ports
 from trial import PROGRAMS
 
@@ -24,8 +25,10 @@ LEASE = 3
 @pytest.fixture(scope="module")
 def commands(tmp_path_factory):
     directory = tmp_path_factory.mktemp("probes")
+    swift_source = (installing.HERE / "probe/main.swift").read_text()
     return {
         "Python": [sys.executable, "-B", installing.HERE / "probe/main.py"],
+        "Swift": [swift_program.build(swift_source, directory / "swift", PROGRAMS)],
         "Go": installing.go_program(directory / "go", installing.HERE / "probe/main.go"),
         "Node": installing.node_program(directory / "node", installing.HERE / "probe/main.mjs"),
     }
@@ -108,7 +111,7 @@ def only_an_ending_lease_ends_the_process(host, commands):
         host.kill()
         probes.wait_for("stopping", 2)
         assert probes.counts("exiting") == {0}
-        assert [process.wait(PATIENCE) for process in probes.processes] == [75, 75, 75]
+        assert [process.wait(PATIENCE) for process in probes.processes] == [75] * len(commands)
         assert electd.now() < host.page().valid_until + LEASE * 10**8, "the next leader could have started"
         assert probes.counts("exiting") == {1}
 

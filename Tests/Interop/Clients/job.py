@@ -116,5 +116,6 @@ async def work_until_cancelled(epoch):
 
 if __name__ == "__main__":
     signals = []
-    signal.signal(signal.SIGTERM, lambda number, _: signals.append(number))
+    for handled in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(handled, lambda number, _: signals.append(number))
     work(os.environ["ELECTD_EPOCH"], lambda: signals)

@@ -45,7 +45,7 @@ def short_cut(trial):
     with trial.cut_off(trial.leader):
         trial.wait_for_job("stops")
     line = trial.wait_for_job("works")
-    expect(line.epoch == trial.epoch or trial.row.exits_at_a_stop, f"the job continues as {line}")
+    expect(line.epoch == trial.epoch, f"the job continues as {line}")
 
 
 def cut_and_transfer(trial):

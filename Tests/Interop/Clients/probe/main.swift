@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The probe of deadlines.py in Swift.
+
+import ElectClient
+import Glibc
+
+func log(_ line: String) { write(STDERR_FILENO, line + "\n", line.utf8.count + 1) }
+
+let report: @Sendable (UInt64) -> Void = { log("overrun \($0)") }
+do {
+    try await Electd.lead(program: "app", onOverrun: getenv("PROBE_CALLBACK") == nil ? nil : report)
+    { epoch in
+        log("working under epoch \(epoch)")
+        try? await Task.sleep(for: .seconds(3600))
+        if getenv("PROBE_WAITS") != nil {
+            log("stopping")
+            _ = readLine()
+        }
+        log("stopped")
+    }
+} catch ClientError.unreachable(_, let reason) {
+    log("\(reason)")
+    exit(1)
+}

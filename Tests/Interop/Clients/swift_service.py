@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The `Service` of ElectClient's guide under the real swift-service-lifecycle, in a package outside the checkout.
+
+The package depends on the last commit by a git URL and a version. Its build takes minutes, so run it with:
+
+    Tests/Interop/Clients/run.sh -m long -k swift_service
+"""
+
+import contextlib
+import os
+import subprocess
+
+import pages
+import pytest
+from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, eventually
+
+MANIFEST = """// swift-tools-version: 6.3
+import PackageDescription
+
+let package = Package(
+    name: "server",
+    dependencies: [
+        .package(url: "REPOSITORY", from: "99.0.0"),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+    ],
+    targets: [
+        .executableTarget(name: "server", dependencies: [
+            .product(name: "ElectClient", package: "electd"),
+            .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+        ])
+    ]
+)
+"""
+
+MAIN = r"""
+import Foundation
+
+struct DatabaseError: Error {}
+
+func log(_ event: String) {
+    FileHandle.standardOutput.write(Data("\(event) \(CommandLine.arguments[1])\n".utf8))
+}
+
+let service = LeaderService { _ in
+    log("start")
+    defer { log("end") }
+    while !Task.isCancelled {
+        if FileManager.default.fileExists(atPath: "fail") { throw DatabaseError() }
+        try? await Task.sleep(for: .milliseconds(50))
+    }
+    // A slow clean-up, which the next leader must not overtake.
+    try await Task { try await Task.sleep(for: .seconds(1)) }.value
+}
+do {
+    try await ServiceGroup(services: [service], gracefulShutdownSignals: [.sigterm], logger: .init(label: "app")).run()
+} catch is DatabaseError {
+    exit(3)
+}
+"""
+
+
+@pytest.fixture
+def server(tmp_path):
+    repository = tmp_path / "electd.git"
+    subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", ROOT.as_uri(), repository], check=True)
+    subprocess.run(["git", "-C", repository, "tag", "99.0.0"], check=True)
+    package = tmp_path / "server"
+    (package / "Sources").mkdir(parents=True)
+    (package / "Package.swift").write_text(MANIFEST.replace("REPOSITORY", repository.as_uri()))
+    [service] = [text for _, text in pages.examples() if "import ServiceLifecycle" in text]
+    (package / "Sources/main.swift").write_text(service + MAIN)
+    swift = subprocess.check_output([ROOT / "Packaging/swift.sh"], text=True).strip()
+    subprocess.run([swift, "build", "--quiet", "--package-path", package, "--product", "server"], check=True)
+    return package / ".build/debug/server"
+
+
+@pytest.mark.case
+@pytest.mark.long
+def service_follows_the_leader(server):
+    """the work moves without an overlap after a transfer, a graceful shutdown and an error"""
+    settings = f"{LONG_LEASE}\n[Ready]\nProgram=app"
+    with Cluster(os.environ["ELECTD_PROGRAMS"], election=settings) as cluster, contextlib.ExitStack() as stack:
+        log = cluster.directory / "work.log"
+        output = stack.enter_context(log.open("a"))
+        servers = {}
+        expected = []
+
+        def start(host):
+            variables = {**os.environ, "ELECTD_SOCKET": str(host.socket)}
+            servers[host] = subprocess.Popen([server, host.name], env=variables, cwd=host.directory, stdout=output)
+            stack.enter_context(servers[host])
+            stack.callback(servers[host].kill)
+
+        def expect_events(*events):
+            expected.extend(events)
+            eventually(f"the events {events}", lambda: log.read_text().count("\n") >= len(expected))
+            assert log.read_text().splitlines() == expected
+
+        first = cluster.start()
+        second, third = cluster.others(first)
+        start(first)
+        expect_events(f"start {first.name}")
+
+        start(second)
+        eventually("a transfer", lambda: first.electctl("transfer", "--to", second.name)[0] == 0)
+        expect_events(f"end {first.name}", f"start {second.name}")
+
+        servers[second].terminate()
+        assert servers[second].wait(PATIENCE) == 0
+        expect_events(f"end {second.name}", f"start {first.name}")
+
+        start(third)
+        (first.directory / "fail").touch()
+        assert servers[first].wait(PATIENCE) == 3
+        expect_events(f"end {first.name}", f"start {third.name}")
