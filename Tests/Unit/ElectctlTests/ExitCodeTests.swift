@@ -20,7 +20,7 @@ struct ExitCodeTests {
     static let local = [
         "hold-address 10.0.0.9/24", "check",
         "init --member db1=10.0.0.1", "key generate", "recover --follow", "recover inspect .",
-        "completion bash", "create prod-db", "join", "token", "leave",
+        "completion bash", "create prod-db", "join", "token", "leave", "sandbox",
     ]
 
     private let directory: TemporaryDirectory
