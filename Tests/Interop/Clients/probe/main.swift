@@ -7,10 +7,10 @@ import Glibc
 
 func log(_ line: String) { write(STDERR_FILENO, line + "\n", line.utf8.count + 1) }
 
-let report: @Sendable (UInt64) -> Void = { log("overrun \($0)") }
 do {
-    try await Electd.lead(program: "app", onOverrun: getenv("PROBE_CALLBACK") == nil ? nil : report)
-    { epoch in
+    var report: (@Sendable (UInt64) -> Void)?
+    if getenv("PROBE_CALLBACK") != nil { report = { log("overrun \($0)") } }
+    try await Electd.lead(program: "app", onOverrun: report) { epoch in
         log("working under epoch \(epoch)")
         try? await Task.sleep(for: .seconds(3600))
         if getenv("PROBE_WAITS") != nil {
