@@ -7,17 +7,24 @@ enum ClusterFinding: Finding, Equatable {
     case split([String])
     case otherKey(address: String)
     case noFailover(voters: Int)
+    case notAdmitted(String)
 
     var word: String {
         switch self {
         case .split: "cluster-split"
         case .otherKey: "cluster-other-key"
         case .noFailover: "cluster-no-failover"
+        case .notAdmitted: "cluster-not-admitted"
         }
     }
 
     /// Any host can send a datagram, and a small cluster may be meant so.
-    var isFault: Bool { if case .split = self { true } else { false } }
+    var isFault: Bool {
+        switch self {
+        case .split, .notAdmitted: true
+        case .otherKey, .noFailover: false
+        }
+    }
 
     var sentence: String {
         switch self {
@@ -29,6 +36,8 @@ enum ClusterFinding: Finding, Equatable {
         case .noFailover(let voters):
             "the cluster cannot fail over: "
                 + (voters < 3 ? "it has \(counted(voters, "voter"))" : "only one host may lead")
+        case .notAdmitted(let name):
+            "this host has a new identity, and the former \(name) still has its place"
         }
     }
 
@@ -45,6 +54,7 @@ enum ClusterFinding: Finding, Equatable {
                 ? "run 'electctl token' here, and 'electctl join' on more hosts, until there are 3"
                 : "let another voter lead, with 'electctl undrain NAME' or 'electctl set NAME "
                     + "priority=100'"
+        case .notAdmitted(let name): DownVoter.readmission(of: name)
         }
     }
 }
@@ -54,6 +64,7 @@ func examine(clusterOf status: Status, _ setup: Setup?) -> [ClusterFinding] {
     if !status.inOtherCluster.isEmpty { findings.append(.split(status.inOtherCluster)) }
     // Without a leader, `LeaderFinding` names the key, and members are not the first concern.
     guard status.answer.role != .unsure else { return findings }
+    if status.awaitsReadmission { findings.append(.notAdmitted(status.selfName)) }
     if let address = setup?.otherKey { findings.append(.otherKey(address: address)) }
     let leaders = status.members.count(where: \.mayLead)
     if status.quorum.voters < 3 || leaders < 2 {

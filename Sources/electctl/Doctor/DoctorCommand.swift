@@ -122,7 +122,8 @@ extension Diagnosis {
             )
         }
         // Such a host is not one of the members, so the ways between them say nothing.
-        let isApart = ["not_member", "other_cluster"].contains(status.cause)
+        let isApart =
+            ["not_member", "other_cluster"].contains(status.cause) || status.awaitsReadmission
         let hasQuorum = figures.quorum.reachable >= figures.quorum.needed
         var leader = examine(leaderOf: status, hasQuorum: hasQuorum || isApart)
         leader.findings += examine(clusterOf: status, figures.setup).map { $0 as any Finding }
