@@ -14,6 +14,8 @@ from users import someone
 # These findings depend on the test machine and its load, not on the hosts.
 NOISE = {"slow-disk", "late-loop", "way-long", "clock-stoppable", "process-root", "process-privileges"}
 NOISE |= {"process-expendable"}
+# The clusters of the tests have no MaxVoters=.
+NOISE |= {"configuration-default"}
 
 
 def doctor(host, inside=None, more=()):

@@ -414,7 +414,8 @@ def doctor():
         parts = json.loads(text)["examinations"]
         words = {one["word"] for part in parts for one in part["findings"]} - noise
         words -= {"clock-stoppable"}
-        expect(not words, f"the doctor finds on {machine.name}: {text}")
+        # The lab sets neither MaxVoters= nor MoveAfter=.
+        expect(words == {"configuration-default"}, f"the doctor finds on {machine.name}: {text}")
         groups = [part["group"] for part in parts]
         expect("process" in groups and "units" in groups, f"the doctor has examined only {groups}")
     away = fleet.others(leader)[0]

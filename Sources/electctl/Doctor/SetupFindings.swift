@@ -91,7 +91,8 @@ func examine(
             findings += lines.map { .ignored($0) }
         }
         let saw = "\(file.nodeName), \(role) of \(file.clusterName)"
-        return Examination("configuration", saw: saw, findings)
+        let defaults: [any Finding] = status.map { DefaultFinding.all(in: file, of: $0) } ?? []
+        return Examination("configuration", saw: saw, findings + defaults)
     }
 }
 
@@ -229,7 +230,9 @@ struct LeaderFinding: Finding, Equatable {
 func examine(leaderOf status: Status, hasQuorum: Bool) -> Examination {
     let epoch = status.answer.epoch
     if status.answer.role != .unsure, let leader = status.answer.leader {
-        return Examination("leader", saw: "\(leader), epoch \(epoch)", status.downVoters)
+        // `ClusterFinding.notAdmitted` reports the former identity of this host.
+        let down = status.downVoters.filter { $0.name != status.selfName }
+        return Examination("leader", saw: "\(leader), epoch \(epoch)", down)
     }
     let saw = epoch == 0 ? "none, and no decree yet" : "none, epoch \(epoch) at least"
     // The text ends with the next step, which has its own line here.

@@ -53,6 +53,9 @@ struct InitCommand: ParsableCommand {
         if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
         let key = configuration.clusterKeyPath
         let isKeyNew = try makeClusterKey(key)
+        let remarks = (founding.isNew ? DefaultFinding.all(in: configuration) : []).map {
+            "\($0.sentence); before you start electd, write \($0.recommendedLines) on each host"
+        }
         if json {
             var writer = JSONWriter()
             writer.object {
@@ -61,6 +64,7 @@ struct InitCommand: ParsableCommand {
                 $0.field("state_made", founding.isNew)
                 $0.field("key_file", key)
                 $0.field("key_made", isKeyNew)
+                $0.field("remarks", remarks)
             }
             return standardOutput(writer.bytes)
         }
@@ -77,6 +81,7 @@ struct InitCommand: ParsableCommand {
             lines.append("\(path) already exists with the same members; nothing was changed")
         }
         standardOutput(lines: lines)
+        for remark in remarks { standardError("remark: \(remark)") }
     }
 
     private func makeClusterKey(_ path: String) throws -> Bool {
