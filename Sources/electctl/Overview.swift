@@ -23,7 +23,8 @@ extension Electctl {
           wait-leader         Wait until there is a leader, and print its name
 
         Diagnosis:    job, watch, settings, history, timing, metrics, check
-        Maintenance:  drain, undrain, pause, resume, token, add, remove, replace
+        Maintenance:  ok-to-stop, wait-ready, drain, undrain, pause, resume
+        Membership:   token, add, remove, replace
         Advanced:     init, key, recover, hold-address, sandbox, completion
 
         See also 'electctl help COMMAND', 'electctl --version' and 'man 7 electd'.

@@ -93,7 +93,10 @@ struct DrainCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain",
         abstract: "Prevent a member from leading, for example before maintenance.",
-        discussion: "If the member leads, it hands over. A drained member still votes."
+        discussion: """
+            If the member leads, it hands over. A drained member still votes, so run 'electctl \
+            ok-to-stop' before you stop it.
+            """
     )
 
     @Argument(
@@ -110,7 +113,32 @@ struct DrainCommand: ParsableCommand {
             "After this only one member may be able to lead. If it fails, no host can undrain "
                 + "\(member)."
         )
-        try options.make(.drain(name: name), force: risk.force, done: "\(member) is drained")
+        do throws(Failure) {
+            try options.make(.drain(name: name), force: risk.force, done: "\(member) is drained")
+        } catch {
+            // The leader sends its refusal only as text, which is the same for other commands.
+            guard error.message.contains(" could lead then") else { throw error }
+            throw Failure(
+                error.status,
+                "\(error.message). For maintenance without a drain, run 'electctl ok-to-stop && "
+                    + "systemctl stop electd' on \(member), and afterwards 'systemctl start electd "
+                    + "&& electctl wait-ready'"
+            )
+        }
+        if !options.quiet, let reason = reasonNotToStop() {
+            standardError("electctl: warning: do not stop \(member) yet: \(reason)")
+        }
+    }
+
+    private func reasonNotToStop() -> String? {
+        do throws(ClientError) {
+            let survey = try Survey(socket: options.socket.path)
+            let verdict = survey.mayStop(name ?? survey.status.selfName)
+            if case .yes = verdict { return nil }
+            return verdict.reason
+        } catch {
+            return error.description
+        }
     }
 }
 

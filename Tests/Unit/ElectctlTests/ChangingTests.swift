@@ -5,6 +5,8 @@ import FakeElectd
 import Glibc
 import Testing
 
+@testable import electctl
+
 /// Each command against a fake electd: the request that it sends, and the text that it prints.
 @Suite("electctl commands that change the cluster")
 struct ChangingTests {
@@ -16,13 +18,16 @@ struct ChangingTests {
     private func run(_ arguments: String) throws -> (asked: ChangeRequest?, said: String) {
         let directory = try TemporaryDirectory()
         let reply = ChangeReply(decree: 422, epoch: 418).reply()
-        var status = Samples.status()
+        var status = Survey.healthy.status
         status.members[1].labels = Labels([
             .init(key: "rack", value: "4"), .init(key: "url", value: "old"),
         ])
         let present = StatusReply(status: status).reply()
         let daemon = try FakeDaemon(in: directory.path) { _, call in
             if case .getStatus = call.request { return [.send(present)] }
+            if case .measure = call.request {
+                return [.send(MeasureReply(hosts: Survey.healthy.probes, setup: nil).reply())]
+            }
             if case .getTiming = call.request {
                 let timing = TimingReply(
                     lease: 2000,
@@ -36,8 +41,10 @@ struct ChangingTests {
             return [.send(reply)]
         }
         let said = try electctl(arguments, environment: "ELECTD_SOCKET='\(daemon.socket)'")
-        guard case .change(let asked)? = daemon.calls.last?.request else { return (nil, said) }
-        return (asked, said)
+        for case .change(let asked) in daemon.calls.reversed().map(\.request) {
+            return (asked, said)
+        }
+        return (nil, said)
     }
 
     @Test(

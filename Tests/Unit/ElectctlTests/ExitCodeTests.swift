@@ -11,7 +11,7 @@ struct ExitCodeTests {
     /// The commands that need electd, with the fewest arguments.
     static let asking = [
         "status", "leader", "is-leader", "wait-leader", "watch", "members", "history", "timing",
-        "metrics", "settings", "job",
+        "metrics", "settings", "job", "ok-to-stop", "wait-ready",
         "doctor --config /nowhere", "transfer", "drain", "undrain db2", "pause --for 1min",
         "resume", "run --no-wait",
         "add db4", "remove db3", "replace db3 --by db4", "set lease=1s", "set db3 priority=1",
@@ -65,8 +65,8 @@ struct ExitCodeTests {
         arguments: asking
     )
     func down(command: String) throws {
-        // wait-leader also waits for electd.
-        let retriesIfPostponed = command == "wait-leader"
+        // These commands also wait for electd.
+        let retriesIfPostponed = ["wait-leader", "wait-ready"].contains(command)
         let typed = command + (retriesIfPostponed ? " --timeout 100ms" : "")
         let expected = "exit \(retriesIfPostponed ? 124 : 69)"
         #expect(try status(typed, socket: "\(directory.path)/nobody") == expected)

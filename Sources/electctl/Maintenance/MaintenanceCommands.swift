@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Control
+import ElectClient
+import ElectTypes
+import Linux
+
+struct OkToStopCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "ok-to-stop",
+        abstract: "Check whether this host may be stopped now: exit 0 yes, 3 no, 4 unknown.",
+        discussion: """
+            The answer is yes if the other voters form a quorum, and another host runs the job or is \
+            ready to take it. This is not a lock: two hosts that ask at the same time can both get a \
+            yes, so hosts must take turns.
+            """
+    )
+
+    @OptionGroup var socket: SocketOption
+    @Flag(help: "Wait until this host may be stopped.") var wait = false
+    @Option(
+        help: ArgumentHelp(
+            "With --wait: exit with status 124 after this time; 0 is never. Default: 0.",
+            valueName: "time"
+        ),
+        transform: timeSpan
+    )
+    var timeout: Span?
+    @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
+
+    func validate() throws {
+        if timeout != nil, !wait { throw ValidationError("--timeout needs --wait") }
+    }
+
+    func run() throws {
+        switch try verdict() {
+        case .yes(let reason):
+            report("this host may be stopped: \(reason)")
+        case .no(let reason):
+            report("do not stop this host: \(reason)")
+            throw Failure(.no)
+        case .unknown(let reason):
+            report("cannot tell whether this host may be stopped, because \(reason)")
+            throw Failure(.unknown)
+        }
+    }
+
+    private func verdict() throws(Failure) -> Verdict {
+        let question = { (survey: Survey) in survey.mayStop(survey.status.selfName) }
+        if wait {
+            return try waitUntil("this host may be stopped", socket, timeout: timeout, question)
+        }
+        do { return question(try Survey(socket: socket.path)) } catch { throw Failure(error) }
+    }
+
+    private func report(_ answer: String) {
+        if !quiet { standardOutput(answer.printable) }
+    }
+}
+
+struct WaitReadyCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "wait-ready",
+        abstract: "Wait until this host is up and ready, and the job runs on any host.",
+        discussion: "Run it after maintenance, before you go on to the next host."
+    )
+
+    @OptionGroup var socket: SocketOption
+    @Option(
+        help: ArgumentHelp(
+            "Exit with status 124 after this time; 0 is never. Default: 0.",
+            valueName: "time"
+        ),
+        transform: timeSpan
+    )
+    var timeout: Span?
+    @Flag(name: .shortAndLong, help: "Do not print the answer.") var quiet = false
+
+    func run() throws {
+        let goal = "this host is ready and the job runs"
+        let verdict = try waitUntil(goal, socket, timeout: timeout) { $0.isBack() }
+        if !quiet { standardOutput(verdict.reason) }
+    }
+}
+
+/// Repeats a question until the answer is yes. electd may not run yet, or restart meanwhile.
+private func waitUntil(
+    _ goal: String,
+    _ socket: SocketOption,
+    timeout: Span?,
+    _ question: (Survey) -> Verdict
+) throws(Failure) -> Verdict {
+    let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
+    var noticeAt = Instant.now() + silence
+    while true {
+        let verdict: Verdict
+        do throws(ClientError) {
+            verdict = question(try Survey(socket: socket.path))
+        } catch {
+            guard error.exitCode == .unreachable else { throw Failure(error) }
+            verdict = .unknown(error.description)
+        }
+        if case .yes = verdict { return verdict }
+        if deadline <= .now() {
+            throw Failure(.timedOut, "timed out waiting until \(goal): \(verdict.reason)")
+        }
+        if noticeAt <= .now() {
+            standardError("electctl: waiting until \(goal): \(verdict.reason)")
+            noticeAt = .never
+        }
+        sleep(for: .milliseconds(250))
+    }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectTypes
+import FakeElectd
+import Testing
+
+@testable import electctl
+
+extension Survey {
+    /// As db1 sees two healthy servers and the witness db3. The job runs on db2.
+    static var healthy: Survey {
+        var status = Samples.status()
+        status.members[2].up = true
+        status.members[2].reachable = true
+        status.job = JobStatus(JobState(.running), in: status)
+        let names = status.members.map(\.name)
+        let probes = names.map { name in
+            let ways = names.filter { $0 != name }.map { Way(to: $0, roundTrip: 1) }
+            return MeasuredHost(name: name, answered: true, ways: ways)
+        }
+        return Survey(status: status, probes: probes)
+    }
+
+    fileprivate mutating func setJob(_ kind: JobState.Kind) {
+        status.job = JobStatus(JobState(kind), in: status)
+    }
+}
+
+@Suite("whether a host may be stopped, and whether it is back")
+struct MaintenanceTests {
+    private func survey(_ change: (inout Survey) -> Void) -> Survey {
+        var survey = Survey.healthy
+        change(&survey)
+        return survey
+    }
+
+    private func isYes(_ verdict: Verdict) -> Bool { verdict == .yes(verdict.reason) }
+
+    @Test("any one host of a healthy cluster may be stopped", arguments: ["db1", "db2", "db3"])
+    func healthy(name: String) { #expect(isYes(Survey.healthy.mayStop(name))) }
+
+    @Test("a voter counts only if it answers now and stores decrees", arguments: ["db1", "db2"])
+    func quorum(name: String) {
+        let no = Verdict.no("1 voter would be left, and a quorum needs 2; bring back db3 first")
+        #expect(survey { $0.probes[2].answered = false }.mayStop(name) == no)
+        #expect(survey { $0.probes[2].missingDecree = 421 }.mayStop(name) == no)
+        #expect(survey { $0.status.members[2].reachable = false }.mayStop(name) == no)
+        #expect(!isYes(survey { $0.status.members[2].role = .observer }.mayStop(name)))
+    }
+
+    @Test("the remaining voters must reach each other")
+    func paths() {
+        #expect(!isYes(survey { $0.probes[0].ways.removeLast() }.mayStop("db2")))
+        #expect(!isYes(survey { $0.probes[1].ways.removeLast() }.mayStop("db1")))
+    }
+
+    @Test("the leader needs a standby that can take the whole job")
+    func standby() {
+        let address = MissingUnit(unit: "vip.service", hosts: ["db1"])
+        let cases: [(String, (inout Survey) -> Void)] = [
+            ("is down", { $0.status.members[0].up = false }),
+            ("is drained", { $0.status.members[0].drained = true }),
+            ("has priority 0", { $0.status.members[0].priority = 0 }),
+            ("is not ready", { $0.status.unready = ["db1"] }),
+            ("lacks the job", { $0.status.withoutJob = ["db1"] }),
+            ("lacks vip.service", { $0.status.missingUnits = [address] }),
+        ]
+        for (reason, change) in cases {
+            let survey = survey(change)
+            #expect(
+                survey.mayStop("db2") == .no("no other host is ready for the job: db1 \(reason)")
+            )
+            #expect(isYes(survey.mayStop("db1")))
+        }
+        let own = MissingUnit(unit: "own.service", hosts: ["db2"])
+        #expect(isYes(survey { $0.status.missingUnits = [address, own] }.mayStop("db2")))
+    }
+
+    @Test("the only standby is needed while the job is down", arguments: JobState.Kind.allCases)
+    func job(kind: JobState.Kind) {
+        let survey = survey { $0.setJob(kind) }
+        let isWell = [.running, .none, .off].contains(kind)
+        #expect(isYes(survey.mayStop("db1")) == isWell)
+        #expect(isYes(survey.isBack()) == isWell)
+        #expect(isYes(survey.mayStop("db2")) && isYes(survey.mayStop("db3")))
+    }
+
+    @Test("a host is back when the leader counts it, and it is ready")
+    func back() {
+        #expect(!isYes(survey { $0.status.members[0].up = false }.isBack()))
+        #expect(!isYes(survey { $0.probes[1].ways.removeFirst() }.isBack()))
+        #expect(!isYes(survey { $0.status.unready = ["db1"] }.isBack()))
+        let drained = survey { $0.status.members[0].drained = true }
+        #expect(drained.isBack() == .yes("db1 is up but drained, and the job runs on db2"))
+    }
+
+    @Test("status, doctor and wait-ready give a reinstalled host the same advice")
+    func reinstalled() {
+        let survey = survey {
+            $0.status.members[0].up = false
+            $0.status.members[0].reachable = false
+        }
+        let step = "if db1 was reinstalled, run 'electctl replace db1 --by db1' on another member"
+        #expect(survey.status.downVoters.map(\.step) == [step])
+        #expect(examine(clusterOf: survey.status, nil).map(\.step) == [step])
+        #expect(survey.isBack().reason.hasSuffix(step))
+    }
+
+    /// Runs electctl against an electd that shows one survey on each connection, and then stays at the last.
+    private func run(_ arguments: String, _ surveys: Survey...) throws -> String {
+        let directory = try TemporaryDirectory()
+        let daemon = try FakeDaemon(in: directory.path) { connection, call in
+            let survey = surveys[min(connection, surveys.count - 1)]
+            return switch call.request {
+            case .measure: [.send(MeasureReply(hosts: survey.probes, setup: nil).reply())]
+            case .getStatus: [.send(StatusReply(status: survey.status).reply())]
+            default: [.send(ChangeReply(decree: 422, epoch: 418).reply())]
+            }
+        }
+        return try electctl("\(arguments) --socket '\(daemon.socket)'")
+    }
+
+    @Test("the exit status is the answer, and drain only warns")
+    func commands() throws {
+        let degraded = survey { $0.probes[2].answered = false }
+        let unsure = survey { $0.status.answer = Samples.answer(.unsure) }
+        #expect(try run("ok-to-stop -q", .healthy) == "exit 0\n")
+        #expect(try run("ok-to-stop", degraded).hasSuffix("db3 first\nexit 3\n"))
+        #expect(try run("ok-to-stop -q", unsure) == "exit 4\n")
+        #expect(try run("ok-to-stop --wait", unsure, degraded, .healthy).hasSuffix("exit 0\n"))
+        #expect(try run("ok-to-stop --wait --timeout 1ms", degraded).hasSuffix("first\nexit 124\n"))
+        #expect(try run("wait-ready", unsure, .healthy).hasSuffix("runs on db2\nexit 0\n"))
+        #expect(try run("drain", degraded).hasSuffix("db3 first\nexit 0\n"))
+        #expect(try run("drain db3", degraded) == "db3 is drained, by decree 422\nexit 0\n")
+    }
+
+    @Test("a built-in default is remarked only if it is in force, and the file does not ask for it")
+    func defaults() throws {
+        var status = Survey.healthy.status
+        status.settings = ClusterSettings()
+        status.settings?.values = [.lease: 500, .maxVoters: 7]
+        func remarks(_ lines: String = "") throws -> [DefaultFinding] {
+            let file = try Configuration(text: "[Cluster]\nName=prod-db\n\(lines)", hostName: "db1")
+            return examine(.success(file), status: status).findings.compactMap {
+                $0 as? DefaultFinding
+            }
+        }
+        #expect(try remarks() == [.lease, .maxVoters, .moveAfter])
+        #expect(try remarks("[Election]\nLease=500ms\nMaxVoters=7\n[Switch]\nMoveAfter=0") == [])
+        status.settings?.values = [.lease: 2000, .maxVoters: 5]
+        #expect(try remarks() == [.moveAfter])
+        #expect(try remarks("[Node]\nRole=witness") == [])
+    }
+}
