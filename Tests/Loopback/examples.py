@@ -42,6 +42,7 @@ ELSEWHERE = {
     ("electsim.1", "$ electsim run "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("run")'),
     ("electsim.1", "$ electsim shrink "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("shrink")'),
     ("README.md", "make demo"): (".ci/run", "make demo"),
+    ("electd-operations.7", "electd:"): ("Tests/Operations/playbooks.py", '"electd:"'),
     ("electd.8", "ELECTD_CONF_"): ("Tests/Root/container_recipe.py", '"ELECTD_CONF_"'),
     ("electd.8", "install -d "): ("Tests/Root/container_recipe.py", '"install -d "'),
     ("electd.8", "podman run "): ("Tests/Root/container_recipe.py", '"podman run "'),
@@ -53,7 +54,7 @@ ELSEWHERE = {
 }
 # Examples that need a real systemd.
 for page, beginning in [
-    ("electd-operations.7", "electctl drain "),
+    ("electd-operations.7", "electctl ok-to-stop "),
     ("electd-address.8", "systemctl enable "),
     ("electd-address.8", "INTERFACE="),
     ("electd-address.8", "ip address show "),

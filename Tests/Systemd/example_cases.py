@@ -46,12 +46,12 @@ def remove(machine, unit):
 
 @pytest.mark.case
 def started_as_the_pages_say():
-    """the commands in the pages that start electd succeed, and so does `electctl drain` before maintenance"""
+    """the commands in the pages that start electd succeed, and so does the procedure for maintenance"""
     leader = fleet.ready()
     for machine in fleet.machines:
         does(machine, example("electd.8", "systemctl enable "))
-    does(leader, example("electd-operations.7", "electctl drain "))
-    expect(fleet.agreed() is not leader, "a drained host leads")
+    does(leader, example("electd-operations.7", "electctl ok-to-stop "))
+    expect(fleet.agreed() is not leader, "the stopped host still leads")
 
 
 @pytest.mark.case
