@@ -60,6 +60,7 @@ lint: $(VENV)/ready ## check the format of the code, and pages, documents and mu
 		HTTP/Package.swift HTTP/Sources HTTP/Tests
 	@Tests/Lint/scripts.sh
 	@Tests/Lint/clients.sh
+	@Tests/Lint/ansible.sh
 	@Tests/Lint/man.sh
 	@python3 -B Tests/Lint/modules.py
 	@python3 -B Tests/Search/Mutants/mutants.py --list >/dev/null
@@ -164,6 +165,9 @@ test-outside: $(DAEMON) http ## tests with Prometheus, HAProxy, Chromium and Pos
 	$(HTTP) --product swift-reader
 	Tests/Interop/run.sh $(SELECT)
 
+test-operations: root deb ## the procedures of electd-operations(7), and the Ansible role; needs root; SELECT="-k playbooks"
+	Tests/Operations/run.sh $(SELECT)
+
 test-packages: deb rpm tar ## check the packages with lintian, the versions of symbols, and make install
 	@Tests/Systemd/Packages/symbols.sh
 	@Tests/Systemd/Packages/install.sh
@@ -184,7 +188,7 @@ old-release: needs ## the packages of earlier releases into dist/old/, to test u
 	Packaging/old-release.sh
 
 test-all: lint test test-long explore simulate proof model-small test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
-	ALL=1 $(MAKE) test-host test-services
+	ALL=1 $(MAKE) test-host test-services test-operations
 	$(MAKE) chaos fuzz
 
 ##@ Long runs with random faults

@@ -1,0 +1,230 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The life of one cluster under the real Ansible, over SSH. Each case continues where the previous one has ended."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import time
+
+import pages
+import pytest
+import yaml
+from fleet import package
+from hosts import ROOT
+from lab import command
+from site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
+
+pytestmark = pytest.mark.timeout(1200)
+PAGE = (ROOT / "man/electd-operations.7.adoc").read_text()
+
+
+class Controller:
+    """A copy of Packaging/ansible, with the inventory from the manual."""
+
+    def __init__(self, site, directory):
+        self.site = site
+        self.directory = shutil.copytree(ROOT / "Packaging/ansible", directory / "ansible")
+        [example] = [block for block in pages.listings(PAGE) if block.startswith("electd:")]
+        self.inventory = yaml.safe_load(example)
+        self.hosts = self.inventory["electd"]["hosts"]
+        self.variables = self.inventory["electd"]["vars"]
+        self.log = ""
+        self.reboots = []
+        shutil.copy(package("electd"), self.directory / self.variables["electd_package"])
+        command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", self.directory / "key")
+        lines = [f"Host {machine.name}\nHostName {machine.address}" for machine in site.machines]
+        lines += ["Host *", "IdentityFile key", "UserKnownHostsFile known_hosts", "StrictHostKeyChecking accept-new"]
+        lines += ["ControlMaster auto", "ControlPersist 20", "ControlPath control-%h", "ServerAliveInterval 5"]
+        (self.directory / "ssh.conf").write_text("\n".join(lines) + "\n")
+
+    def run(self, arguments, fails_with=None):
+        """Runs a playbook, and returns the number of changes. A machine that reboots meanwhile is switched on again."""
+        (self.directory / "hosts.yml").write_text(yaml.safe_dump(self.inventory))
+        running = [machine for machine in self.site.machines if machine.pid()]
+        for machine in running:
+            machine.write("/root/.ssh/authorized_keys", (self.directory / "key.pub").read_text())
+        environment = {
+            **os.environ,
+            "PATH": f"{ROOT}/.venv/bin:{os.environ['PATH']}",
+            "ANSIBLE_HOME": str(self.directory / "home"),
+            "ANSIBLE_SSH_ARGS": "-F ssh.conf",
+            "ANSIBLE_REMOTE_USER": "root",
+            "ANSIBLE_PIPELINING": "1",
+            "ANSIBLE_PYTHON_INTERPRETER": "/usr/bin/python3",
+            "ANSIBLE_TIMEOUT": "30",
+        }
+        line = f"exec ansible-playbook -vvv -i hosts.yml {arguments} >output 2>&1 </dev/null"
+        words = ["ip", "netns", "exec", self.site.switch, "sh", "-c", line]
+        process = subprocess.Popen(words, cwd=self.directory, env=environment)
+        try:
+            while process.poll() is None:
+                time.sleep(0.2)
+                for machine in running:
+                    if not machine.pid():
+                        self.reboots.append(machine)
+                        self.site.boot(machine)
+        finally:
+            process.kill()
+        output = (self.directory / "output").read_text()
+        self.log += output
+        errors = "\n".join(re.findall(r"(?ms)^(?:fatal|failed|ERROR).*?^}?$", output))
+        assert (process.returncode != 0) == bool(fails_with), errors or output[-2000:]
+        assert not fails_with or fails_with in errors, errors
+        return sum(map(int, re.findall(r" changed=(\d+) ", output)))
+
+    def run_as_printed(self, arguments):
+        assert f"ansible-playbook -i hosts.yml {arguments}" in PAGE
+        return self.run(arguments)
+
+
+@pytest.fixture(scope="module")
+def site():
+    with Site(5) as site:
+        yield site
+
+
+@pytest.fixture(scope="module")
+def ansible(site, tmp_path_factory):
+    return Controller(site, tmp_path_factory.mktemp("controller"))
+
+
+def has_key(machine):
+    return (machine.root / "etc/electd/cluster.key").exists()
+
+
+@pytest.mark.case
+def creates_only_when_told_to(site, ansible):
+    ansible.run("cluster.yml --check -e electd_create=true")
+    ansible.run("cluster.yml", fails_with="To create one, add")
+    assert not any(map(has_key, site.machines))
+
+
+@pytest.mark.case
+def creates_a_cluster(site, ansible):
+    db1, db2, *_ = site.machines
+    ansible.run_as_printed("cluster.yml -e electd_create=true")
+    assert roles(db2) == {"db1": "voter", "db2": "voter", "db3": "witness"}
+    assert {"lease=2s", "heartbeat=200ms", "max-voters=5"} <= set(shell(db2, "electctl settings").split())
+    for machine in (db1, db2):
+        assert "MoveAfter=30s" in shell(machine, "cat /etc/electd/electd.conf")
+        install_job(machine)
+
+
+@pytest.mark.case
+def changes_the_lease(site, ansible):
+    ansible.variables["electd_settings"] = {"lease": f"{LEASE}s", "admission": "approve", "auto-replace": False}
+    with site.watched("change the lease"):
+        assert ansible.run("cluster.yml") > 0
+    for machine in site.machines[:3]:
+        assert status(machine)["settings"]["lease_ms"] == LEASE * 1000
+        assert "configuration-" not in machine.run("electctl", "doctor", "--json").stdout
+
+
+@pytest.mark.case
+def changes_nothing_when_repeated(site, ansible):
+    decree = status(site.server())["decree"]
+    with site.watched("run again"):
+        assert ansible.run("cluster.yml -e electd_create=true") == 0
+    assert status(site.server())["decree"] == decree
+
+
+@pytest.mark.case
+def starts_a_stopped_member(site, ansible):
+    db3 = site.machines[2]
+    shell(db3, "systemctl stop electd")
+    assert ansible.run("cluster.yml") == 1
+    assert status(db3)["role"] == "follower"
+
+
+@pytest.mark.case
+def adds_a_host(site, ansible):
+    ansible.hosts["db4"] = {"electd_address": "10.0.0.4"}
+    with site.watched("add a host"):
+        assert ansible.run("cluster.yml --check") > 0
+        assert "db4" not in roles(site.server())
+        ansible.run("cluster.yml")
+    assert roles(site.machines[3])["db4"] == "observer"
+
+
+@pytest.mark.case
+def reboots_nothing_beside_a_dead_host(site, ansible):
+    shell(site.machines[0], "electctl transfer --to db1 && electctl wait-ready")
+    site.machines[1].cut()
+    del ansible.hosts["db2"]
+    with site.watched("reboot with db2 dead"):
+        ansible.run("reboot.yml -e electd_timeout=3s", fails_with="bring back db2 first")
+    assert ansible.reboots == []
+
+
+@pytest.mark.case
+def replaces_a_dead_host_only_when_told_to(site, ansible):
+    with site.watched("replace a dead host"):
+        assert ansible.run("cluster.yml") == 0
+        assert "db2 remains a member" in ansible.log
+        ansible.hosts["db5"] = None
+        ansible.run_as_printed("cluster.yml -e '{electd_replace: {db2: db5}}'")
+        install_job(site.machines[4])
+    assert roles(site.server()) == {"db1": "voter", "db3": "witness", "db4": "observer", "db5": "voter"}
+
+
+@pytest.mark.case
+def removes_a_host(site, ansible):
+    removal = "cluster.yml -e '{electd_remove: [db4]}'"
+    ansible.run(removal, fails_with="must no longer be in the inventory")
+    del ansible.hosts["db4"]
+    with site.watched("remove a host"):
+        ansible.run_as_printed(removal)
+    assert "db4" not in roles(site.server())
+
+
+@pytest.mark.case
+def creates_no_second_cluster_on_the_first_host(site, ansible):
+    db1 = site.machines[0]
+    site.reinstall(db1)
+    ansible.run("cluster.yml --limit db1 -e electd_create=true", fails_with="a cluster may exist")
+    ansible.inventory["electd"]["hosts"] = {"db1": None}
+    ansible.run("cluster.yml -e electd_create=true", fails_with="its cluster still runs")
+    ansible.inventory["electd"]["hosts"] = ansible.hosts
+    ansible.run("cluster.yml -e electd_create=true", fails_with="-e '{electd_replace: {db1: db1}}'")
+    assert not has_key(db1)
+
+
+@pytest.mark.case
+def rebuilds_the_first_host(site, ansible):
+    db1 = site.machines[0]
+    cluster = status(site.server())["cluster_id"]
+    with site.watched("rebuild the first host"):
+        ansible.run_as_printed("cluster.yml -e '{electd_replace: {db1: db1}}'")
+        install_job(db1)
+        done = {"electd_replace": {"db1": "db1", "db2": "db5"}, "electd_remove": ["db4"]}
+        assert ansible.run(f"cluster.yml -e '{json.dumps(done)}'") == 0
+    assert status(db1)["cluster_id"] == cluster
+    assert status(db1)["quorum"] == {"needed": 2, "reachable": 3, "voters": 3}
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("third", ["witness", "voter"])
+def reboots_all(site, ansible, third):
+    db1, _, db3, *_ = site.machines
+    if third == "voter":
+        install_job(db3)
+        shell(db3, "electctl set db3 role=voter")
+    # The leader must come last although it is the first in the inventory.
+    shell(db1, "electctl wait-ready && electctl transfer --to db1")
+    wait_until("db1 serves", lambda: site.server() is db1)
+    ansible.reboots.clear()
+    with site.watched("reboot all", starts=1):
+        ansible.run_as_printed("reboot.yml")
+    assert [machine.name for machine in ansible.reboots] == ["db3", "db5", "db1"]
+
+
+@pytest.mark.case
+def logs_no_secret(site, ansible):
+    key = shell(site.server(), "cat /etc/electd/cluster.key").strip()
+    # Tokens differ in their addresses, but have the same prefix.
+    token = shell(site.server(), "electctl token").rpartition("_")[0]
+    logs = ansible.log + "".join(machine.journal() for machine in site.machines)
+    assert "Join with the token" in logs and "Invoked with" in logs
+    assert logs.count(key) + logs.count(token) == 0

@@ -1,0 +1,345 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The procedures of electd-operations(7), and the upgrade and downgrade, on both recommended layouts.
+
+A command is run only if the manual prints it, and the last case looks for printed commands that no case has run.
+Each case begins with db1 as the leader, and must leave db1, db2 and db3 as healthy members.
+"""
+
+import json
+import re
+import shutil
+import time
+
+import pages
+import pytest
+from fleet import next_release, package
+from hosts import ROOT
+from site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
+
+OPERATIONS = (ROOT / "man/electd-operations.7.adoc").read_text()
+UPGRADE = (ROOT / "man/electd-upgrade.7.adoc").read_text()
+[(STOP, START)] = [text.splitlines() for text in pages.listings(OPERATIONS) if text.startswith("electctl ok-to-stop ")]
+NO = 3
+REFUSED = 5
+TIMED_OUT = 124
+executed = set()
+
+
+def run(machine, printed, extra="", given=None, exits=0):
+    """Runs a command of the manual, with the `extra` words that the text leaves to the reader."""
+    assert printed in (STOP, START) or f"`{printed}`" in (OPERATIONS + UPGRADE).replace("+", ""), printed
+    executed.add(printed)
+    done = machine.run("sh", "-c", f"cd /root; {printed} {extra}", given=given or "")
+    assert exits is None or done.returncode == exits, f"{machine.name}: {printed}: {done.stdout}{done.stderr}"
+    return done.stdout + done.stderr
+
+
+def install(machine):
+    shutil.copy(package("electd"), machine.root / "root")
+    run(machine, "apt install ./electd_*.deb")
+
+
+def join(site, machine, printed="electctl join", extra=""):
+    run(machine, printed, extra, given=run(site.machines[0], "electctl token"))
+
+
+def wait_ready(*machines):
+    for machine in machines:
+        run(machine, "electctl wait-ready", "--timeout 2min")
+
+
+def doctor(machine):
+    parts = json.loads(run(machine, "electctl doctor", "--json", exits=None))["examinations"]
+    faults = {finding["word"] for part in parts for finding in part["findings"] if finding["fault"]}
+    # These depend on the load of the test machine.
+    return faults - {"slow-disk", "late-loop", "way-long"}
+
+
+@pytest.fixture(scope="module", params=["voter", "witness"], ids=["three_servers", "two_and_a_witness"])
+def created(request):
+    executed.clear()
+    with Site(4) as site:
+        site.third = request.param
+        site.members = db1, db2, db3 = site.machines[:3]
+        for machine in site.machines:
+            install(machine)
+        run(db1, "electctl create prod-db")
+        run(db1, f"electctl set lease={LEASE}s")
+        join(site, db2)
+        join(site, db3, extra="--witness" if site.third == "witness" else "")
+        for machine in site.members:
+            assert doctor(machine) == set()
+        for machine in site.members if site.third == "voter" else (db1, db2):
+            install_job(machine)
+        yield site
+
+
+@pytest.fixture
+def site(created):
+    db1 = created.machines[0]
+    wait_ready(*created.members)
+    shell(db1, "electctl transfer --to db1")
+    wait_until("db1 serves", lambda: created.server() is db1)
+    wait_ready(db1)
+    yield created
+    assert roles(db1) == {"db1": "voter", "db2": "voter", "db3": created.third}
+
+
+@pytest.mark.case
+def move_the_leader(site):
+    db1, db2, db3 = site.members
+    with site.watched("transfer --to", starts=1):
+        run(db3, "electctl transfer --to db2")
+        run(db3, "electctl job --wait")
+    assert run(db1, "electctl status").startswith("the job runs on db2")
+    assert "db2" in run(db1, "electctl job")
+    assert "transfer" in run(db1, "electctl history")
+    with site.watched("priority, and a restart of electd"):
+        run(db1, "electctl set db1 priority=200")
+        run(db1, "electctl set preempt-after=5min")
+        run(db2, "systemctl restart electd")
+        wait_ready(db2)
+    with site.watched("transfer", starts=1):
+        run(db1, "electctl transfer")
+    assert site.server() is db1
+    shell(db1, "electctl set preempt-after=0 && electctl set db1 priority=100")
+
+
+@pytest.mark.case
+def patch_each_host(site):
+    with site.watched("stop, reboot and start each host", starts=1):
+        for machine in reversed(site.members):
+            run(machine, STOP)
+            machine.reboot()
+            run(machine, START)
+            assert status(site.server())["quorum"]["reachable"] == 3
+
+
+@pytest.mark.case
+def drain_or_follow_its_advice(site):
+    db1 = site.machines[0]
+    with site.watched("drain", starts=1):
+        if site.third == "voter":
+            assert "warning" not in run(db1, "electctl drain")
+            steps = [STOP, START]
+        else:
+            steps = re.findall(r"'(.*?)'", run(db1, "electctl drain", exits=REFUSED))
+        for step in steps:
+            shell(db1, step)
+        run(db1, "electctl undrain")
+
+
+@pytest.mark.case
+@pytest.mark.parametrize("index", [1, 2], ids=["db2", "db3"])
+def no_harm_with_a_host_down(site, index):
+    db1 = site.machines[0]
+    dead = site.members[index]
+    other = site.members[3 - index]
+    with site.watched(f"refusals with {dead.name} down"):
+        dead.cut()
+        # The status still shows the dead host as reachable.
+        for machine in (other, db1):
+            assert f"bring back {dead.name}" in run(machine, "electctl ok-to-stop", exits=NO)
+        # The upgrade and the downgrade begin with the same check.
+        waiting = [machine.start("sh", "-c", STOP) for machine in (other, db1)]
+        assert [process.wait() for process in waiting] == [TIMED_OUT] * 2
+        if site.third == "voter":
+            assert "warning: do not stop" in run(other, "electctl drain", "--force --yes")
+            run(other, "electctl undrain")
+        if dead.name == "db2":
+            run(db1, "electctl transfer --to db2", exits=REFUSED)
+        else:
+            run(db1, "electctl set --force db2 role=observer", "--yes", exits=REFUSED)
+        for machine in (other, db1):
+            run(machine, "electctl leave", exits=REFUSED)
+            run(machine, "electctl leave --force", "--yes", exits=REFUSED)
+            assert machine.is_active("electd")
+        # The procedure goes on by itself when the host returns.
+        process = other.start("sh", "-c", STOP)
+        site.boot(dead)
+        assert process.wait() == 0
+        run(other, START)
+
+
+@pytest.mark.case
+def no_harm_if_the_standbys_lack_the_virtual_ip(site):
+    db1, db2, db3 = site.members
+    standbys = [db2, db3] if site.third == "voter" else [db2]
+    for machine in standbys:
+        shell(machine, "systemctl disable electd-address@10.0.0.100-24")
+    wait_until("the check refuses", lambda: "db2 lacks " in db1.run("electctl", "ok-to-stop").stdout)
+    run(db1, "electctl ok-to-stop", exits=NO)
+    for machine in standbys:
+        install_job(machine)
+
+
+@pytest.mark.case
+def upgrade_and_downgrade(site, tmp_path):
+    """The two packages differ only in their version. Tests/Systemd and Tests/Root try real earlier releases."""
+    newer = next_release(package("electd"), tmp_path)
+    with site.watched("upgrade"):
+        for machine in reversed(site.members):
+            shutil.copy(newer, machine.root / "root/newer.deb")
+            run(machine, "electctl ok-to-stop")
+            run(machine, "apt install", "./newer.deb")
+            wait_ready(machine)
+    assert f"`{STOP}`" in UPGRADE
+    with site.watched("downgrade", starts=1):
+        for machine in reversed(site.members):
+            run(machine, STOP)
+            run(machine, "apt install --allow-downgrades", "--yes ./electd_*.deb")
+            run(machine, "systemctl start electd && electctl wait-leader")
+            assert doctor(machine) == set()
+
+
+@pytest.mark.case
+def add_and_remove_hosts(site):
+    db1, _, _, db4 = site.machines
+    with site.watched("add and remove hosts"):
+        run(db1, "electctl add db4")
+        join(site, db4)
+        assert roles(db1)["db4"] == "observer"
+        run(db1, "electctl set auto-promote=no")
+        run(db1, "electctl set db4 role=voter")
+        run(db1, "electctl set db4 label=electd.forget-after=10min")
+        assert roles(db1)["db4"] == "voter"
+        run(db4, "electctl leave")
+        join(site, db4, "electctl join --forget-after 10min")
+        db4.cut()
+        run(db1, "electctl remove db4")
+        shell(db1, "electctl set auto-promote=yes")
+        site.boot(db4)
+        shell(db4, "electctl leave --force --yes")
+
+
+@pytest.mark.case
+def rename_and_move_a_vote(site):
+    db1, db2, _, db4 = site.machines
+    with site.watched("rename, move a vote, and join on two networks"):
+        run(db2, "electctl ok-to-stop")
+        run(db2, "electctl leave --force", "--yes")
+        join(site, db2, "electctl join --name", "c1")
+        join(site, db4, "electctl join --name", "c2")
+        run(db1, "electctl replace c1 --by c2")
+        assert roles(db1) == {"db1": "voter", "c2": "voter", "db3": site.third}
+        wait_until("c1 has exited", lambda: not db2.is_active("electd"))
+        run(db2, "electctl leave")
+        for number, machine in enumerate(site.members, 1):
+            shell(machine, f"ip address add 192.168.7.{number}/24 dev eth0")
+        join(site, db2, "electctl join --address 10.0.0.2,192.168.7.2")
+        shell(db1, "electctl replace c2 --by db2")
+        wait_until("c2 has exited", lambda: not db4.is_active("electd"))
+
+
+@pytest.mark.case
+def change_an_address(site):
+    db1, db2, _ = site.members
+    with site.watched("change an address"):
+        run(db2, "electctl ok-to-stop")
+        db2.address = "10.0.0.9"
+        shell(db2, "ip address flush dev eth0 && ip address add 10.0.0.9/24 dev eth0")
+        wait_ready(db2)
+        run(db1, "electctl set db2 address=10.0.0.9")
+        wait_ready(db2)
+
+
+@pytest.mark.case
+def other_work_goes_on_with_a_host_down(site):
+    db1, db2, db3, db4 = site.machines
+    path = "/etc/electd/cluster.key"
+    with site.watched("pause, join, change the key and transfer with db3 down", starts=1):
+        db3.cut()
+        run(db1, "electctl pause --for 30min")
+        assert "Paused" in run(db1, "electctl status")
+        run(db1, "electctl resume")
+        run(db4, "electctl leave")
+        join(site, db4)
+        run(db4, "electctl leave")
+        run(db1, "electctl key rotate")
+        assert sorted(status(db1)["without_new_key"]) == ["db2", "db3"]
+        for machine in (db2, db3):
+            machine.write(path, shell(db1, f"cat {path}"), mode=0o600)
+        run(db2, "electctl key rotate")
+        run(db1, "electctl transfer")
+        site.boot(db3)
+        wait_ready(db3)
+        wait_until("all have the new key", lambda: "without_new_key" not in status(db2))
+
+
+@pytest.mark.case
+def shut_down_the_cluster(site):
+    db1 = site.machines[0]
+    with site.watched("shut down all hosts", starts=1, limit=None):
+        run(db1, "electctl set jobs=off")
+        assert json.loads(run(db1, "electctl job --json", exits=NO))["state"] == "off"
+        count = len(site.client.replies)
+        for machine in site.members:
+            machine.run("systemctl", "--no-block", "poweroff")
+        wait_until("all are off", lambda: not any(machine.pid() for machine in site.members))
+        for machine in reversed(site.members):
+            site.boot(machine)
+        wait_ready(db1)
+        assert len(site.client.replies) == count
+        run(db1, "electctl set jobs=on")
+
+
+@pytest.mark.case
+def purge_and_reinstall(site):
+    db1, db2, _ = site.members
+    with site.watched("purge and reinstall a standby"):
+        run(db2, "electctl ok-to-stop")
+        run(db2, "apt purge electd", "--yes")
+        install(db2)
+        run(db2, "electctl join", "--timeout 1s", given=run(db1, "electctl token"), exits=TIMED_OUT)
+        advice = "if db2 was reinstalled, run 'electctl replace db2 --by db2'"
+        for machine in (db1, db2):
+            wait_until("the status names the next step", lambda: advice in machine.run("electctl", "status").stdout)
+        assert doctor(db2) == {"cluster-not-admitted"}
+        run(db1, "electctl ok-to-stop", exits=NO)
+        run(db2, "electctl wait-ready", "--timeout 1s", exits=TIMED_OUT)
+        shell(db1, "electctl replace db2 --by db2")
+        install_job(db2)
+
+
+def interrupt_the_network(site):
+    for machine in site.members[1:]:
+        machine.pull_out()
+    time.sleep(LEASE + 1)
+    for machine in site.members[1:]:
+        machine.plug_in()
+    wait_ready(*site.members)
+
+
+@pytest.mark.case
+def network_maintenance(site):
+    db1 = site.machines[0]
+    with site.watched("a network outage with one voter"):
+        run(db1, "electctl set --force db2 role=observer", "--yes")
+        shell(db1, "electctl set --force db3 role=observer --yes")
+        interrupt_the_network(site)
+        shell(db1, f"electctl set db2 role=voter && electctl set db3 role={site.third}")
+    with site.watched("a network outage with a long lease"):
+        run(db1, "electctl set lease=60s")
+        wait_ready(db1)
+        interrupt_the_network(site)
+
+
+@pytest.mark.case
+def give_the_job_time_to_stop(site):
+    db1 = site.machines[0]
+    with site.watched("change the lease and StopGuard="):
+        run(db1, "electctl set lease=30s")
+        for machine in site.members:
+            machine.write("/etc/electd/electd.conf.d/stop.conf", "[Switch]\nStopGuard=10s\n")
+            run(machine, "systemctl reload electd")
+            run(machine, "systemctl restart electd-switch electd-guard")
+    assert "lease=30s" in run(db1, "electctl settings")
+    assert json.loads(run(db1, "electctl timing", "--json"))["job"]["stop_ns"] > 9e9
+
+
+@pytest.mark.case
+def no_command_is_forgotten(created):
+    printed = set(re.findall(r"`((?:electctl|systemctl) [^`]*)`", OPERATIONS))
+    # The text only mentions these, without arguments.
+    names = {"electctl create", "electctl init", "electctl remove", "electctl set", "systemctl stop"}
+    assert printed - names - executed == set()
