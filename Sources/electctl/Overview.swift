@@ -5,7 +5,6 @@ extension Electctl {
     /// three screens. This text must fit 80 by 24 characters, with a line left for the prompt.
     static let overview = """
         Usage: electctl COMMAND [OPTION...]    Query and control an electd cluster.
-
         Everyday use:
           status              Show who leads, whether the job runs, and what changed
           members             List the hosts of the cluster

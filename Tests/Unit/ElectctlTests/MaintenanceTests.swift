@@ -81,7 +81,7 @@ struct MaintenanceTests {
     @Test("the only standby is needed while the job is down", arguments: JobState.Kind.allCases)
     func job(kind: JobState.Kind) {
         let survey = survey { $0.setJob(kind) }
-        let isWell = [.running, .none, .off].contains(kind)
+        let isWell = [JobState.Kind.running, .none, .off].contains(kind)
         #expect(isYes(survey.mayStop("db1")) == isWell)
         #expect(isYes(survey.isBack()) == isWell)
         #expect(isYes(survey.mayStop("db2")) && isYes(survey.mayStop("db3")))
