@@ -23,7 +23,8 @@ extension Electd {
         try Task.checkCancellation()
         let socket = socket ?? Electd.socket
         let end = deadline(after: timeout)
-        let attempts = AsyncStream.makeStream(of: Result<LeaderReply, ClientError>.self)
+        // An attempt that will be repeated yields nil, to find out whether the task still waits.
+        let attempts = AsyncStream.makeStream(of: Result<LeaderReply, ClientError>?.self)
         defer { attempts.continuation.finish() }
         try startClientThread(for: socket) {
             while true {
@@ -32,19 +33,14 @@ extension Electd {
                 let result = Result { () throws(ClientError) in
                     try waitLeader(wanted, socket: socket, timeout: limit)
                 }
-                if case .terminated = attempts.continuation.yield(result) { return }
-                guard result.isTimeout, .now() < end else { return }
+                guard case .failure(.answered(.timedOut)) = result, .now() < end else {
+                    attempts.continuation.yield(result)
+                    return
+                }
+                if case .terminated = attempts.continuation.yield(nil) { return }
             }
         }
-        for await result in attempts.stream where !result.isTimeout || end <= .now() {
-            return try result.get()
-        }
+        for await case let result? in attempts.stream { return try result.get() }
         throw CancellationError()
-    }
-}
-
-extension Result where Failure == ClientError {
-    fileprivate var isTimeout: Bool {
-        if case .failure(.answered(.timedOut)) = self { true } else { false }
     }
 }

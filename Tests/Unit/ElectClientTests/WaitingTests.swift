@@ -60,6 +60,23 @@ struct WaitingTests {
         #expect(error?.exitCode.rawValue == 124)
     }
 
+    @Test("the asynchronous wait never misses its deadline", .timeLimit(.minutes(1)))
+    func attemptAtDeadline() async throws {
+        let daemon = try FakeDaemon(in: directory.path) { _, _ in
+            [.send(ControlError.timedOut("none").reply()), .close]
+        }
+        for _ in 0..<30 {
+            let error = await #expect(throws: ClientError.self) {
+                try await Electd.leader(
+                    matching: WaitLeader(),
+                    socket: daemon.socket,
+                    timeout: .milliseconds(5)
+                )
+            }
+            #expect(error?.exitCode.rawValue == 124)
+        }
+    }
+
     @Test("without a timeout the wait has no end")
     func forEver() throws {
         let answer = Samples.answer()
