@@ -65,6 +65,7 @@ def process_one():
             (signal.SIGTERM, ["watch"]),
             (signal.SIGTERM, ["wait-leader", "--not-self"]),
             (signal.SIGTERM, ["run", "--", "sh", "-c", "echo; exec sleep 60"]),
+            (signal.SIGTERM, ["run", "--forever", "--", "sh", "-c", "echo; exec sleep 60"]),
             (signal.SIGQUIT, ["run", "--socket", str(host.directory / "none"), "--", "true"]),
         ]
         processes = [stack.enter_context(started(host, *words, inside=inside)) for _, words in commands]
