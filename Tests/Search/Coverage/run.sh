@@ -16,7 +16,7 @@ counts=$PWD/.build/coverage
 report=dist/coverage
 if [ $# -eq 0 ]; then
     rm -rf "$counts"
-    set -- make --no-print-directory test test-long
+    set -- make --no-print-directory --keep-going test test-long
 fi
 rm -rf "$report"
 mkdir -p "$counts" "$report"
