@@ -69,9 +69,9 @@ def server(tmp_path):
     (package / "Package.swift").write_text(MANIFEST.replace("REPOSITORY", repository.as_uri()))
     [service] = [text for _, text in pages.examples() if "import ServiceLifecycle" in text]
     (package / "Sources/main.swift").write_text(service + MAIN)
-    swift = subprocess.check_output([ROOT / "Packaging/swift.sh"], text=True).strip()
-    subprocess.run([swift, "build", "--quiet", "--package-path", package, "--product", "server"], check=True)
-    return package / ".build/debug/server"
+    products = package / ".build/debug"
+    subprocess.run([ROOT / "Packaging/build.sh", products, "--quiet", "--product", "server"], cwd=package, check=True)
+    return products / "server"
 
 
 @pytest.mark.case
