@@ -31,8 +31,14 @@ jobs:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make demo test
+      # This is `make release` without the checks of test-packages that depend on Debian's version of lintian.
       - if: github.ref_type == 'tag'
-        run: test "$GITHUB_REF_NAME" = "$(Packaging/version.sh)" && make release
+        run: |
+          test "$GITHUB_REF_NAME" = "$(Packaging/version.sh)"
+          make http deb rpm tar
+          Tests/Systemd/Packages/symbols.sh
+          Tests/Systemd/Packages/install.sh
+          Packaging/release.sh
       - if: github.ref_type == 'tag'
         uses: actions/upload-artifact@v4
         with:
