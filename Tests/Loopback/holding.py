@@ -16,6 +16,7 @@ import socket
 import struct
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 import unittest
@@ -290,7 +291,7 @@ def compares_clocks_by_their_offsets():
 @pytest.mark.case
 def never_mixes_two_answers():
     """a page that changes all the time gives only whole answers, also on a kernel without time namespaces"""
-    with open(os.memfd_create("lease"), "r+b", buffering=0) as file:
+    with tempfile.TemporaryFile(dir="/dev/shm", buffering=0) as file:
         file.write(b"ELECTLP1".ljust(4096, b"\0"))
         page = mmap.mmap(file.fileno(), 4096)
         struct.pack_into("<Q", page, 48, 2**62)

@@ -4,7 +4,6 @@
 import contextlib
 import os
 import pathlib
-import select
 import shutil
 import signal
 import subprocess
@@ -14,12 +13,19 @@ import electd
 import pages
 import pytest
 from commands import PROGRAMS, started
-from hosts import PATIENCE
+from hosts import PATIENCE, eventually
 
 
 def shell(script, **variables):
     environment = {**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}", **variables}
     return subprocess.run(["sh", "-c", script], env=environment, capture_output=True, text=True, timeout=2 * PATIENCE)
+
+
+def has_ended(pid):
+    try:
+        return "(zombie)" in pathlib.Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return True
 
 
 @contextlib.contextmanager
@@ -83,12 +89,12 @@ def dead_program():
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
 def daemons_die_with_it(number):
     """even a frozen daemon ends, and only SIGKILL leaves files"""
-    with sandbox(1) as (process, [host]), open(os.pidfd_open(host.pid)) as daemon:
+    with sandbox(1) as (process, [host]):
         assert electd.leader(socket=host.socket).role == "leader"
         os.kill(host.pid, signal.SIGSTOP)
         process.send_signal(number)
         assert process.wait(PATIENCE) == -number
-        assert select.select([daemon], [], [], PATIENCE)[0]
+        eventually("the daemon has ended", lambda: has_ended(host.pid))
         if number == signal.SIGKILL:
             shutil.rmtree(host.socket.parents[1])
         assert not host.socket.parents[1].exists()
