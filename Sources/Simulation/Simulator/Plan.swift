@@ -15,6 +15,7 @@ package struct Plan: Sendable {
     let spares: Int
     let profile: Profile
     let faults: [Fault]
+    private(set) var jobFeatures: [JobFeature] = []
     /// The faults that may happen; nil for all.
     private(set) var only: Selection?
     let settings: Settings
@@ -66,6 +67,7 @@ package struct Plan: Sendable {
         // With all faults at once, half of the worlds would otherwise end without a majority.
         keepsMajority = profile == .storm && !wide.one(in: 5)
         faults = profile.faults(&dice)
+        if profile == .jobs { jobFeatures = JobFeature.some(seed: seed) }
         // An error in the arithmetic of clocks shows only if the lease is long, the clocks are bad
         // and the network is fast.
         let isTight = faults.contains(.drift) && dice.one(in: 2)
@@ -153,6 +155,7 @@ package struct Plan: Sendable {
         (isSealed, isForgetful) = (profile.isSealed, profile == .canary)
         keepsMajority = try file.row("keeps-majority").number(in: 0...1) == 1
         faults = try file.faults()
+        jobFeatures = try file.jobFeatures()
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
         (settings, limits) = (try file.settings(), try file.limits())
         (ordinary, links) = (try file.founders(), try file.links())
@@ -231,6 +234,7 @@ package struct Plan: Sendable {
             ("syncs", "take \(span(sync))"),
             ("safety phase", "\(Span(nanoseconds: safety))"),
         ]
+        rows += jobFeatures.map { ("job", "\($0)") }
         rows += links.map { ("link", $0.sentence) }
         if let only { rows.append(("only", "\(only)")) }
         for fault in faults where only?.has(fault) ?? true {

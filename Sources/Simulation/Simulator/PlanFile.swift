@@ -31,6 +31,10 @@ package struct PlanFile {
         return try row.values.indices.map { at throws(Mistake) in try row.choice(at) }
     }
 
+    func jobFeatures() throws(Mistake) -> [JobFeature] {
+        try rows.filter { $0.name == "job" }.map { row throws(Mistake) in try row.choice() }
+    }
+
     func settings() throws(Mistake) -> Settings {
         var settings = Settings()
         settings.leaseMilliseconds = try row("lease-ms").number()
@@ -145,6 +149,7 @@ extension Plan {
             let lengths = member.labels.map { " \($0.value.utf8.count)" }.joined()
             text += "founder \(member.role) \(member.priority)\(lengths)\n"
         }
+        for feature in jobFeatures { text += "job \(feature)\n" }
         if !links.isEmpty { text += "# host, bits per second, and bytes in the queue\n" }
         for link in links {
             let name = link.isUplink ? "uplink" : "downlink"

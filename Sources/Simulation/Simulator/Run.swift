@@ -17,8 +17,8 @@ package struct Run: Sendable {
     /// Why the job was allowed to stay down after the faults.
     package let excuses: Set<Excuse>
     package let waivers: Set<Waiver>
-    /// How long the job was down without that counting as an outage, in nanoseconds.
-    package let uncountedOutage: Int64
+    /// The longest outage of the job after the faults, including waived time, in nanoseconds.
+    package let longestOutage: Int64
     /// The time of the election, or of the job's last outage in the profile `jobs`, in hundredths of
     /// a lease. Nil if the world is excused, or if the leader or the job has outlasted the faults.
     package let failover: Int?
@@ -36,7 +36,9 @@ package struct Run: Sendable {
         violation = world.violation
         situations = world.situations
         let progress = world.jobWatch.progress
-        (excuses, waivers, uncountedOutage) = (progress.excuses, world.waivers, progress.waited)
+        excuses = progress.excuses
+        waivers = world.waivers
+        longestOutage = progress.longestOutage
         hash = world.trace.hash
         events = world.events
         steps = world.steps

@@ -19,8 +19,8 @@ struct Tally {
     var excused = Excuse.allCases.map { _ in 0 }
     var waived = Waiver.allCases.map { _ in 0 }
     var excusedSeeds = 0
-    /// The longest `Run.uncountedOutage`, in milliseconds.
-    var longestUncounted = 0
+    /// The longest outage in a world that is not excused, in milliseconds, and the bits of its seed.
+    var longestOutage = (time: 0, seed: 0)
     /// In hundredths of a lease.
     var failovers: [Int] = []
 
@@ -38,7 +38,8 @@ struct Tally {
         excused = zip(excused, Excuse.allCases).map { $0 + (run.excuses.contains($1) ? 1 : 0) }
         waived = zip(waived, Waiver.allCases).map { $0 + (run.waivers.contains($1) ? 1 : 0) }
         excusedSeeds += run.isExcused ? 1 : 0
-        longestUncounted = max(longestUncounted, Int(run.uncountedOutage / 1_000_000))
+        let outage = (Int(run.longestOutage / 1_000_000), Int(truncatingIfNeeded: run.plan.seed))
+        if !run.isExcused, outage > longestOutage { longestOutage = outage }
         if let failover = run.failover { failovers.append(failover) }
         if let election = run.election {
             elections += 1
@@ -60,7 +61,7 @@ struct Tally {
         excused = zip(excused, other.excused).map { $0 + $1 }
         waived = zip(waived, other.waived).map { $0 + $1 }
         excusedSeeds += other.excusedSeeds
-        longestUncounted = max(longestUncounted, other.longestUncounted)
+        if other.longestOutage > longestOutage { longestOutage = other.longestOutage }
         failovers += other.failovers
     }
 
@@ -73,8 +74,9 @@ struct Tally {
     /// `Tests/Search/Seeds/seeds.sh` reads the figures in these lines.
     var progressLines: [String] {
         var lines = ["excused: \(excusedSeeds) of \(seeds) seeds did not have to make progress"]
-        if longestUncounted > 0 {
-            lines.append("the clock of an outage was stopped for up to \(longestUncounted) ms")
+        if longestOutage.time > 0 {
+            let seed = UInt64(truncatingIfNeeded: longestOutage.seed)
+            lines.append("longest outage: \(longestOutage.time) ms, in seed \(seed)")
         }
         guard !failovers.isEmpty else { return lines }
         let sorted = failovers.sorted()
@@ -90,7 +92,7 @@ struct Tally {
     private static var numbers: [WritableKeyPath<Tally, Int>] {
         [
             \.seeds, \.failed, \.events, \.steps, \.decrees, \.elections, \.slowest, \.jobsEnded,
-            \.excusedSeeds, \.longestUncounted,
+            \.excusedSeeds, \.longestOutage.time, \.longestOutage.seed,
         ]
     }
 

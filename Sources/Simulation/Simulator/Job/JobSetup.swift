@@ -3,13 +3,18 @@
 import Election
 import Jobs
 
-/// The configuration of the job. It is the same on all hosts of a world.
+/// The configuration of the job. `Installation` says which parts of it each host has.
 struct JobSetup {
     static let (service, mount, promotion) = ("job.service", "data.mount", "promote.service")
     /// A timer starts it at any time, and it leaves processes behind.
     static let timed = "timed.service"
     static let follower = "follow.service"
     static let check = ReadySettings.Condition(kind: .command, value: "check")
+    static let secondCheck = ReadySettings.Condition(kind: .command, value: "ping")
+    static let program = ReadySettings.Condition(kind: .program, value: "app")
+    static let sidecar = ReadySettings.Condition(kind: .program, value: "sidecar")
+    static let address = "electd-address@192.0.2.1-24.service"
+    static let timer = "timed.timer"
 
     /// It runs on every host, with `Restart=on-failure`, and the service may depend on it.
     static let dependency = "db.service"
@@ -54,6 +59,10 @@ struct JobSetup {
     var set = UnitSet([:])
     /// The set of a host that lacks the job.
     var setWithoutJob = UnitSet([:])
+    /// The sets of hosts that have only a part of the job.
+    var setWithoutAddress = UnitSet([:])
+    var setWithoutService = UnitSet([:])
+    private var features: [JobFeature] = []
     var holdLimit = Span.seconds(90)
     var moveAfter = Span.zero
     var ready = ReadySettings()
@@ -65,9 +74,18 @@ struct JobSetup {
         var dice = Dice(seed: plan.seed, 10)
         holdLimit = .seconds(dice.choose([0, 2, 5, 5, 20]) ?? 0)
         if dice.one(in: 2) { (ready.conditions, ready.isStrict) = ([Self.check], dice.one(in: 2)) }
-        if !dice.one(in: 6) { addUnits(&dice) }
+        features = plan.jobFeatures
+        if !dice.one(in: 6), !has(.program) { addUnits(&dice) }
+        if has(.twoChecks) { ready.conditions = [Self.check, Self.secondCheck] }
         if !ready.conditions.isEmpty { parts.append(.checker) }
+        if has(.program) { ready.conditions.append(Self.program) }
+        if has(.sidecar) {
+            ready.conditions.append(Self.sidecar)
+            parts.append(.sidecar)
+        }
     }
+
+    func has(_ feature: JobFeature) -> Bool { features.contains(feature) }
 
     /// A job of this one service.
     init(_ definition: Service, moveAfter: Span) {
@@ -77,6 +95,7 @@ struct JobSetup {
 
     private mutating func addUnits(_ dice: inout Dice) {
         members = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
+        if has(.differentUnits) { members.append(Self.address) }
         moveAfter = .seconds(dice.one(in: 4) ? 0 : 3)
         let daemons = ["always", "on-failure", "no", nil].map { Service(restart: $0) }
         definition = dice.choose(daemons + [Service(kind: .script)]) ?? definition
@@ -97,6 +116,10 @@ struct JobSetup {
         facts[Self.promotion] = promotion
         set = UnitSet(facts, fence: hasFence ? ["store.service"] : [])
         setWithoutJob = UnitSet(facts.filter { $0.key == Side.follower.target })
+        facts[Side.leader.target]?.needs = members.filter { $0 != Self.address }
+        setWithoutAddress = UnitSet(facts, fence: hasFence ? ["store.service"] : [])
+        facts[Side.leader.target]?.needs = members.filter { $0 == Self.address || $0 == Self.mount }
+        setWithoutService = UnitSet(facts.filter { $0.key.isTarget })
     }
 
     var usesUnits: Bool { !members.isEmpty }

@@ -13,7 +13,7 @@ import Jobs
 
 /// The processes of a host that take turns beside the replica.
 enum Part: Int, CaseIterable {
-    case daemon, program, companion, guardian, checker, systemd
+    case daemon, program, companion, guardian, checker, systemd, sidecar
 }
 
 /// Everything of a host that concerns the job and outlasts the daemon, but not a power failure.
@@ -41,6 +41,8 @@ final class Machine {
     /// Nil until a daemon has created the lease page.
     var promisedUntil: Instant?
     var lostPageEndsBy = Instant.zero
+    var addressNote = AddressNote()
+    var timerRuns: [Inventory.Item] = []
     var block: JobBlock?
     var stopRequest: StopRequest?
     var files = SwitchState()
@@ -58,6 +60,12 @@ final class Machine {
     var isCommandRunning = false
     /// When the command exits after SIGTERM.
     var exitAt: Instant?
+    /// When the command of a bad release fails.
+    var crashAt = Instant.never
+    /// Whether the holder of the virtual IP is connected to the daemon.
+    var isAddressHeld = false
+    /// The virtual IP of a holder that was killed, which stays until it expires.
+    var abandonedAddress: (epoch: UInt64, until: Instant)?
 
     // The companion and the guard, with the actions that a stall has held back.
     var supervisor: Supervisor?
@@ -73,6 +81,7 @@ final class Machine {
     var guardRest: [GuardRules.Action] = []
 
     var isCheckFailing = false
+    var isSecondCheckFailing = false
 
     // systemd and the kernel.
     var units = [JobSetup.dependency: UnitState.running]
@@ -86,6 +95,8 @@ final class Machine {
     var dueAt: [String: Moment] = [:]
     var environments: [String: String] = [:]
     var starts = 0
+    /// When the persistent timer last fired here, in microseconds.
+    var timerFiredAt: UInt64 = 0
     /// Whether the service of the promotion accepts writes.
     var isPrimary = false
     /// Whether the only process of the service is its stop command, because it was killed before.
@@ -154,6 +165,7 @@ extension World {
         case .guardian: runGuard(host)
         case .checker: runChecker(host)
         case .systemd: runSystemd(host)
+        case .sidecar: runSidecar(host)
         }
     }
 

@@ -23,7 +23,7 @@ extension World {
     var ableHosts: [Host] {
         hosts.filter { host in
             !host.staysDown && host.machine.defect == nil
-                && (hasJob(host.index) || !setup.usesUnits)
+                && (hasService(host.index) || !setup.usesUnits)
                 && history.newest?.state.member(host.node)?.mayLead == true
         }
     }
@@ -33,11 +33,14 @@ extension World {
         guard isElectable else { return .noLeader }
         guard !ableHosts.isEmpty else { return .noAbleHost }
         guard let leader, setup.usesUnits else { return nil }
-        guard hasJob(leader) else { return excuse(ofLeaderWithoutJob: leader) }
+        if !hasService(leader), let excuse = excuse(ofLeaderWithoutJob: leader) { return excuse }
+        guard hasJob(leader) else { return nil }
         let machine = hosts[leader].machine
         // Only an unready leader tries again after a hand-over that was aborted.
         let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
-        if machine.defect == .busyMount, !machine[JobSetup.mount].isDown, isUnready {
+        if machine.defect == .busyMount, !machine[JobSetup.mount].isDown,
+            isUnready || !hasService(leader)
+        {
             return .busyMount
         }
         let isPromoted = setup.set.fence.isEmpty && !machine.files.promoted.isEmpty
@@ -77,6 +80,8 @@ extension World {
         case .noLeader: return false
         case .noAbleHost where state.kind == .none:
             return setup.usesUnits && !hosts.contains { !$0.staysDown && hasJob($0.index) }
+        // The address counts as the job until a host with the service has been heard.
+        case .noAbleHost where leader.map { hasJob($0) && !hasService($0) } == true: return true
         case .noAbleHost: return state.kind != .running && state.kind != .starting
         case .notInstalled, .restartedWithoutJob: return state.kind == .absent
         case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount

@@ -23,7 +23,8 @@ extension World {
             let run = FormerRun(
                 leaseEnd: process.inherited,
                 promisedUntil: machine.promisedUntil ?? .zero,
-                lostPageEndsBy: machine.lostPageEndsBy
+                lostPageEndsBy: machine.lostPageEndsBy,
+                addresses: machine.addressNote
             )
             process.jobs.follow(run, longestLease: longest, reconnectTimeout: limit, at: clock)
         }
@@ -49,6 +50,7 @@ extension World {
     mutating func disconnect(_ host: Int) {
         let machine = hosts[host].machine
         (machine.isConnected, machine.news, machine.seen.hold) = (false, [], .none)
+        machine.isAddressHeld = false
         for part in [setup.holder, .guardian] { schedule(part, on: host) }
     }
 
@@ -92,6 +94,11 @@ extension World {
         facts.election = process.inspect { $0.electionFacts(at: clock) }
         facts.files = process.jobFiles
         (facts.files.hasJob, facts.files.report) = (hasJob(host), machine.unitReport)
+        if setup.has(.persistentTimer) {
+            let known = machine.timerRuns + process.inspect { $0.heardTimerRuns }
+            machine.timerRuns = facts.files.timerRuns(with: known, wallClock: UInt64(now / 1000))
+            facts.timers = machine.timerRuns
+        }
         facts.companion = setup.usesUnits ? Self.holdConnection : nil
         (facts.survivableOutage, facts.moveAfter) = (silence(), setup.moveAfter)
         return facts
@@ -107,7 +114,7 @@ extension World {
             machine.block = now < machine.fullUntil ? block.map { _ in .stopped } : block
             machine.stopRequest = stopRequest
             schedule(.guardian, on: host)
-        case .noteAddresses: invariant(false, "no simulated program calls HoldAddress")
+        case .noteAddresses(let note): machine.addressNote = note
         case .promise(let end): machine.promisedUntil = max(machine.promisedUntil ?? .zero, end)
         case .log, .warn: break
         case .reply(let news, _):
@@ -143,6 +150,7 @@ extension World {
         {
             machine.isConnected = true
             process.jobs.hold(Self.holdConnection)
+            if setup.has(.program) { reportReady(JobSetup.program, on: host, Self.holdConnection) }
             schedule(.daemon, on: host)
         }
         return news
@@ -180,8 +188,14 @@ extension World {
                 jobsStayOff(host)
                 machine.isCommandRunning = true
                 jobStarts(host)
+                machine.crashAt = .never
             }
-            rest(.program, on: host, until: until)
+            if machine.defect == .failingService {
+                machine.crashAt = min(machine.crashAt, clock + .milliseconds(50))
+            }
+            guard clock < machine.crashAt else { return end(.program, on: host, for: Self.second) }
+            holdAddress(on: host)
+            rest(.program, on: host, until: min(until, machine.crashAt))
         case .end(let killAt):
             if machine.isCommandRunning, machine.exitAt == nil {
                 jobIsAskedToEnd(host)
@@ -199,15 +213,20 @@ extension World {
     mutating func endProgram(_ host: Int) {
         let machine = hosts[host].machine
         (machine.tenure, machine.isCommandRunning, machine.exitAt) = (nil, false, nil)
+        releaseAddress(on: host)
         letGo(host)
         schedule(.program, on: host, at: now + plan.lease / 10)
     }
 
     mutating func runChecker(_ host: Int) {
-        let failure = hosts[host].machine.isCheckFailing ? "it fails" : nil
-        let (validity, clock) = (setup.ready.validity, local(host))
-        hosts[host].process?.jobs.readiness
-            .take(JobSetup.check.name, failure: failure, for: validity, from: 0, at: clock)
+        let (machine, clock) = (hosts[host].machine, local(host))
+        for check in setup.ready.checks {
+            let fails =
+                check == JobSetup.check ? machine.isCheckFailing : machine.isSecondCheckFailing
+            let failure = fails ? "it fails" : nil
+            hosts[host].process?.jobs.readiness
+                .take(check.name, failure: failure, for: setup.ready.validity, from: 0, at: clock)
+        }
         schedule(.daemon, on: host)
         schedule(.checker, on: host, by: clock + setup.ready.interval)
     }

@@ -11,6 +11,7 @@ extension World {
         let machine = hosts[host].machine
         let time = faultDice.pickLog(Self.second / 10...Self.second * 20)
         switch fault {
+        case .helper where setup.has(.program) && faultDice.one(in: 2): deploy()
         case .helper:
             let parts = setup.parts.filter { $0 != .daemon && $0 != .systemd }
             guard let part = faultDice.choose(parts), mayFail(part, on: host) else { return }
@@ -22,7 +23,10 @@ extension World {
             if part != .program, faultDice.one(in: 3) {
                 return stall(part, on: host, for: min(time, Self.watchdog))
             }
+            if part == .program { abandonAddress(on: host) }
             end(part, on: host, for: faultDice.one(in: 2) ? Self.second / 5 : time)
+        case .check where setup.has(.twoChecks) && faultDice.one(in: 2):
+            machine.isSecondCheckFailing.toggle()
         case .check: machine.isCheckFailing = !machine.isCheckFailing && faultDice.one(in: 2)
         case .systemd where setup.usesUnits && mayFail(.systemd, on: host):
             stall(.systemd, on: host, for: time)
@@ -110,6 +114,9 @@ extension World {
         stall(part, on: host, for: time)
         switch part {
         case .program: endProgram(host)
+        case .sidecar:
+            hosts[host].process?.jobs.close(Self.sidecarConnection)
+            schedule(.daemon, on: host)
         case .companion:
             (machine.supervisor, machine.companionRest, machine.seen.isEnding) = (nil, [], false)
 

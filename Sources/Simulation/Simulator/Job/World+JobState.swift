@@ -10,6 +10,9 @@ import Paxos
 struct Installation {
     let isUneven: Bool
     fileprivate var lacking: Set<Int> = []
+    /// With `JobFeature.differentUnits`, the hosts that lack one part of the job.
+    fileprivate var withoutAddress: Set<Int> = []
+    fileprivate var withoutService: Set<Int> = []
     fileprivate var changedAt: [Int: Moment] = [:]
     fileprivate var epoch: (number: UInt64, since: Moment) = (0, 0)
     /// Whether an operator has named the leader of that epoch, and whether it has restarted since.
@@ -20,11 +23,28 @@ struct Installation {
         var dice = Dice(seed: plan.seed, 21)
         isUneven = plan.profile == .jobs && !plan.has(.ripple) && dice.one(in: 3)
         if isUneven { lacking = Set((0..<plan.hosts).filter { _ in dice.one(in: 3) }) }
+        for host in 0..<plan.hosts where !plan.has(.ripple) {
+            switch dice.below(6) {
+            case 0, 1: withoutAddress.insert(host)
+            case 2 where host > 0 && !isUneven: withoutService.insert(host)
+            default: break
+            }
+        }
     }
 }
 
 extension World {
     func hasJob(_ host: Int) -> Bool { setup.usesUnits && !installation.lacking.contains(host) }
+
+    func hasService(_ host: Int) -> Bool {
+        hasJob(host) && !(setup.has(.differentUnits) && installation.withoutService.contains(host))
+    }
+
+    func unitSet(of host: Int) -> UnitSet {
+        guard hasJob(host) else { return setup.setWithoutJob }
+        guard hasService(host) else { return setup.setWithoutService }
+        return installation.withoutAddress.contains(host) ? setup.setWithoutAddress : setup.set
+    }
 
     /// Installs or removes the job while the companion does not act for a leader.
     mutating func toggleInstallation(on host: Int) {
@@ -40,9 +60,11 @@ extension World {
     mutating func writeUnitReport(_ host: Int) -> Bool {
         let machine = hosts[host].machine
         guard machine.seen.isCurrent else { return true }
+        let hasTimer = setup.has(.persistentTimer) && hasService(host)
+        let lastRuns = hasTimer ? [JobSetup.timer: machine.timerFiredAt] : [:]
         let report = UnitReport(
-            machine.seen.targetLine + machine.seen.states + machine.seen.memberLines()
-                + machine.failures.lines
+            machine.seen.targetLine + machine.seen.states
+                + machine.seen.memberLines(lastRuns: lastRuns) + machine.failures.lines
         )
         guard report != machine.unitReport else { return true }
         guard machine.fullUntil <= now else { return false }
@@ -93,10 +115,20 @@ extension World {
         }
     }
 
+    /// Called at the same time. The next leader would repeat a run that it does not know.
+    mutating func votersKnowTimerRuns(of leader: Int) {
+        guard let run = hosts[leader].machine.timerRuns.first else { return }
+        for host in ableHosts where host.process?.isStarted == true {
+            if host.machine.timerRuns.contains(where: { $0.time >= run.time }) { continue }
+            violate("votersKnowTimerRuns", "\(host.node) has missed the last run of the timer")
+        }
+    }
+
     /// Called at each poll after the faults. A follower believes a silent leader until its lease ends.
     mutating func noHostClaimsDeadJob() {
         guard let leader, hosts[leader].process?.isStarted == true,
             hosts[leader].process?.inspect({ $0.proposers.isEmpty }) == false,
+            hasService(leader) || !hasJob(leader),
             setup.usesUnits ? !isJobUp(leader) : !runsJob(leader)
         else { return jobWatch.progress.wrongSince = [:] }
         let notice: Span =

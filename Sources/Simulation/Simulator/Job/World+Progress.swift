@@ -16,8 +16,11 @@ struct JobProgress {
     var up: (host: Int, since: Moment)?
     /// How long the job has been down since the last fault, without the waits that the manual allows.
     var outage: Moment = 0
-    /// How long those waits have stopped the clock of all outages.
+    /// How long those waits have stopped the clock of this outage.
     var waited: Moment = 0
+    /// The longer one of the two outages, including the waits.
+    var longestOutage: Moment = 0
+    var badRelease: BadRelease?
     var lastFaultAt: Moment = 0
     var isLastFaultDue = false
     /// When random faults last caused a hand-over to be aborted, and the longest back-off after that.
@@ -41,13 +44,22 @@ extension World {
     mutating func expectJob() {
         for host in hosts.indices { endJobFaults(on: host) }
         jobWatch.progress.lastFaultAt = now
-        if !plan.has(.ripple) { breakForGood(victim()) }
+        if !plan.has(.ripple) { addLastingFaults() }
         watchJob()
+    }
+
+    private mutating func addLastingFaults() {
+        if setup.has(.badRelease) { return installBadRelease() }
+        if setup.has(.twoChecks), !setup.ready.isStrict, faultDice.one(in: 2) {
+            for host in hosts { host.machine.isSecondCheckFailing = true }
+        }
+        breakForGood(victim())
     }
 
     private mutating func endJobFaults(on host: Int) {
         let machine = hosts[host].machine
         (machine.isCheckFailing, machine.fullUntil) = (false, min(machine.fullUntil, now - 1))
+        machine.isSecondCheckFailing = false
         machine.dueAt = machine.dueAt.mapValues { min($0, now + Self.second) }
         for part in setup.parts {
             machine[part].absentUntil = min(machine[part].absentUntil, now - 1)
@@ -80,9 +92,11 @@ extension World {
         trace.note(now, host, 49, 0, "THE LAST FAULT")
         jobWatch.progress.isLastFaultDue = false
         (jobWatch.progress.outage, jobWatch.progress.lastFaultAt) = (0, now)
+        jobWatch.progress.waited = 0
         (jobWatch.progress.up, jobWatch.progress.excuse) = (nil, nil)
         switch faultDice.below(5) {
         case 0 where setup.usesUnits: kill([JobSetup.service], on: host)
+        case 0 where setup.has(.program): deploy()
         case 1: stop(host)
         case 2:
             // The lease runs out, and the broken host may be the next leader.
@@ -108,18 +122,22 @@ extension World {
         let machine = hosts[host].machine
         guard setup.usesUnits else { return machine.isCommandRunning && machine.exitAt == nil }
         return machine.files.gates[.leader] != nil && machine[JobSetup.service].hasProcesses
-            && setup.members.allSatisfy { machine[$0].active == "active" }
+            && unitSet(of: host).leader.members.allSatisfy { machine[$0].active == "active" }
     }
 
     mutating func watchJob() {
         queue.plan(.watchJob, at: now + Self.pollInterval)
+        if let release = jobWatch.progress.badRelease { return watch(release) }
         let host = hosts.indices.first { leads($0) && isJobUp($0) }
         if host != jobWatch.progress.up?.host { jobWatch.progress.up = host.map { ($0, now) } }
         noHostClaimsDeadJob()
         if let (host, since) = jobWatch.progress.up {
             if jobWatch.progress.isLastFaultDue, faultDice.one(in: 30) { return strikeLast(host) }
             isOver = now - since > Self.settleTime && !jobWatch.progress.isLastFaultDue
-            if isOver { allHostsSayThatJobRuns() }
+            if isOver {
+                allHostsSayThatJobRuns()
+                votersKnowTimerRuns(of: host)
+            }
             return
         }
         if hosts.contains(where: \.machine.isLeftDown) { jobWatch.progress.wasLeftDown = true }
@@ -141,6 +159,11 @@ extension World {
         } else {
             jobWatch.progress.outage += Self.pollInterval
         }
+        let progress = jobWatch.progress
+        jobWatch.progress.longestOutage = max(
+            progress.longestOutage,
+            progress.outage + progress.waited
+        )
     }
 
     /// The time that electd-performance(7) states. After the faults, units need less than a second for a step.
@@ -175,9 +198,10 @@ extension World {
     /// An unready leader may wait for a host that has failed before, and after a hand-over that was
     /// aborted.
     private var waitOfUnreadyLeader: Waiver? {
-        guard let leader, hosts[leader].process?.jobs.readiness.reasons.isEmpty == false else {
-            return nil
-        }
+        guard let leader else { return nil }
+        // A leader without the service must stop its address and its mount, which can fail too.
+        let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
+        guard isUnready || (hasJob(leader) && !hasService(leader)) else { return nil }
         let (abort, lastFaultAt) = (jobWatch.progress.abort, jobWatch.progress.lastFaultAt)
         if now - abort.at < abort.backoff * 11 / 10 { return .abortedHandover }
         // A relapse doubles the time of `MoveAfter=`, so all earlier ones together were as long.

@@ -52,6 +52,9 @@ extension World {
 
     /// Called while the replica may release the voters.
     mutating func handOverWaitsForJob(_ host: Int) {
+        if hasAbandonedAddress(host), leads(host) {
+            violate("handOverWaitsForJob", "\(hosts[host].node) does not wait for its virtual IP")
+        }
         // A program that is killed by `HoldLimit=0` needs a moment.
         guard leads(host), runsJob(host), setup.usesUnits || setup.holdLimit > .zero else { return }
         violate(

@@ -50,9 +50,8 @@ extension World {
         machine.seen.isCurrent = systemdAnswers(host)
         if machine.seen.isCurrent {
             machine.jobLog.complete(&machine.units)
-            (machine.seen.set, machine.seen.units) = (
-                hasJob(host) ? setup.set : setup.setWithoutJob, machine.units
-            )
+            machine.seen.set = unitSet(of: host)
+            machine.seen.units = machine.units
         }
         for news in readHold(host) {
             machine.seen.hold = news.state == .held ? .held : news.state == .lost ? .lost : .letGo

@@ -54,8 +54,9 @@ extension World {
     mutating func request(_ job: String, of unit: String, on host: Int, alone: Bool = false) {
         guard systemdAnswers(host) || jobDice.one(in: 2) else { return }
         let machine = hosts[host].machine
+        let installed = unitSet(of: host).leader.units
         for one in [unit] + (alone ? [] : setup.set[unit].needs)
-        where hasJob(host) || !setup.set.leader.units.contains(one) {
+        where (hasJob(host) && installed.contains(one)) || !setup.set.leader.units.contains(one) {
             let state = machine[one]
             if state.job.isEmpty,
                 job == "start" ? state.active == "active" : state.isDown
@@ -176,6 +177,7 @@ extension World {
         if unit == JobSetup.service {
             (machine.isLeftDown, machine.awaitsStartByHand) = (false, false)
             machine.runsOnlyStop = false
+            machine.timerFiredAt = UInt64(now / 1000)
         }
         if side == .leader, unit != JobSetup.dependency, runsJob(host) { jobStarts(host) }
     }

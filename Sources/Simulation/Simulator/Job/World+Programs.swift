@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The programs that `Program=` names, their deployments, and the virtual IP under `electctl run`.
+
+import Election
+import Jobs
+import Paxos
+
+/// A release whose command fails soon after each start, so that only leaders notice.
+struct BadRelease {
+    let rollbackAt: Moment
+    /// The epoch one minute before the rollback, when the back-offs have reached their limits.
+    var lateEpoch: UInt64?
+}
+
+extension World {
+    static let sidecarConnection: UInt64 = 3
+    private static let addressConnection: UInt64 = 4
+
+    mutating func reportReady(
+        _ program: ReadySettings.Condition,
+        on host: Int,
+        _ connection: UInt64
+    ) {
+        let clock = local(host)
+        hosts[host].process?.jobs.readiness
+            .take(program.name, failure: nil, from: connection, at: clock)
+        schedule(.daemon, on: host)
+    }
+
+    mutating func runSidecar(_ host: Int) {
+        reportReady(JobSetup.sidecar, on: host, Self.sidecarConnection)
+    }
+
+    /// Restarts the program on the standbys, and then asks for a transfer.
+    mutating func deploy() {
+        guard let leader else { return }
+        for host in hosts.indices where host != leader {
+            end(.program, on: host, for: faultDice.pickLog(Self.second / 100...Self.second))
+        }
+        order(.transfer(to: nil), on: leader)
+    }
+
+    // A bad release.
+
+    mutating func installBadRelease() {
+        for host in hosts.indices {
+            hosts[host].machine.defect = .failingService
+            schedule(.program, on: host)
+        }
+        jobWatch.progress.badRelease = BadRelease(rollbackAt: now + 150 * Self.second)
+    }
+
+    /// Counts the moves, and in the end repairs all hosts but the leader, if another one may lead.
+    mutating func watch(_ release: BadRelease) {
+        guard now >= release.rollbackAt - 60 * Self.second else { return }
+        let epoch = history.newest?.epoch ?? 0
+        jobWatch.progress.badRelease?.lateEpoch = release.lateEpoch ?? epoch
+        guard now >= release.rollbackAt else { return }
+        // One move in 15 s, unless more hosts than that finish their wait of a minute.
+        let moves = epoch - (release.lateEpoch ?? epoch)
+        if moves > max(4, hosts.count) + 2 {
+            violate("fruitlessMovesAreRare", "a failing job has moved \(moves) times in a minute")
+        }
+        trace.note(now, leader ?? 0, 49, 0, "THE ROLLBACK")
+        for host in hosts.indices where host != leader { hosts[host].machine.defect = nil }
+        if ableHosts.isEmpty, let leader { hosts[leader].machine.defect = nil }
+        jobWatch.progress.badRelease = nil
+        jobWatch.progress.lastFaultAt = now
+    }
+
+    // The virtual IP.
+
+    mutating func holdAddress(on host: Int) {
+        let machine = hosts[host].machine
+        guard setup.has(.heldAddress), machine.isConnected, !machine.isAddressHeld else { return }
+        machine.isAddressHeld = true
+        hosts[host].process?.jobs.holdAddress("192.0.2.1", on: Self.addressConnection)
+        followJobs(host)
+    }
+
+    mutating func releaseAddress(on host: Int) {
+        guard hosts[host].machine.isAddressHeld else { return }
+        hosts[host].machine.isAddressHeld = false
+        hosts[host].process?.jobs.holdAddress(nil, on: Self.addressConnection)
+    }
+
+    /// The holder is killed, so it cannot remove the address.
+    mutating func abandonAddress(on host: Int) {
+        let machine = hosts[host].machine
+        guard machine.isAddressHeld, machine.exitAt == nil, let lease = leaseOnPage(host),
+            let process = hosts[host].process, !process.isPaused
+        else { return }
+        machine.isAddressHeld = false
+        machine.abandonedAddress = (lease.epoch, lease.validUntil + .milliseconds(1500))
+        process.jobs.close(Self.addressConnection)
+    }
+
+    func hasAbandonedAddress(_ host: Int) -> Bool {
+        guard let address = hosts[host].machine.abandonedAddress else { return false }
+        return address.epoch == leaseOnPage(host)?.epoch && local(host) < address.until
+    }
+}
