@@ -100,7 +100,12 @@ let package = Package(
         // The core: values, no clock, no disk, no network.
         .target(name: "ElectTypes", swiftSettings: strict),
         .target(name: "Paxos", swiftSettings: pure),
-        .target(name: "Election", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
+        .target(name: "Placement", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
+        .target(
+            name: "Election",
+            dependencies: ["ElectTypes", "Paxos", "Placement"],
+            swiftSettings: pure
+        ),
         .target(
             name: "Wire",
             dependencies: ["ElectTypes", "Election", "Paxos"],

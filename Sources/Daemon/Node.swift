@@ -416,7 +416,7 @@ struct CachedReplica: ~Copyable {
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
     var unitDifferences: [UnitDifference] { replica.unitDifferences }
-    var heardTimerRuns: [Inventory.Item] { replica.heardTimerRuns }
+    var heardTimerRuns: [Inventory.Item] { replica.heardItems(of: .timers) }
     var outlived: [NodeID] { replica.outlived }
     var hasAskedToLeave: Bool { replica.hasAskedToLeave }
     func electionFacts(at now: Instant) -> ElectionFacts { replica.electionFacts(at: now) }

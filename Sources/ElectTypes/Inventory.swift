@@ -11,6 +11,9 @@ public struct Inventory: Hashable, Sendable {
         /// The conditions of `[Ready]` that fail; empty if the host could not run the job anyway.
         case failedChecks = 3
 
+        /// Observers get only the units, which they need for their status reports.
+        package var isForObservers: Bool { self == .units }
+
         public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
     }
 
@@ -30,6 +33,12 @@ public struct Inventory: Hashable, Sendable {
 
     public init() {}
 
+    package init(_ job: LocalJob) {
+        self[.units] = job.units
+        self[.timers] = job.timers
+        self[.failedChecks] = job.failures.preventsJob ? [] : job.failures.checks.map { Item($0) }
+    }
+
     /// A list that exceeds a limit becomes empty, because a part of it would look like a difference.
     public subscript(topic: Topic) -> [Item] {
         get { lists[topic] }
@@ -38,16 +47,6 @@ public struct Inventory: Hashable, Sendable {
             lists[topic] = fits && newValue.count <= Self.itemLimit ? newValue : []
         }
     }
-
-    /// Whether a unit does work of its own, or starts some. Addresses and mounts only support a job.
-    package var hasService: Bool {
-        self[.units].contains { unit in
-            !unit.name.hasPrefix("electd-address@")
-                && ![".mount", ".automount", ".target"].contains { unit.name.hasSuffix($0) }
-        }
-    }
-
-    package var hasOnlyAddressesOrMounts: Bool { !self[.units].isEmpty && !hasService }
 }
 
 /// One value for each topic of an inventory.

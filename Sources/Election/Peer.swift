@@ -41,7 +41,7 @@ struct Peer: Hashable, Sendable {
     /// When it was last heard as the leader.
     private(set) var ledAt: Instant?
     /// How often this host has tried to hand over to the peer automatically since it last heard the
-    /// peer lead. Each such failure lengthens the back-off in `SuccessorChoice`.
+    /// peer lead. Each such failure lengthens the back-off in `Placement`.
     private(set) var failedHandovers = 0
     var heartbeatHistory = HeartbeatHistory()
     /// The members that the peer still hears, although the decree marks them as down.
@@ -116,6 +116,15 @@ struct Peer: Hashable, Sendable {
         isReady = entry.isReady && (entry.isHeard || isReady)
         copies.wrote(entry.writeNumber, at: now)
         liveness.describedByLeader(isHeard: entry.isHeard, at: now)
+    }
+
+    func describe(in host: inout HostReport, at now: Instant) {
+        host.isReady = isReady
+        host.hasJob = hasJob
+        host.sendsInventory = abilities.contains(.inventories) ? true : versions.map { _ in false }
+        host.readyFor = heartbeatHistory.answeredAt.map { _ in now - heartbeatHistory.readySince }
+        host.ledAgo = ledAt.map { now - $0 }
+        host.failedHandovers = failedHandovers
     }
 
     mutating func nominated() { failedHandovers += 1 }

@@ -17,7 +17,9 @@ extension Replica {
         candidate.forgetIncidentals(promised: voter.promised, at: now)
         leader.forgetIncidentals(at: now)
         (maintenance, joining) = (Maintenance(), Joining(wasMember: joining.wasMember))
-        job = OwnJob(unreadyReason: job.unreadyReason)
+        let unreadyReason = job.local.unreadyReason
+        job = OwnJob()
+        job.local.unreadyReason = unreadyReason
         queue.forgetIncidentals()
         recovery.forgetIncidentals()
         currentList = CurrentList()

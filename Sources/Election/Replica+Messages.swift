@@ -213,7 +213,7 @@ extension Replica {
             versions: own.versions,
             writeRun: peer(node)?.copies.writeRun
         )
-        (hello.isReady, hello.hasJob) = (isReady, job.hasJob)
+        (hello.isReady, hello.hasJob) = (isReady, job.local.hasJob)
         hello.outlived = electorate.filter(recovery.outlived.contains)
         hello.generation = learner.decided?.state.generation ?? 0
         hello.apart = recovery.timeApart(at: lastStep)

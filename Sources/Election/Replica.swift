@@ -2,6 +2,7 @@
 
 @_exported public import ElectTypes
 package import Paxos
+@_exported public import Placement
 
 /// One host's part in the election, as a value.
 ///

@@ -53,7 +53,8 @@ def main():
             for other in sorted(found ^ imports):
                 verb = "imports" if other in found else "does not import"
                 wrong.append(f"{module} {verb} {other} in {where}, unlike in Sources/README.md")
-    files = {path.name: path.read_text() for module in ("electctl", "Daemon", "Election", "Jobs", "electd-switch")
+    files = {path.name: path.read_text()
+             for module in ("electctl", "Daemon", "Election", "Placement", "Jobs", "electd-switch")
              for path in directories[module].rglob("*.swift")}
     for file, functions in FUNCTIONS.findall(TABLES.read_text()):
         for function in sorted(names(functions)):

@@ -122,12 +122,12 @@ struct Candidate: Hashable, Sendable {
         of me: NodeID,
         by decided: Decree,
         _ canvassing: Canvassing,
-        _ differences: [UnitDifference]
+        _ handicap: (NodeID) -> Int
     ) -> Int {
         if successor == me { return 0 }
         let isPresent =
             canvassing.reply(of: decided.leader) != nil && decided.leader != departedLeader
-        return Succession.rank(of: me, by: decided, leaderIsPresent: isPresent, differences)
+        return Succession.rank(of: me, by: decided, leaderIsPresent: isPresent, handicap)
     }
 
     mutating func forgetIncidentals(promised: Ballot, at now: Instant) {
@@ -227,11 +227,13 @@ struct Canvassing: Hashable, Sendable {
 
 /// The order in which hosts try to lead, so that candidates do not block each other (hazard 4).
 ///
-/// Candidates are ordered by priority, then by the number of units that they lack, and then by
-/// their position in the decree. Hosts with the same decree and inventories compute the same order.
+/// Candidates are ordered by priority, then by the handicap that `Placement` gives them, and then by
+/// their position in the decree. Hosts with the same decree and reports compute the same order.
 /// Each host waits one step longer than the one before it, which is time enough to hear that
 /// candidate.
 package enum Succession {
+    static func noHandicap(_: NodeID) -> Int { 0 }
+
     /// How many candidates go before `node`.
     ///
     /// The leader of the decree goes first if it is present, because it may only have restarted.
@@ -239,13 +241,13 @@ package enum Succession {
         of node: NodeID,
         by decree: Decree,
         leaderIsPresent present: Bool,
-        _ differences: [UnitDifference] = []
+        _ handicap: (NodeID) -> Int = noHandicap
     ) -> Int {
         if decree.leader == node { return 0 }
         let members = decree.state.members
         guard let own = decree.state.place(of: node) else { return members.count }
         func tieBreaker(_ at: Int) -> (Int, Int) {
-            (differences.count(missingOn: members[at].id), at)
+            (handicap(members[at].id), at)
         }
         var rank = present ? 1 : 0
         for at in members.indices where at != own {
@@ -261,13 +263,14 @@ package enum Succession {
         return rank
     }
 
-    static func successors(of decree: Decree, _ differences: [UnitDifference] = []) -> [NodeID] {
+    static func successors(of decree: Decree, _ handicap: (NodeID) -> Int = noHandicap) -> [NodeID]
+    {
         decree.state.members
             .filter { $0.mayLead && $0.isUp && $0.id != decree.leader }
             .map(\.id)
             .sorted {
-                rank(of: $0, by: decree, leaderIsPresent: false, differences)
-                    < rank(of: $1, by: decree, leaderIsPresent: false, differences)
+                rank(of: $0, by: decree, leaderIsPresent: false, handicap)
+                    < rank(of: $1, by: decree, leaderIsPresent: false, handicap)
             }
     }
 

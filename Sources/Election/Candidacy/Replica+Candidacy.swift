@@ -159,8 +159,11 @@ extension Replica {
             askAgain: candidate.askAgainAfter(settings)
         )
         guard let free else { return nil }
-        let rank = candidate.rank(of: me, by: decided, canvassing, unitDifferences) + placesLost
-        let wait = turnStep * rank + waitForReadyHosts(by: decided, step: turnStep)
+        let placement = jobExists || !isReady ? placement() : Placement()
+        let rank = candidate.rank(of: me, by: decided, canvassing, placement.handicap) + placesLost
+        let wait =
+            turnStep * rank
+            + waitForBetterHosts(rank: placement.electionRank, by: decided, step: turnStep)
         return max(free + wait, candidate.backoffUntil, silentVotersDue, yieldsUntil ?? .zero)
     }
 

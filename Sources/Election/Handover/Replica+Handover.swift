@@ -113,44 +113,23 @@ extension Replica {
 
     // A hand-over without a command.
 
-    /// Hands over to a host with the job if this one was elected without it, to a ready host if
-    /// this one is not ready, or to one with a higher priority.
+    /// Hands over if `Placement` finds a better host.
     mutating func preempt(
         _ state: inout ClusterState,
         after decided: Decree,
         at now: Instant
     ) -> Bool {
         handover.withdraw(.leader)
-        guard let (successor, reason) = betterLeader(by: decided, at: now) else { return false }
+        guard let move = dueMove(by: decided, at: now) else { return false }
         guard !leader.isHeld else {
             handover.endJob(for: .leader)
             return false
         }
-        withPeer(successor) { $0.nominated() }
-        (state.leader, state.epoch, state.cause) = (successor, state.epoch + 1, .transfer)
-        state.reason = reason
+        withPeer(move.successor) { $0.nominated() }
+        state.leader = move.successor
+        state.epoch += 1
+        state.cause = .transfer
+        state.reason = move.reason
         return true
-    }
-
-    /// Returns the host that should lead instead of this one, and the reason for the history.
-    private func betterLeader(by decided: Decree, at now: Instant) -> (NodeID, String)? {
-        func choose(_ motive: SuccessorChoice.Motive, _ reason: String) -> (NodeID, String)? {
-            let nodes = Succession.successors(of: decided, unitDifferences)
-            let others = nodes.compactMap { peer($0) }.map { health(of: $0, by: decided, at: now) }
-            var choice = SuccessorChoice(decided: decided, leader: me, hosts: [ownHealth] + others)
-            choice.ledFor = now - maintenance.since
-            return choice.successor(for: motive, among: nodes).map { ($0, reason) }
-        }
-        guard pauseEnd(at: now) == nil else { return nil }
-        guard maintenance.handoverRetryAt ?? now <= now else { return nil }
-        if seeksJob, let found = choose(.noJob, "no job") { return found }
-        if let why = job.unreadyReason {
-            return choose(.unready, why.isEmpty ? "unready" : "unready: \(why)")
-        }
-        // A priority alone is not worth interrupting the job a second time in this epoch.
-        guard let delay = settings.preemptAfter, maintenance.handoverRetryAt == nil else {
-            return nil
-        }
-        return choose(.priority(after: delay), "priority")
     }
 }

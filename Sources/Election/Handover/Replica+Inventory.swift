@@ -10,8 +10,7 @@ import Paxos
 //     voter ◀────────────────────────── has version 3 ────── member
 //
 // The lists go directly to the members and not through the leader. So heartbeats do not grow, and a
-// returning host learns when timers last ran even before an election. Observers get only the units,
-// which they need for their status reports.
+// returning host learns when timers last ran even before an election.
 
 struct OwnInventory: Hashable, Sendable {
     private(set) var lists = Inventory()
@@ -19,10 +18,8 @@ struct OwnInventory: Hashable, Sendable {
     private(set) var versions = PerTopic<UInt64>(0)
 
     mutating func update(_ local: LocalJob) {
-        let (old, failures) = (lists, local.failures)
-        lists[.units] = local.units
-        lists[.timers] = local.timers
-        lists[.failedChecks] = failures.preventsJob ? [] : failures.checks.map { .init($0) }
+        let old = lists
+        lists = Inventory(local)
         for topic in Inventory.Topic.allCases where lists[topic] != old[topic] {
             versions[topic] += 1
         }
@@ -38,17 +35,9 @@ struct InventoryExchange: Hashable, Sendable {
 }
 
 extension Replica {
-    /// The last known inventory of a voter. It is empty for an observer, because observers send no
-    /// updates.
-    func inventory(of node: NodeID) -> Inventory {
-        guard learner.decided?.quorum.contains(node) == true else { return Inventory() }
-        if node == me { return job.inventory.lists }
-        return place(of: node).map { peers[$0].inventory.lists } ?? Inventory()
-    }
-
-    /// The runs of timers that the other hosts have reported. A timer may appear more than once.
-    public var heardTimerRuns: [Inventory.Item] {
-        peers.indices.flatMap { peers[$0].inventory.lists[.timers] }
+    /// One list of all other hosts together. A name may appear more than once.
+    public func heardItems(of topic: Inventory.Topic) -> [Inventory.Item] {
+        peers.indices.flatMap { peers[$0].inventory.lists[topic] }
     }
 
     mutating func sendInventory(at now: Instant) {
@@ -68,7 +57,7 @@ extension Replica {
     private func isDue(_ topic: Inventory.Topic, toPeerAt at: Int, at now: Instant) -> Bool {
         let node = peers[at].id
         guard peers[at].abilities.contains(.inventories), peers[at].copies.run != nil,
-            topic == .units ? isMember(node) : learner.decided?.quorum.contains(node) == true
+            topic.isForObservers ? isMember(node) : learner.decided?.quorum.contains(node) == true
         else { return false }
         if peers[at].inventory.sent[topic] < job.inventory.versions[topic] { return true }
         // An update that was given up is tried again when the peer is back. Followers do not talk

@@ -8,7 +8,7 @@ public import Paxos
 //     member ── ack: not ready ──▶ leader ── heartbeat: these are not ready ──▶ all members
 
 extension Replica {
-    var isReady: Bool { job.unreadyReason == nil }
+    var isReady: Bool { job.local.unreadyReason == nil }
 
     /// The members that are up and were last reported as not ready, in the order of the decree.
     public var unreadyMembers: [NodeID] {
@@ -24,9 +24,8 @@ extension Replica {
     /// The delay includes a heartbeat interval, because the voters' grants can expire that far
     /// apart. A host that was named as the leader or successor does not wait, because the others
     /// wait for it.
-    func waitForReadyHosts(by decided: Decree, step: Span) -> Span {
-        let choice = HostHealth.choice(isReady: isReady, lacksJob: yieldsToJob)
-        if choice == 0 || decided.leader == me || candidate.successor == me { return .zero }
-        return (step * decided.quorum.voters.count + settings.heartbeat) * choice
+    func waitForBetterHosts(rank: Int, by decided: Decree, step: Span) -> Span {
+        if rank == 0 || decided.leader == me || candidate.successor == me { return .zero }
+        return (step * decided.quorum.voters.count + settings.heartbeat) * rank
     }
 }

@@ -254,7 +254,7 @@ extension Replica {
                 )
             },
             applicants: maintenance.applicants.isEmpty ? [] : applicants(at: now),
-            job: job.state
+            job: job.local.state
         )
     }
 

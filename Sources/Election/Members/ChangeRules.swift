@@ -32,7 +32,7 @@ struct ChangeRules {
     let leader: NodeID
     let decided: Decree
     let hosts: [HostHealth]
-    var unitDifferences: [UnitDifference] = []
+    var placement = Placement()
     var joiners: [Joiner] = []
     var needs = LeaseNeeds()
     var limits = Limits()
@@ -48,17 +48,18 @@ struct ChangeRules {
         health(of: node).isFit(for: decided.state.settings.protocolVersion)
     }
 
-    private var choice: SuccessorChoice {
-        SuccessorChoice(decided: decided, leader: leader, hosts: hosts)
+    private func canTakeOver(_ node: NodeID) -> Bool {
+        health(of: node).canTakeOver(decided.state.settings)
     }
 
     /// The best host to take over, if any. Just after a decree, only some hosts have confirmed it
     /// and are eligible. If a better host is about to confirm it, this throws a temporary refusal,
     /// so that the leadership does not go to a quicker host that cannot run the job.
     private func bestSuccessor(among nodes: [NodeID]) throws(Refused) -> NodeID? {
-        guard let best = choice.successor(for: .requested, among: nodes) else { return nil }
+        guard let best = placement.best(among: nodes.filter(canTakeOver)) else { return nil }
         let better = nodes.map(health).first {
-            $0.isReportNew && !$0.isUpToDate && $0.choice < health(of: best).choice
+            $0.isReportNew && !$0.isUpToDate
+                && placement.rank(placement[$0.id]) < placement.rank(placement[best])
         }
         if let better, mayWait { throw Refused("\(better.id) lags", isTemporary: true) }
         return best
@@ -125,7 +126,7 @@ struct ChangeRules {
             }
             successor = member.id
         } else {
-            let successors = Succession.successors(of: decided, unitDifferences)
+            let successors = Succession.successors(of: decided, placement.handicap)
             guard let next = try bestSuccessor(among: successors) else {
                 try demandRelease(of: successors, for: state.settings)
                 throw Refused(
@@ -134,7 +135,7 @@ struct ChangeRules {
                     isTemporary: successors.contains { health(of: $0).isHeard }
                 )
             }
-            if !force, health(of: next).lacksJob, !health(of: leader).lacksJob {
+            if !force, placement.lacksJob(placement[next]), !placement.lacksJob(placement[leader]) {
                 throw Refused(
                     "no other host with the job can take over; install the job on \(next), or "
                         + "name that host with --to"
@@ -142,16 +143,8 @@ struct ChangeRules {
             }
             successor = next
         }
-        // The successor would hand leadership on at once, perhaps back to this host.
-        let rivals = ([leader] + Succession.successors(of: decided)).filter {
-            !health(of: $0).lacksJob || health(of: successor).lacksJob
-        }
-        let better = rivals.filter {
-            health(of: $0).isReady || health(of: $0).isLessBroken(than: health(of: successor))
-        }
-        if !force, !health(of: successor).isReady,
-            choice.successor(for: .requested, among: better) != nil
-        {
+        let rivals = ([leader] + Succession.successors(of: decided)).filter(canTakeOver)
+        if !force, placement.wouldHandOn(successor, toOneOf: rivals) {
             throw Refused("\(successor) is not ready; run 'electctl status' there to see why")
         }
         state.leader = successor
@@ -323,7 +316,7 @@ struct ChangeRules {
         if state.leader != leader || state.member(leader)?.mayLead ?? false { return }
         // The new list shows which members may lead. Their order comes from the old list, which has
         // a place for the leader.
-        let successors = Succession.successors(of: decided, unitDifferences).filter {
+        let successors = Succession.successors(of: decided, placement.handicap).filter {
             state.member($0)?.mayLead ?? false
         }
         // Some members may be able to lead only by this change.

@@ -163,7 +163,7 @@ extension Replica {
             leader: me,
             decided: decided,
             hosts: [ownHealth] + peers.map { health(of: $0, by: decided, at: now) },
-            unitDifferences: unitDifferences,
+            placement: placement(withObservers: true),
             joiners: maintenance.joiners,
             needs: presentLeaseNeeds(at: now),
             limits: own.limits

@@ -132,7 +132,7 @@ extension Replica {
             alsoHears: heardDown(of: decided, at: now),
             leaderAddress: newAddress(of: node, by: decided),
             isReady: isReady,
-            hasJob: job.hasJob
+            hasJob: job.local.hasJob
         )
         ack.tableVersion = heardTable.version(under: heartbeat.ballot)
         send(to: node, .ack(ack), after: after)

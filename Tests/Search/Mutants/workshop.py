@@ -19,7 +19,7 @@ from pathlib import Path
 from branches import selector, with_branches
 from mutant import Mutant
 
-CORE = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Scenarios", "GoldenFile"]
+CORE = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "Storage", "Scenarios", "GoldenFile"]
 SHELL = CORE + [
     "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "State", "Session", "Jobs", "Daemon",
     "ElectClient", "FakeElectd", "electd-switch", "Services", "electd", "electctl", "electbench",
@@ -33,7 +33,7 @@ TESTS = {
     "shell": [["DaemonTests", "SwitchTests"], ["SessionTests"]],
     "seeds": [],
 }
-SEEDS = ["ElectTypes", "Paxos", "Election", "Wire", "Storage", "Session", "Jobs", "Simulator", "seeds"]
+SEEDS = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "Storage", "Session", "Jobs", "Simulator", "seeds"]
 TARGETS = {"core": CORE, "shell": SHELL, "seeds": SEEDS}
 BUILDS = {
     "core": ["debug", "--build-tests"],

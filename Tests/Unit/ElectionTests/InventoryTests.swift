@@ -172,11 +172,11 @@ import Testing
         stage.run("crash n2")
         stage.updateJob(stage["n3"]) { $0.timers = runs }
         stage.run("advance 1ms")
-        #expect(stage["n1"].replica?.heardTimerRuns == runs)
+        #expect(stage["n1"].replica?.heardItems(of: .timers) == runs)
         stage.run("crash n1", "advance 5s", "start n2")
-        stage.run(until: stage["n2"].replica?.heardTimerRuns == runs)
-        #expect(stage["n2"].replica?.heardTimerRuns == runs)
-        #expect(stage.newest?.epoch == 1 && stage["n4"].replica?.heardTimerRuns == [])
+        stage.run(until: stage["n2"].replica?.heardItems(of: .timers) == runs)
+        #expect(stage["n2"].replica?.heardItems(of: .timers) == runs)
+        #expect(stage.newest?.epoch == 1 && stage["n4"].replica?.heardItems(of: .timers) == [])
     }
 
     @Test("a check that fails everywhere does not prevent a failover", arguments: [false, true])

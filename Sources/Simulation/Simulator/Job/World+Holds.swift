@@ -95,7 +95,7 @@ extension World {
         facts.files = process.jobFiles
         (facts.files.hasJob, facts.files.report) = (hasJob(host), machine.unitReport)
         if setup.has(.persistentTimer) {
-            let known = machine.timerRuns + process.inspect { $0.heardTimerRuns }
+            let known = machine.timerRuns + process.inspect { $0.heardItems(of: .timers) }
             machine.timerRuns = facts.files.timerRuns(with: known, wallClock: UInt64(now / 1000))
             facts.timers = machine.timerRuns
         }

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Paxos
+
+// The replica gathers what the hosts report, and `Placement` decides what that means for the choice
+// of a leader.
+
+extension Replica {
+    /// The reports of the voters. Observers matter only to a command that makes one the leader.
+    func placement(withObservers: Bool = false) -> Placement {
+        let members = (learner.decided?.state.members ?? []).filter {
+            withObservers || $0.role.votes
+        }
+        return Placement(me: me, hosts: members.map { report(of: $0) }, jobExists: jobExists)
+    }
+
+    private func report(of member: Member) -> HostReport {
+        var host = HostReport(id: member.id)
+        host.isUp = member.isUp
+        host.isEligible = member.role == .voter && member.priority > 0
+        host.isDrained = member.isDrained
+        host.priority = Int(member.priority)
+        if member.id == me {
+            host.read(job.inventory.lists)
+            host.isReady = isReady
+            host.failures = job.local.failures
+            host.hasJob = job.local.hasJob
+        } else if let index = place(of: member.id) {
+            // Observers send no updates, so their lists may be outdated.
+            if member.role.votes { host.read(peers[index].inventory.lists) }
+            peers[index].describe(in: &host, at: lastStep)
+            host.isJobNew = peers[index].passedOverIn == learner.decided?.epoch
+        }
+        return host
+    }
+
+    /// The hand-over that this leader should make now, if any.
+    func dueMove(by decided: Decree, at now: Instant) -> Move? {
+        guard pauseEnd(at: now) == nil, maintenance.handoverRetryAt ?? now <= now else {
+            return nil
+        }
+        var report = LeaderReport()
+        report.job = job.local
+        report.seeksJob = seeksJob
+        report.ledFor = now - maintenance.since
+        report.hasAborted = maintenance.handoverRetryAt != nil
+        report.lease = settings.lease
+        report.preemptAfter = settings.preemptAfter
+        guard report.seeksJob || !isReady || report.preemptAfter != nil else { return nil }
+        let placement = placement()
+        let candidates = Succession.successors(of: decided, placement.handicap).filter { node in
+            peer(node).map { health(of: $0, by: decided, at: now).canTakeOver(settings) } ?? false
+        }
+        return placement.move(from: report, among: candidates)
+    }
+
+    /// The members that are up and may lead, but lack the job.
+    public var membersWithoutJob: [NodeID] { jobExists ? placement().membersWithoutJob : [] }
+
+    public var unitDifferences: [UnitDifference] { jobExists ? placement().unitDifferences : [] }
+
+    package func electionFacts(at now: Instant) -> ElectionFacts {
+        var facts = ElectionFacts()
+        facts.handsOver = handsOver
+        facts.isInTransition = leader.transition != nil
+        facts.isOff = !runsJobs
+        facts.isPaused = isPaused(at: now)
+        facts.jobExists = jobExists
+        facts.lacksService = job.local.hasJob == true && placement().lacksServiceHere
+        return facts
+    }
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+package import Paxos
+
+/// Decides where the job should run, from one host's view of the members.
+///
+/// This file ranks the hosts, for an election or a hand-over that somebody has asked for.
+/// `Placement+Moves.swift` says when a leader hands over by itself. Neither can harm safety, because
+/// they only choose among hosts that the election allows to lead.
+package struct Placement: Sendable {
+    let me: NodeID
+    let hosts: [HostReport]
+    /// Whether any member has leader units, even one that is not in `hosts`.
+    let jobExists: Bool
+
+    package init(me: NodeID = .nobody, hosts: [HostReport] = [], jobExists: Bool = false) {
+        self.me = me
+        self.hosts = hosts
+        self.jobExists = jobExists
+    }
+
+    package subscript(node: NodeID) -> HostReport {
+        hosts.first { $0.id == node } ?? HostReport(id: node)
+    }
+
+    // Which hosts have the job.
+
+    /// Whether the host has no units while another has some, or no service while another has one. A
+    /// host that reports nothing is assumed to have the job.
+    package func lacksJob(_ host: HostReport) -> Bool {
+        (host.hasJob == false && jobExists) || lacksService(host)
+    }
+
+    /// To release 0.3.0, an address alone is the job. If hosts disagreed about who has the job, they
+    /// could pass the leadership around forever, so all use that definition while one of them does.
+    package func lacksService(_ host: HostReport) -> Bool {
+        host.hasOnlyAddressesOrMounts && hosts.contains { $0.hasService }
+            && !hosts.contains { $0.mayLead && $0.sendsInventory == false }
+    }
+
+    package var lacksServiceHere: Bool { lacksService(self[me]) }
+
+    package var membersWithoutJob: [NodeID] {
+        hosts.filter { $0.mayLead && lacksJob($0) }.map(\.id)
+    }
+
+    // The order of the hosts.
+
+    /// From 0 (best) to 3. Having the job matters more than being ready.
+    package func rank(_ host: HostReport) -> Int {
+        (lacksJob(host) ? 2 : 0) + (host.isReady ? 0 : 1)
+    }
+
+    /// This host's rank in an election. It does not wait for the job if no candidate has it.
+    package var electionRank: Int {
+        let isJobOnOffer = hosts.contains { $0.mayLead && $0.hasJob == true && !lacksService($0) }
+        return isJobOnOffer ? rank(self[me]) : self[me].isReady ? 0 : 1
+    }
+
+    /// Whether `host` is a better leader than the unready host `other`, because its own failures are
+    /// milder. A host that lacks the job is never better than one that has it.
+    func isLessBroken(_ host: HostReport, than other: HostReport) -> Bool {
+        guard !other.isReady, !lacksJob(host) || lacksJob(other) else { return false }
+        // A peer names no check if something else keeps it from running the job.
+        if other.id != me, other.sendsInventory == true, other.failures.checks.isEmpty {
+            return host.failures.areOnlyChecks
+        }
+        return host.failures.areMilder(than: other.failures)
+    }
+
+    /// The successor for a command or SIGTERM, for which even an unready host will do. Of equally
+    /// good candidates, the first is chosen.
+    package func best(among candidates: [NodeID]) -> NodeID? {
+        let all = candidates.map { self[$0] }
+        let best = all.filter { host in !all.contains { isLessBroken($0, than: host) } }
+        return best.min { rank($0) < rank($1) }?.id
+    }
+
+    /// Whether this successor is unready, and would at once hand over to one of the candidates.
+    package func wouldHandOn(_ node: NodeID, toOneOf candidates: [NodeID]) -> Bool {
+        let successor = self[node]
+        let rivals = candidates.map { self[$0] }.filter { !lacksJob($0) || lacksJob(successor) }
+        return !successor.isReady
+            && rivals.contains { $0.isReady || isLessBroken($0, than: successor) }
+    }
+}

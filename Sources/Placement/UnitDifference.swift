@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+public import Paxos
+
+/// A leader unit that is installed on some of the possible leaders, but not on those in
+/// `missingOn`.
+public struct UnitDifference: Hashable, Sendable {
+    public let unit: String
+    public let missingOn: [NodeID]
+}
+
+extension Placement {
+    /// The leader units that some possible leaders are missing, sorted by name. A host that may
+    /// have units but has not sent their names is left out of the comparison.
+    package var unitDifferences: [UnitDifference] {
+        guard jobExists else { return [] }
+        // A drained host counts too, because that is when its packages are usually upgraded.
+        let known = hosts.filter {
+            $0.isUp && $0.isEligible && (!$0.units.isEmpty || $0.hasJob == false)
+        }
+        if known.allSatisfy({ $0.units == known[0].units }) { return [] }
+        let names = Set(known.flatMap(\.units).map(\.name)).filter { !$0.hasSuffix(".target") }
+        return names.sorted().compactMap { unit in
+            let lacking = known.filter { !$0.units.contains { $0.name == unit } }.map(\.id)
+            return lacking.isEmpty ? nil : UnitDifference(unit: unit, missingOn: lacking)
+        }
+    }
+
+    /// Breaks ties between hosts of the same priority: the one that misses fewer units goes first.
+    package var handicap: (NodeID) -> Int {
+        let differences = unitDifferences
+        return { node in differences.count { $0.missingOn.contains(node) } }
+    }
+}
