@@ -41,6 +41,12 @@ public struct Failures: Hashable, Sendable {
         areOnlyChecks && isSubset(of: other) && !other.isSubset(of: self)
     }
 
+    package func union(_ other: Failures) -> Failures {
+        if other.isSubset(of: self) { return self }
+        let all = Set(checks + other.checks).sorted()
+        return Failures(checks: all, preventsJob: preventsJob || other.preventsJob)
+    }
+
     package func isSubset(of other: Failures) -> Bool {
         checks.allSatisfy(other.checks.contains) && (other.preventsJob || !preventsJob)
     }

@@ -183,7 +183,7 @@ package struct JobControl {
     /// on whether it has the job. This rule precedes `followHolders`, so that the latest timer runs
     /// are passed on before the hand-over can proceed.
     private mutating func announceReadiness(_ facts: Facts) -> [Effect]? {
-        let (reason, failures) = (readiness.cause, readiness.recent.failures)
+        let (reason, failures) = (readiness.cause, readiness.failures)
         return update {
             ($0.unreadyReason, $0.hasJob) = (reason, facts.files.hasJob)
             ($0.failures, $0.units, $0.timers) = (failures, facts.files.leaderUnits, facts.timers)

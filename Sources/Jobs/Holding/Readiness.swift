@@ -7,7 +7,9 @@ package import ElectTypes
 ///
 ///     ready ── a condition fails ──▶ failing ── all hold ──▶ recovering ── after a wait ──▶ ready
 ///
-/// The wait doubles with each relapse, so a check that flaps cannot make leadership flap.
+/// The wait doubles with each relapse, so a check that flaps cannot make leadership flap. A program
+/// that exits while it has no work to do, as in a deployment, has not failed: the host is unready
+/// until the program is back, but stays in its place in this diagram.
 ///
 /// A leader's job survives a short network outage, so an equally short stall or loss of carrier
 /// must not cause a failover either. A leader therefore tolerates an overdue report for
@@ -44,6 +46,11 @@ package struct Readiness {
     /// The statements of connected programs that no `Program=` names. A program reports only once, so
     /// they are kept for a reload that adds its name.
     private var unlisted: [Statement] = []
+    /// The names whose connections have closed since the last update.
+    private var disconnected: [String] = []
+    private var failing: [ReadySettings.Condition] = []
+    /// The programs that have exited while they had no work to do, and are not ready again yet.
+    private var restarting: [ReadySettings.Condition] = []
     private var phase = Phase.failing
     private var wait = Span.zero
     private var failedAt: Instant?
@@ -59,7 +66,9 @@ package struct Readiness {
     package private(set) var cause: String?
     /// Whether `Strict=yes` forbids the leader's jobs.
     private(set) var isBlocked = false
-    private(set) var recent = RecentFailures()
+    private var recent = RecentFailures()
+    /// The present and the recent failures, which hosts compare when none of them is ready.
+    private(set) var failures = Failures()
 
     /// The name under which electd-address reports the state of a virtual IP's interface.
     package static let addressName = ReadySettings.ownPrefix + "address"
@@ -134,6 +143,7 @@ package struct Readiness {
     }
 
     mutating func close(_ connection: UInt64) {
+        disconnected += statements.filter { $0.connection == connection }.map(\.name)
         statements.removeAll { $0.connection == connection }
         unlisted.removeAll { $0.connection == connection }
         companion.close(connection)
@@ -145,7 +155,8 @@ package struct Readiness {
     ///   skips the wait after a recovery, which could only cause a needless hand-over.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) {
         expire(tolerance: staysLeader ? facts.survivableOutage : nil, at: now)
-        reasons = settings.conditions.compactMap(failure)
+        updateFailing(hasWork: staysLeader && !isBlocked && !facts.election.isOff)
+        reasons = failing.compactMap(failure)
         isBlocked = settings.isStrict && !reasons.isEmpty
         let tolerance = staysLeader ? min(facts.survivableOutage, Self.carrierLimit) : .zero
         let spared = toleratesCarrier(for: tolerance, at: now) ? Self.addressName : nil
@@ -154,22 +165,32 @@ package struct Readiness {
         if let reason = companion.update(facts, staysLeader: staysLeader, at: now) {
             reasons.append(reason)
         }
-        let checks = reasons.isEmpty ? [] : failedChecks
-        let failures = Failures(
-            checks: checks,
-            preventsJob: isBlocked || reasons.count > checks.count
-        )
-        recent.update(to: failures, staysLeader: staysLeader, at: now)
-        cause = reasons.dropFirst(checks.count).first ?? reasons.first ?? cause
-        guard reasons.isEmpty else { return fail(at: now) }
+        let hasOwnFailure = reasons.count > failing.count
+        let counted = failing.filter { !restarting.contains($0) }
+        recent.update(to: describe(counted, hasOwnFailure), staysLeader: staysLeader, at: now)
+        failures = recent.failures.union(describe(failing, hasOwnFailure))
+        cause = reasons.dropFirst(failing.count).first ?? reasons.first ?? cause
+        guard counted.isEmpty, !hasOwnFailure else { return fail(at: now) }
         if phase == .failing { phase = .recovering(until: now + wait) }
-        if case .recovering(let until) = phase, now < until, !staysLeader {
-            reasons = [
-                "it has just recovered, and must stay well for \(wait.wholeSeconds) s"
-            ]
+        if case .recovering(let until) = phase, until <= now || staysLeader { phase = .ready }
+        guard reasons.isEmpty else { return }
+        if phase == .ready {
+            cause = nil
         } else {
-            (phase, cause) = (.ready, nil)
+            reasons = ["it has just recovered, and must stay well for \(wait.wholeSeconds) s"]
         }
+    }
+
+    /// A failure is judged when it begins. So a program that has crashed on the leader still counts
+    /// after the hand-over, and a restarted one may report that it is not ready while it warms up.
+    private mutating func updateFailing(hasWork: Bool) {
+        let before = failing
+        failing = settings.conditions.filter { failure(of: $0) != nil }
+        restarting = failing.filter { condition in
+            if before.contains(condition) { return restarting.contains(condition) }
+            return !hasWork && condition.kind == .program && disconnected.contains(condition.name)
+        }
+        disconnected = []
     }
 
     /// Removes expired statements. With a `tolerance`, a passing statement is first extended once.
@@ -201,13 +222,16 @@ package struct Readiness {
         failedAt = now
     }
 
-    /// The names under which hosts compare their failing conditions. The arguments of a command may be
-    /// secret or differ between hosts, so checks with the same program are numbered instead.
-    private var failedChecks: [String] {
+    /// The form in which hosts compare their failures. The arguments of a command may be secret or
+    /// differ between hosts, so checks with the same program are numbered instead.
+    private func describe(_ failed: [ReadySettings.Condition], _ hasOwnFailure: Bool) -> Failures {
+        guard !failed.isEmpty else { return Failures(preventsJob: hasOwnFailure) }
         let names = settings.conditions.map(\.description)
-        return names.indices.filter { failure(of: settings.conditions[$0]) != nil }.map { at in
-            "\(names[at]) \(names[...at].count { $0 == names[at] })"
+        let checks = names.indices.filter { failed.contains(settings.conditions[$0]) }.map {
+            index in
+            "\(names[index]) \(names[...index].count { $0 == names[index] })"
         }
+        return Failures(checks: checks, preventsJob: hasOwnFailure || settings.isStrict)
     }
 
     /// Why the condition fails; nil if it passes. If several processes report under the same name,

@@ -29,8 +29,7 @@ struct RecentFailures {
         if staysLeader || deadline <= now || failures.isSubset(of: new) {
             (failures, deadline) = (new, .never)
         } else {
-            failures.checks = Set(failures.checks + new.checks).sorted()
-            failures.preventsJob = failures.preventsJob || new.preventsJob
+            failures = failures.union(new)
         }
     }
 }

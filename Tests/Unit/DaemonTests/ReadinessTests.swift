@@ -37,6 +37,11 @@ import Testing
             pass(0)
         }
 
+        func exit() {
+            readiness.close(1)
+            pass(0)
+        }
+
         /// Fails once, and returns the seconds until the host is ready again.
         func relapse() -> Int {
             state("app", false)
@@ -91,6 +96,49 @@ import Testing
         #expect(host.relapse() == 2)
         host.leads = true
         #expect(host.relapse() == 0)
+    }
+
+    @Test("restarts on a standby neither add to the wait nor reset it", arguments: [false, true])
+    func restarts(warmsUp: Bool) throws {
+        let host = try Host("Program=app")
+        host.state("app", true)
+        #expect(host.relapse() == 2)
+        for _ in 1...10 {
+            host.exit()
+            if warmsUp { host.state("app", false) }
+            #expect(!host.reasons.isEmpty && host.readiness.failures.checks == ["Program=app 1"])
+            host.state("app", true)
+            #expect(host.reasons.isEmpty && host.readiness.failures == Failures())
+        }
+        #expect(host.relapse() == 4)
+    }
+
+    @Test("an exit on the leader is a failure, and a later restart does not change its wait")
+    func crash() throws {
+        let host = try Host("Program=app", leads: true)
+        host.state("app", true)
+        host.exit()
+        host.leads = false
+        host.pass(5000)
+        host.state("app", true)
+        host.pass(1000)
+        host.exit()
+        host.state("app", true)
+        host.pass(999)
+        #expect(!host.reasons.isEmpty)
+        host.pass(1)
+        #expect(host.reasons.isEmpty)
+    }
+
+    @Test("a check that fails while a program restarts still counts")
+    func failureDuringRestart() throws {
+        let host = try Host("Program=app\nLink=eth1")
+        host.state("Link=eth1", true, from: 2)
+        host.state("app", true)
+        host.exit()
+        for isReady in [false, true] { host.state("Link=eth1", isReady, from: 2) }
+        host.state("app", true)
+        #expect(host.reasons == ["it has just recovered, and must stay well for 2 s"])
     }
 
     @Test("a restarted leader waits three seconds for its programs")
