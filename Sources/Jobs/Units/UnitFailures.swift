@@ -10,6 +10,9 @@ package import ElectTypes
 /// The decision that the host is unready is called the verdict. It has to expire, because a host
 /// that no longer leads cannot find out whether its units would work. Each relapse doubles its
 /// duration, up to a limit, so that a job that fails on every host moves less and less often.
+///
+/// The verdict stands in for what a follower cannot see. A leader sees its units, so it is unready
+/// for as long as they fail, and ready as soon as they run again.
 package struct UnitFailures {
     private let moveAfter: Span
     private var gate: OpenGate?
@@ -27,6 +30,16 @@ package struct UnitFailures {
     private var isLooping = false
     /// Since when all units have been running without a failure.
     private var healthySince: Instant?
+    /// The failed start or run from which the verdict counts, while the unit has not got past it.
+    private var judged: Attempt?
+    /// Whether the units have run on this leader since their last failure.
+    private var runsAgain = false
+
+    private struct Attempt: Equatable {
+        let unit: String
+        let triedAt: UInt64
+        let restarts: UInt64
+    }
 
     /// Failures that begin within this time after a verdict has expired are a relapse.
     private static let relapseWindow = Span.seconds(3_600)
@@ -50,9 +63,14 @@ package struct UnitFailures {
     package mutating func step(_ seen: Observation, at now: Instant) -> String? {
         if seen.files.gates[.leader] != gate {
             (gate, restarts, series, healthySince) = (seen.files.gates[.leader], [:], nil, nil)
+            runsAgain = false
+            if gate != nil { judged = nil }
         }
+        // Becoming ready while the units stop would abort the hand-over.
+        if gate == nil, seen.files.listed == nil { judged = nil }
         if gate != nil, seen.isCurrent { count(seen, at: now) }
-        return verdict.flatMap { now < $0.until ? $0.reason : nil }
+        guard let verdict, !runsAgain else { return nil }
+        return judged != nil || now < verdict.until ? verdict.reason : nil
     }
 
     private mutating func count(_ seen: Observation, at now: Instant) {
@@ -72,6 +90,7 @@ package struct UnitFailures {
         }
         countRuns(seen, hasFailed: failure != nil, at: now)
         noteHealth(seen, hasFailed: failure != nil, at: now)
+        if failure == nil { judged = nil }
         if let failure {
             let since = series?.since ?? now
             // Every unit is briefly "not started" after the gate opens, so that state does not
@@ -80,6 +99,13 @@ package struct UnitFailures {
             let unit = failure.unit
             series = (unit, since, until)
             guard moveAfter > .zero, now - since >= moveAfter else { return }
+            let attempt = Attempt(
+                unit: unit,
+                triedAt: seen[unit].triedAt,
+                restarts: seen[unit].restarts
+            )
+            guard attempt != judged else { return }
+            judged = attempt
             let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"
             let length = lengthOfVerdict(failingSince: since, at: now)
             verdict = (reason, length, now + length)
@@ -95,8 +121,9 @@ package struct UnitFailures {
         }
     }
 
-    /// Withdraws the verdict when the units have been repaired, in whichever way.
+    /// Suspends and later withdraws the verdict when the units have been repaired, in whichever way.
     private mutating func noteHealth(_ seen: Observation, hasFailed: Bool, at now: Instant) {
+        if hasFailed { runsAgain = false }
         guard verdict != nil else { return }
         let isHealthy =
             !hasFailed
@@ -104,6 +131,8 @@ package struct UnitFailures {
                 seen.isRestartRoutine($0.unit)
             }
         healthySince = isHealthy ? healthySince ?? now : nil
+        // The short delay gives a hand-over time to begin if a unit restarts at once after a crash.
+        if now - (healthySince ?? now) >= JobTimeout.unitRetry, !isLooping { runsAgain = true }
         if now - (healthySince ?? now) >= memory { (verdict, healthySince) = (nil, nil) }
     }
 

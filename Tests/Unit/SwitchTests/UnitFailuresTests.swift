@@ -131,12 +131,32 @@ import Testing
         }
     }
 
-    @Test("a verdict ends a minute after a repair, even if the unit was stopped for it")
+    @Test("a leader is ready a second after a repair, even if the unit was stopped for it")
     func repaired() {
         let unready = unreadyInPause { time, state in
             if time < 15 { (state.active, state.jobs.wasStopped) = ("failed", time > 12) }
         }
-        #expect(unready == Array(10..<75))
+        #expect(unready == Array(10..<16))
+    }
+
+    @Test("a leader in a crash loop is not ready between the crashes")
+    func loopingLeader() {
+        #expect(unreadyInPause { $1.restarts = UInt64($0 / 3) } == Array(15..<200))
+    }
+
+    @Test("the wait passes while a failed leader finds no successor", arguments: [20, 50])
+    func lateMove(movesAt: Int) {
+        var failures = UnitFailures(moveAfter: .seconds(3))
+        var seen = Observation()
+        seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
+        seen.isCurrent = true
+        seen.units["job.service"] = UnitState(active: "failed")
+        let unready = (0..<100).filter { time in
+            seen.files.gates[.leader] = time < movesAt ? OpenGate(epoch: 1, since: 0) : nil
+            seen.files.listed = time < movesAt + 5 ? ["job.service"] : nil
+            return failures.step(seen, at: .zero + .seconds(time)) != nil
+        }
+        #expect(unready == Array(3..<max(33, movesAt + 5)))
     }
 
     @Test("a task at work does not keep the crashes of another unit from expiring")
