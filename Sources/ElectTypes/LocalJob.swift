@@ -9,6 +9,10 @@ public struct LocalJob: Hashable, Sendable {
     /// Why this host cannot do the leader's work; nil if it is ready.
     public var unreadyReason: String?
     public var failures = Failures()
+    /// Whether all checks pass, and only the delay after an earlier failure keeps this host unready.
+    public var isRecovering = false
+    /// Whether this host leads, and is known to run no part of the job.
+    public var isIdle = false
     /// Whether units for the leader are installed. With nil, the replica says nothing about the job,
     /// like one of release 0.2.0.
     public var hasJob: Bool?

@@ -31,13 +31,12 @@ struct Peer: Hashable, Sendable {
     /// Whether the peer is ready, according to its last Hello or ack, or the leader's last
     /// heartbeat.
     private(set) var isReady = true
+    /// From its last ack; see `LocalJob.isRecovering`.
+    private var isRecovering = false
     /// Whether the peer has leader units, from the same sources as `isReady`. Nil if that is
     /// unknown, for example because the peer runs an older release.
     private(set) var hasJob: Bool?
     var inventory = InventoryExchange()
-    /// The last epoch in which this peer may have lacked the job. If the job is installed there
-    /// later in that epoch, a leader without the job does not hand over to it.
-    var passedOverIn: UInt64 = 0
     /// When it was last heard as the leader.
     private(set) var ledAt: Instant?
     /// How often this host has tried to hand over to the peer automatically since it last heard the
@@ -78,6 +77,7 @@ struct Peer: Hashable, Sendable {
         // A new run may have lost its last decree (R5, learned decrees).
         if before != nil, copies.run != before {
             shownSlot = 0
+            isRecovering = false
             inventory = InventoryExchange()
             for topic in Inventory.Topic.allCases { requests.stopResending(.inventory(topic)) }
             liveness.restarted()
@@ -93,13 +93,13 @@ struct Peer: Hashable, Sendable {
         return isCopy
     }
 
-    mutating func acknowledged(_ ack: Ack, in epoch: UInt64, at now: Instant) {
+    mutating func acknowledged(_ ack: Ack, at now: Instant) {
         requests.roundTrip.sample(now - ack.sentAt)
         recentTrip.note(now - ack.sentAt, at: now)
         holds(ack.durableSlot, at: now)
         liveness.restarted()
         (isReady, hasJob) = (ack.isReady, ack.hasJob)
-        if hasJob == false { passedOverIn = epoch }
+        isRecovering = ack.isRecovering
     }
 
     mutating func answered(_ beat: UInt64, with ack: Ack, gap: Span, at now: Instant) {
@@ -120,6 +120,7 @@ struct Peer: Hashable, Sendable {
 
     func describe(in host: inout HostReport, at now: Instant) {
         host.isReady = isReady
+        host.isRecovering = isRecovering && !isReady
         host.hasJob = hasJob
         host.sendsInventory = abilities.contains(.inventories) ? true : versions.map { _ in false }
         host.readyFor = heartbeatHistory.answeredAt.map { _ in now - heartbeatHistory.readySince }

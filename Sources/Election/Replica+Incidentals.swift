@@ -19,6 +19,7 @@ extension Replica {
         (maintenance, joining) = (Maintenance(), Joining(wasMember: joining.wasMember))
         let unreadyReason = job.local.unreadyReason
         job = OwnJob()
+        job.local.isHeld = leader.isHeld
         job.local.unreadyReason = unreadyReason
         queue.forgetIncidentals()
         recovery.forgetIncidentals()

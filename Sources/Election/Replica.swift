@@ -245,11 +245,11 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         candidate.contactRetry.postpone(until: now + settings.lease)
         if let end = recovered.inherited, let decided = record.decided, decided.leader == me {
             leader.inherit(until: end, by: decided)
-            job.formerHostsUntil = now + settings.lease
         }
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
         candidate.notePause(record.decided?.state.pause, at: now)
         meetMembers(at: now)
+        updateJobMemory(keepsJob: recovered.inherited != nil)
         tell(
             .started(
                 slot: learner.slot,

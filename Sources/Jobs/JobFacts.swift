@@ -31,8 +31,18 @@ package struct JobFacts: Equatable {
     package var isOff = false
     /// Why `Strict=yes` forbids the job; nil if it does not.
     package var block: String?
+    /// Whether the job may be a program that only asks who leads, whose work electd cannot see.
+    package var mayWorkUnseen = true
 
     package init() {}
+
+    /// Whether this leader is known to run no part of the job, although nobody has stopped it.
+    func isIdle(in state: JobState) -> Bool {
+        guard epoch != nil, !hasHolder, !mayWorkUnseen || block != nil else { return false }
+        guard hasJob else { return [JobState.Kind.none, .absent, .failed].contains(state.kind) }
+        return state.kind == .failed && report.stoppedUnit == nil
+            && report.all(.running, .starting, .stuck, .undemoted).isEmpty
+    }
 }
 
 extension JobState {

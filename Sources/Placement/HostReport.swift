@@ -16,6 +16,8 @@ package struct HostReport: Hashable, Sendable {
 
     // From the host itself.
     package var isReady = true
+    /// Whether it passes its checks, and is unready only because of an earlier failure.
+    package var isRecovering = false
     package var failures = Failures()
     /// Whether it has leader units; nil if it has not been heard, or runs release 0.2.0 or older.
     package var hasJob: Bool?
@@ -31,8 +33,6 @@ package struct HostReport: Hashable, Sendable {
     package var ledAgo: Span?
     /// How often this host has handed over to it without hearing it lead afterwards.
     package var failedHandovers = 0
-    /// Whether it may have got the job only during the present epoch.
-    package var isJobNew = false
 
     package init(id: NodeID) { self.id = id }
 
@@ -42,15 +42,23 @@ package struct HostReport: Hashable, Sendable {
         failures = Failures(checks: inventory[.failedChecks].map(\.name))
     }
 
+    var areUnitsKnown: Bool { !units.isEmpty || hasJob == false }
+
     var mayLead: Bool { isUp && isEligible && !isDrained }
 
     /// Whether a unit does work of its own, or starts some. Addresses and mounts only support a job.
-    package var hasService: Bool {
+    var hasService: Bool {
         units.contains { unit in
             !unit.name.hasPrefix("electd-address@")
                 && ![".mount", ".automount", ".target"].contains { unit.name.hasSuffix($0) }
         }
     }
 
-    package var hasOnlyAddressesOrMounts: Bool { !units.isEmpty && !hasService }
+    var hasOnlyAddressesOrMounts: Bool { !units.isEmpty && !hasService }
+
+    /// Whether this host has all units of `other`, and also one of `wanted` that `other` lacks.
+    func restores(_ wanted: [Inventory.Item], missingOn other: HostReport) -> Bool {
+        !other.units.isEmpty && other.units.allSatisfy(units.contains)
+            && wanted.contains { units.contains($0) && !other.units.contains($0) }
+    }
 }

@@ -13,8 +13,9 @@ package struct Move: Hashable, Sendable {
 /// What a leader knows about itself, beyond its `HostReport`.
 package struct LeaderReport: Sendable {
     package var job = LocalJob()
-    /// Whether it was elected without the job, and has no reason to stay.
-    package var seeksJob = false
+    package var memory = JobMemory()
+    /// For how long the job has been in its present state.
+    package var stateAge = Span.zero
     /// For how long it has held its lease.
     package var ledFor = Span.zero
     /// Whether it has had to abort a move in this epoch, because the job did not stop.
@@ -23,19 +24,30 @@ package struct LeaderReport: Sendable {
     package var preemptAfter: Span?
 
     package init() {}
+
+    /// False if no rule can apply, which spares an idle leader the comparison of the hosts.
+    package var mayMove: Bool {
+        job.unreadyReason != nil || job.state?.kind == .absent || preemptAfter != nil
+            || memory.wasElectedWithoutJob || !memory.lostUnits.isEmpty
+    }
 }
 
 extension Placement {
     /// An unready leader prefers a successor that has not led within this time.
     private static var rotationMemory: Span { .seconds(600) }
+    /// How long a leader keeps a job that the last move has not cured, unless another host is ready.
+    private static var fruitlessMoveInterval: Span { .seconds(15) }
+    /// How long a leader without units waits for an installation or removal to reach all hosts.
+    package static var installationGrace: Span { .seconds(10) }
+    /// How long a host must have been ready before a job that runs in part is interrupted for it.
+    private static var completionDelay: Span { .seconds(2) }
 
-    /// Returns nil if this leader should stay.
+    /// Returns nil if this leader should stay. The rules are the rows of the table in electd(7).
     ///
     /// - Parameter candidates: The hosts that could take over now, in the order of succession.
     package func move(from leader: LeaderReport, among candidates: [NodeID]) -> Move? {
         let heard = candidates.map { self[$0] }.filter { $0.readyFor != nil }
-        let due = heard.filter { isRetryDue($0, leader) }
-        if leader.seeksJob, let host = hostWithJob(among: due) {
+        if let host = hostWithJob(among: heard, leader) {
             return Move(successor: host.id, reason: "no job")
         }
         if let why = leader.job.unreadyReason {
@@ -44,34 +56,68 @@ extension Placement {
                 Move(successor: $0.id, reason: reason)
             }
         }
-        // A priority alone is not worth interrupting the job a second time in this epoch.
-        guard let delay = leader.preemptAfter, !leader.hasAborted else { return nil }
-        let host = ready(among: heard).first {
-            outranksLeader($0) && isSteady($0, for: delay, leader)
+        // The other reasons are not worth interrupting the job a second time in this epoch.
+        guard !leader.hasAborted else { return nil }
+        let ready = preferringJob(heard.filter(\.isReady))
+        if let host = hostWithLostUnit(among: ready, leader) {
+            return Move(successor: host.id, reason: "lost unit")
         }
-        return host.map { Move(successor: $0.id, reason: "priority") }
+        return preferredHost(among: ready, leader).map {
+            Move(successor: $0.id, reason: "priority")
+        }
     }
 
-    /// If the leader has addresses or mounts, the host must be known to have a service, because a
-    /// host that does not list its units may have only the same ones.
-    private func hostWithJob(among hosts: [HostReport]) -> HostReport? {
-        hosts.filter { $0.hasJob == true && !$0.isJobNew }
-            .filter { self[me].hasJob == true ? $0.hasService : !lacksJob($0) }
-            .min { rank($0) < rank($1) }
+    // The four rules.
+
+    private func hostWithJob(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
+        let hasUnits = self[me].hasJob == true
+        let state = leader.job.state?.kind
+        // Addresses and mounts must stop before the hand-over, which must continue meanwhile.
+        guard state == .absent || (hasUnits && state == .stopping) else { return nil }
+        let isOverdue = !hasUnits && leader.stateAge >= Self.installationGrace
+        guard leader.memory.wasElectedWithoutJob || isOverdue, leader.memory.origin != .transfer
+        else { return nil }
+        return hosts.filter { offersJob($0) && isRetryDue($0, leader) }.min { rank($0) < rank($1) }
     }
 
     private func healthierHost(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport? {
-        var better = ready(among: hosts)
+        var better = preferringJob(hosts.filter(\.isReady))
+        // The recovery delay protects a job that runs. Without one, only the rate of moves matters.
+        let isTooSoon =
+            leader.memory.origin == .unreadyLeader && leader.ledFor < Self.fruitlessMoveInterval
+        if better.isEmpty, leader.job.isIdle, !isTooSoon {
+            better = preferringJob(hosts.filter(\.isRecovering))
+        }
         if better.isEmpty { better = hosts.filter { isLessBroken($0, than: self[me]) } }
         // Some failures show only while a host leads. Two such hosts must not take turns forever.
         return better.filter { isRetryDue($0, leader) }.min { rest(of: $0) > rest(of: $1) }
     }
 
-    /// A host that lacks the job qualifies only if the leader and all other ready hosts lack it too.
-    private func ready(among hosts: [HostReport]) -> [HostReport] {
-        let ready = hosts.filter(\.isReady)
-        let withJob = ready.filter { !lacksJob($0) }
-        return withJob.isEmpty && lacksJob(self[me]) ? ready : withJob
+    private func hostWithLostUnit(among hosts: [HostReport], _ leader: LeaderReport) -> HostReport?
+    {
+        // A move would start a job that an operator has stopped.
+        guard let state = leader.job.state?.kind, state != .stopped, state != .unknown else {
+            return nil
+        }
+        return hosts.first {
+            $0.restores(leader.memory.lostUnits, missingOn: self[me])
+                && isSteady($0, for: Self.completionDelay, leader)
+        }
+    }
+
+    private func preferredHost(among ready: [HostReport], _ leader: LeaderReport) -> HostReport? {
+        guard let delay = leader.preemptAfter else { return nil }
+        let job = self[me].units + leader.memory.lostUnits
+        return ready.first { host in
+            outranksLeader(host) && isSteady(host, for: delay, leader)
+                && !hosts.contains { $0.mayLead && $0.restores(job, missingOn: host) }
+        }
+    }
+
+    /// A host that lacks the job qualifies only if the leader and all these hosts lack it too.
+    private func preferringJob(_ hosts: [HostReport]) -> [HostReport] {
+        let withJob = hosts.filter { !lacksJob($0) }
+        return withJob.isEmpty && lacksJob(self[me]) ? hosts : withJob
     }
 
     private func outranksLeader(_ host: HostReport) -> Bool {

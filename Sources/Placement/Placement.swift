@@ -34,9 +34,16 @@ package struct Placement: Sendable {
 
     /// To release 0.3.0, an address alone is the job. If hosts disagreed about who has the job, they
     /// could pass the leadership around forever, so all use that definition while one of them does.
-    package func lacksService(_ host: HostReport) -> Bool {
+    func lacksService(_ host: HostReport) -> Bool {
         host.hasOnlyAddressesOrMounts && hosts.contains { $0.hasService }
             && !hosts.contains { $0.mayLead && $0.sendsInventory == false }
+    }
+
+    /// Whether `host` is known to have the job that this host lacks. A host that does not name its
+    /// units may have only the same addresses as this one.
+    func offersJob(_ host: HostReport) -> Bool {
+        guard lacksJob(self[me]), host.hasJob == true else { return false }
+        return self[me].hasJob == true ? host.hasService : !lacksJob(host)
     }
 
     package var lacksServiceHere: Bool { lacksService(self[me]) }
@@ -73,8 +80,11 @@ package struct Placement: Sendable {
     /// good candidates, the first is chosen.
     package func best(among candidates: [NodeID]) -> NodeID? {
         let all = candidates.map { self[$0] }
-        let best = all.filter { host in !all.contains { isLessBroken($0, than: host) } }
-        return best.min { rank($0) < rank($1) }?.id
+        let best = all.filter { host in
+            host.isRecovering || !all.contains { isLessBroken($0, than: host) }
+        }
+        func order(_ host: HostReport) -> (Int, Int) { (rank(host), host.isRecovering ? 0 : 1) }
+        return best.min { order($0) < order($1) }?.id
     }
 
     /// Whether this successor is unready, and would at once hand over to one of the candidates.

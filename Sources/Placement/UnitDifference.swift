@@ -16,9 +16,7 @@ extension Placement {
     package var unitDifferences: [UnitDifference] {
         guard jobExists else { return [] }
         // A drained host counts too, because that is when its packages are usually upgraded.
-        let known = hosts.filter {
-            $0.isUp && $0.isEligible && (!$0.units.isEmpty || $0.hasJob == false)
-        }
+        let known = hosts.filter { $0.isUp && $0.isEligible && $0.areUnitsKnown }
         if known.allSatisfy({ $0.units == known[0].units }) { return [] }
         let names = Set(known.flatMap(\.units).map(\.name)).filter { !$0.hasSuffix(".target") }
         return names.sorted().compactMap { unit in

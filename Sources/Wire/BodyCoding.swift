@@ -222,6 +222,7 @@ extension Ack {
         if !isReady { row.put(Tag.ready, false) }
         row.put(units: [hasJob])
         if let tableVersion { row.put(Tag.tableVersion, number: tableVersion) }
+        if isRecovering { row.put(Tag.recovering, true) }
     }
 
     init(from row: inout FieldCursor) throws(WireError) {
@@ -240,6 +241,7 @@ extension Ack {
             hasJob: try row.units(of: 1).first ?? nil
         )
         tableVersion = try row.number(ifAny: Tag.tableVersion)
+        isRecovering = try row.isSet(Tag.recovering)
     }
 }
 

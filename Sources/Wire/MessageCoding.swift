@@ -253,6 +253,7 @@ enum Tag {
     static let mayBeProposed: UInt8 = 83, endedPause: UInt8 = 84
     static let tableVersion: UInt8 = 85, changedSince: UInt8 = 86, tableEntry: UInt8 = 87
     static let topic: UInt8 = 90, listVersion: UInt8 = 91, item: UInt8 = 92
+    static let recovering: UInt8 = 93
 }
 
 /// The versions of the protocol that this host understands.

@@ -120,6 +120,7 @@ extension Replica {
         at now: Instant
     ) -> Bool {
         handover.withdraw(.leader)
+        if job.memory.awaitsReports { updateJobMemory() }
         guard let move = dueMove(by: decided, at: now) else { return false }
         guard !leader.isHeld else {
             handover.endJob(for: .leader)

@@ -74,6 +74,7 @@ extension Replica {
         if version > peers[at].inventory.received[topic] {
             peers[at].inventory.received[topic] = version
             peers[at].inventory.lists[topic] = update.items
+            updateJobMemory()
         }
         send(to: node, .inventoryAck(InventoryUpdate(run: own.run, topic: topic, version: version)))
     }

@@ -13,16 +13,7 @@ struct OwnJob: Hashable, Sendable {
     /// The last report. The replica adds since when the job has been in its state.
     var local = LocalJob()
     var inventory = OwnInventory()
-    /// The epoch in which this leader does not hand over for lack of the job, because an operator
-    /// chose it or because it has had a service in that epoch.
-    var settledEpoch: UInt64 = 0
-    /// The last epoch in which this leader had units or a running job. Losing them in the same
-    /// epoch causes no hand-over.
-    var hadJobIn: UInt64 = 0
-    /// The end of the first lease after a restart in which this host kept its leadership. Hosts
-    /// that answer before then get no hand-over merely for having the job. The previous run
-    /// presumably knew them and stayed, perhaps because they got the job only in this epoch.
-    var formerHostsUntil = Instant.zero
+    var memory = JobMemory()
 }
 
 /// The state of the leader's job, as a follower knows it from heartbeats.
@@ -63,60 +54,19 @@ extension Replica {
 
     func hasJob(_ node: NodeID) -> Bool? { node == me ? job.local.hasJob : peer(node)?.hasJob }
 
-    /// Remembers that a member had only addresses or mounts in this epoch, so that installing a
-    /// service there later does not move the leadership. The exception is a leader without any
-    /// units in a cluster without a service: the addresses or mounts are then the whole job, and
-    /// worth a hand-over.
-    mutating func passOverIfWithoutService(_ node: NodeID, in epoch: UInt64) {
-        guard jobExists else { return }
-        let placement = placement()
-        guard placement[node].hasOnlyAddressesOrMounts else { return }
-        if job.local.hasJob == true || placement.lacksService(placement[node]) {
-            withPeer(node) { $0.passedOverIn = epoch }
-        }
-    }
-
     mutating func update(_ local: LocalJob, at now: Instant) {
-        let (old, wasHeld, wasReady) = (job.local.state, leader.isHeld, isReady)
-        // A leader stays if it has had the job at any time in its epoch, so the old value counts
-        // too.
-        settleIfJobIsHere()
+        let old = job.local
         leader.hold(local.isHeld)
         job.local = local
-        job.inventory.update(local)
         job.local.state?.since =
-            old.flatMap { $0.kind == local.state?.kind ? $0.since : nil } ?? now
+            old.state.flatMap { $0.kind == local.state?.kind ? $0.since : nil } ?? now
+        job.inventory.update(local)
+        if jobExists || old.hasJob == true { updateJobMemory() }
         guard leaseEnd(at: now) != nil else { return }
-        if job.local.state != old { leader.scheduleHeartbeat(at: now) }
+        if job.local.state != old.state { leader.scheduleHeartbeat(at: now) }
         // The service is down on such a leader, so its hand-over does not wait for a heartbeat.
-        if !isReady || seeksJob, (wasHeld, wasReady) != (leader.isHeld, isReady) {
-            maintenance.hurry(at: now)
-        }
-    }
-
-    mutating func beginJob(at now: Instant) {
-        job.local.state?.since = now
-        guard let state = learner.decided?.state else { return }
-        let isChosenByOperator =
-            state.cause == .transfer && !state.askedBy.isEmpty && state.reason == nil
-        if isChosenByOperator { job.settledEpoch = state.epoch }
-    }
-
-    private mutating func settleIfJobIsHere() {
-        guard let decided = learner.decided, decided.leader == me else { return }
-        if job.local.hasJob == true || job.local.state?.kind == .running {
-            job.hadJobIn = decided.epoch
-        }
-        if placement()[me].hasService { job.settledEpoch = decided.epoch }
-    }
-
-    /// Whether this leader should hand over to a host that has the job, because it was elected
-    /// without it. `OwnJob.settledEpoch` and `OwnJob.hadJobIn` record the reasons to stay.
-    var seeksJob: Bool {
-        let (kind, epoch) = (job.local.state?.kind, learner.decided?.epoch)
-        guard job.settledEpoch != epoch else { return false }
-        // Addresses and mounts must stop before the hand-over, which must continue meanwhile.
-        if jobExists, placement().lacksServiceHere { return kind == .absent || kind == .stopping }
-        return kind == .absent && job.hadJobIn != epoch
+        let isDown = !isReady || handover.waiters.contains(.leader)
+        let before = (old.isHeld, old.unreadyReason == nil, old.isIdle)
+        if isDown, before != (local.isHeld, isReady, local.isIdle) { maintenance.hurry(at: now) }
     }
 }

@@ -29,9 +29,29 @@ extension Replica {
             // Observers send no updates, so their lists may be outdated.
             if member.role.votes { host.read(peers[index].inventory.lists) }
             peers[index].describe(in: &host, at: lastStep)
-            host.isJobNew = peers[index].passedOverIn == learner.decided?.epoch
         }
         return host
+    }
+
+    /// Called after a new decree or report.
+    mutating func updateJobMemory(keepsJob: Bool = false) {
+        guard let state = learner.decided?.state else { return }
+        let placement = placement()
+        if state.epoch != job.memory.epoch {
+            var origin = JobMemory.Origin.failover
+            if state.cause == .transfer {
+                let isCommand = !state.askedBy.isEmpty && state.reason == nil
+                origin = isCommand ? .transfer : .init(reason: state.reason)
+            }
+            job.memory.begin(
+                epoch: state.epoch,
+                leader: state.leader,
+                origin: origin,
+                keepsJob: keepsJob,
+                in: placement
+            )
+        }
+        job.memory.update(placement)
     }
 
     /// The hand-over that this leader should make now, if any.
@@ -41,12 +61,13 @@ extension Replica {
         }
         var report = LeaderReport()
         report.job = job.local
-        report.seeksJob = seeksJob
+        report.memory = job.memory
+        report.stateAge = now - (job.local.state?.since ?? now)
         report.ledFor = now - maintenance.since
         report.hasAborted = maintenance.handoverRetryAt != nil
         report.lease = settings.lease
         report.preemptAfter = settings.preemptAfter
-        guard report.seeksJob || !isReady || report.preemptAfter != nil else { return nil }
+        guard report.mayMove else { return nil }
         let placement = placement()
         let candidates = Succession.successors(of: decided, placement.handicap).filter { node in
             peer(node).map { health(of: $0, by: decided, at: now).canTakeOver(settings) } ?? false

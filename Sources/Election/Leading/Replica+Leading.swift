@@ -261,10 +261,7 @@ extension Replica {
     mutating func handleAck(_ ack: Ack, from node: NodeID, at now: Instant) {
         guard leader.holds(ack.ballot), ack.sentAt <= now else { return }
         if node != me, !(peer(node)?.liveness.isLate(ack) ?? false) {
-            let epoch = learner.decided?.epoch ?? 0
-            withPeer(node) { $0.acknowledged(ack, in: epoch, at: now) }
-            if now < job.formerHostsUntil { withPeer(node) { $0.passedOverIn = epoch } }
-            passOverIfWithoutService(node, in: epoch)
+            withPeer(node) { $0.acknowledged(ack, at: now) }
             noteWrite(ack.writeNumber, of: node, at: now)
             sentTable.acknowledged(ack, by: node)
             noteAnswer(ack, of: node, at: now)

@@ -145,7 +145,17 @@ struct ChangeRules {
         }
         let rivals = ([leader] + Succession.successors(of: decided)).filter(canTakeOver)
         if !force, placement.wouldHandOn(successor, toOneOf: rivals) {
-            throw Refused("\(successor) is not ready; run 'electctl status' there to see why")
+            if placement[successor].isRecovering {
+                throw Refused(
+                    "\(successor) has just recovered from a failure; try again in a minute",
+                    isTemporary: true
+                )
+            }
+            // The next reports may show that a restarted program is back.
+            throw Refused(
+                "\(successor) is not ready; run 'electctl status' there to see why",
+                isTemporary: mayWait
+            )
         }
         state.leader = successor
         state.epoch += 1

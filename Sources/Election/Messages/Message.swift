@@ -365,6 +365,8 @@ public struct Ack: Hashable, Sendable {
     public var leaderAddress: String?
     /// Whether the sender can do the leader's work. The grant does not depend on it.
     public var isReady: Bool
+    /// Whether the sender is unready only because of the delay after a recovery.
+    public var isRecovering = false
     /// Whether the sender has units for the leader; nil from an older release.
     public var hasJob: Bool?
     /// The version of the leader's table that the sender has; nil if it needs the whole table.

@@ -114,6 +114,7 @@ extension Replica {
         }
         joining.restart(isMember: isMember(me))
         meetMembers(at: now)
+        updateJobMemory()
         for at in peers.indices {
             // The members will report again whether this host has moved.
             peers[at].address.hearsThisHost(from: nil)

@@ -134,6 +134,7 @@ extension Replica {
             isReady: isReady,
             hasJob: job.local.hasJob
         )
+        ack.isRecovering = job.local.isRecovering
         ack.tableVersion = heardTable.version(under: heartbeat.ballot)
         send(to: node, .ack(ack), after: after)
     }

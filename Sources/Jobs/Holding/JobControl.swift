@@ -39,6 +39,8 @@ package struct JobControl {
     private let host: String
     private var shutdown: Shutdown?
     private var claims: [Claim] = []
+    /// Whether a program has ever held the leadership in this run of the daemon.
+    private var hasSeenHolder = false
     private var former = FormerPrograms()
     private var addresses = AddressWait()
     /// While a hand-over waits for units: when `HoldLimit=` ends, and when to decide again.
@@ -184,7 +186,9 @@ package struct JobControl {
     /// are passed on before the hand-over can proceed.
     private mutating func announceReadiness(_ facts: Facts) -> [Effect]? {
         let (reason, failures) = (readiness.cause, readiness.failures)
+        let isRecovering = readiness.isRecovering
         return update {
+            $0.isRecovering = isRecovering
             ($0.unreadyReason, $0.hasJob) = (reason, facts.files.hasJob)
             ($0.failures, $0.units, $0.timers) = (failures, facts.files.leaderUnits, facts.timers)
         }
@@ -299,7 +303,15 @@ package struct JobControl {
         job.awaitsHolders = former.reconnectBy != nil
         job.silence = readiness.companion.trouble
         job.block = readiness.isBlocked ? readiness.reasons.first : nil
-        return update { $0.state = JobState(job, at: now) }
+        hasSeenHolder = hasSeenHolder || job.hasHolder
+        job.mayWorkUnseen = readiness.mayProgramsWork ?? !(hasSeenHolder || job.jobExists)
+        let state = JobState(job, at: now)
+        // A hand-over stops the job itself, which must not change the reasons for that hand-over.
+        let isIdle = job.handsOver ? local.isIdle : job.isIdle(in: state)
+        return update {
+            $0.state = state
+            $0.isIdle = isIdle
+        }
     }
 
     /// Changes `local`, and returns the effect that tells the replica; nil if nothing has changed.

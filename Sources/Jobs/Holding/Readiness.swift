@@ -82,6 +82,20 @@ package struct Readiness {
     /// A failure within this time after the last one is a relapse.
     static let memory = Span.seconds(600)
 
+    /// Whether only the wait after a recovery keeps this host unready.
+    var isRecovering: Bool { phase != .ready && phase != .failing && failing.isEmpty }
+
+    /// Whether the programs of `Program=` may be working without a hold, as far as their reports
+    /// show; nil if the reports do not tell.
+    var mayProgramsWork: Bool? {
+        let programs = settings.conditions.filter { $0.kind == .program }
+        if !programs.allSatisfy(failing.contains) { return true }
+        let haveLeft = programs.allSatisfy { program in
+            !statements.contains { $0.name == program.name }
+        }
+        return haveLeft && !programs.isEmpty ? false : nil
+    }
+
     /// When `update` must be called even if nothing happens.
     var deadline: Instant {
         let expiry = statements.reduce(min(companion.deadline, carrierCountsAt, recent.deadline)) {

@@ -33,6 +33,7 @@ extension HistoryEntry {
         return switch word {
         case "priority": "it has a higher priority"
         case "no job": "the previous leader lacked the job"
+        case "lost unit": "the previous leader lacked a part of the job"
         case "unready": "the previous leader was not ready\(detail)"
         case "abdicated": "the previous leader stepped down\(detail)"
         default: "the previous leader handed over: \(reason)"

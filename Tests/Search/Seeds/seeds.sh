@@ -79,6 +79,13 @@ for plan in "$here"/plans/*.plan; do
         echo "seeds: $plan should break $expected, but breaks ${broken:-the simulator}" >&2
         exit 1
     fi
+    limit=$(sed -n 's/^# outage-ms: //p' "$plan")
+    outage=$(echo "$said" | sed -n 's/^longest outage: \([0-9]*\) .*/\1/p')
+    if [ -n "$limit" ] && { [ -z "$outage" ] || [ "$outage" -gt "$limit" ]; }; then
+        echo "$said"
+        echo "seeds: in $plan, the job should be back within $limit ms, without an excuse" >&2
+        exit 1
+    fi
     echo "seeds: ${plan##*/} breaks $expected, as expected"
 done
 

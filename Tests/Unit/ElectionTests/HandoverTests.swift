@@ -152,7 +152,7 @@ import Testing
         #expect(stage.leader == "n1")
     }
 
-    @Test("a leader from which the job is removed stays")
+    @Test("a leader from which the job is removed stays at first")
     func uninstalled() {
         stage.run("units n1 n2 n3", "advance 1s", "nounits n1", "advance 1s")
         #expect(stage.leader == "n1")

@@ -10,6 +10,8 @@ import Testing
     private let stage = Stage("founded n1 n2 n3 n4:observer")
     private let address = "electd-address@10.0.0.9-24.service"
 
+    init() { stage.run("nounits n1 n2", "advance 200ms") }
+
     private func install(_ units: String..., on hosts: String...) {
         for host in hosts { stage.run("install \(host) \(units.joined(separator: " "))") }
         stage.run("advance 1s")
@@ -134,14 +136,18 @@ import Testing
         install(address, on: "n1", "n2")
         stage.run("units n3")
         install(address, "a.service", on: "n2")
-        stage.run("restart n1", "advance 2s")
+        stage.run("advance 11s")
         #expect(stage.newest?.epoch == 1 && stage["n1"].job.state?.kind == .absent)
+        // A restarted daemon cannot tell this from a failover that has lost the service.
+        stage.run("restart n1", "advance 2s")
+        #expect(stage.leader == "n2")
     }
 
     @Test("removing the service from the leader first moves nothing")
     func removed() {
         install(address, "a.service", on: "n1", "n2", "n3")
         install(address, on: "n1")
+        stage.run("advance 10s")
         #expect(stage.newest?.epoch == 1 && stage["n1"].job.state?.kind == .absent)
     }
 

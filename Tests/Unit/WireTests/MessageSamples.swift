@@ -77,6 +77,9 @@ struct MessageSample: CustomTestStringConvertible {
             ),
             MessageSample("ack-table-version", "db2 has version 8 of the table.", .ack(ack)),
         ]
+        ack.isReady = false
+        ack.isRecovering = true
+        samples.append(MessageSample("ack-recovering", "db2 waits after a failure.", .ack(ack)))
         for at in samples.indices { samples[at].message.abilities = .tableChanges }
         return samples
     }

@@ -8,8 +8,7 @@ import Paxos
 package enum Excuse: String, CaseIterable, Sendable {
     case noLeader = "the hosts that are left can elect no leader"
     case noAbleHost = "each host that may lead is broken, or lacks the job"
-    case notInstalled = "the leader lacks the job, and an operator has caused that"
-    case restartedWithoutJob = "the leader lacks the job, and has restarted"
+    case notInstalled = "the leader lacks the job, and an operator has chosen it"
     case busyMount = "a mount cannot be ended"
     case noDemotion = "a mount or a promotion cannot be ended without systemd or the companion"
     case strictDemotion = "a demotion has failed without Fence=, and Strict=yes forbids the job"
@@ -33,7 +32,7 @@ extension World {
         guard isElectable else { return .noLeader }
         guard !ableHosts.isEmpty else { return .noAbleHost }
         guard let leader, setup.usesUnits else { return nil }
-        if !hasService(leader), let excuse = excuse(ofLeaderWithoutJob: leader) { return excuse }
+        if !hasService(leader), installation.isNamed { return .notInstalled }
         guard hasJob(leader) else { return nil }
         let machine = hosts[leader].machine
         // Only an unready leader tries again after a hand-over that was aborted.
@@ -83,7 +82,7 @@ extension World {
         // The address counts as the job until a host with the service has been heard.
         case .noAbleHost where leader.map { hasJob($0) && !hasService($0) } == true: return true
         case .noAbleHost: return state.kind != .running && state.kind != .starting
-        case .notInstalled, .restartedWithoutJob: return state.kind == .absent
+        case .notInstalled: return state.kind == .absent
         case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount
         case .noDemotion: return isUnknown
         case .strictDemotion:

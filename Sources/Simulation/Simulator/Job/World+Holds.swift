@@ -62,7 +62,7 @@ extension World {
         defer { process.isFollowingJobs = false }
         for _ in 0..<50 {
             guard hosts[host].process === process, !process.isPaused else { return }
-            noteEpoch(host, process)
+            noteEpoch()
             let effects = process.jobs.step(jobFacts(host, process), at: local(host))
             if effects.isEmpty {
                 if !process.jobs.local.isHeld { handOverWaitsForJob(host) }

@@ -13,11 +13,10 @@ struct Installation {
     /// With `JobFeature.differentUnits`, the hosts that lack one part of the job.
     fileprivate var withoutAddress: Set<Int> = []
     fileprivate var withoutService: Set<Int> = []
-    fileprivate var changedAt: [Int: Moment] = [:]
-    fileprivate var epoch: (number: UInt64, since: Moment) = (0, 0)
-    /// Whether an operator has named the leader of that epoch, and whether it has restarted since.
-    fileprivate var isNamed = false
-    fileprivate var hasRestarted = false
+    fileprivate(set) var hasChanged = false
+    fileprivate var epoch: UInt64 = 0
+    /// Whether an operator has named the leader of that epoch.
+    fileprivate(set) var isNamed = false
 
     init(_ plan: Plan) {
         var dice = Dice(seed: plan.seed, 21)
@@ -52,7 +51,7 @@ extension World {
         guard machine.files.listed == nil, machine.companionRest.isEmpty else { return }
         installation.lacking.formSymmetricDifference([host])
         trace.note(now, host, 49, 0, hasJob(host) ? "the job is installed" : "the job is removed")
-        installation.changedAt[host] = now
+        installation.hasChanged = true
         wakeParts(of: host)
     }
 
@@ -73,27 +72,36 @@ extension World {
         return true
     }
 
-    mutating func noteEpoch(_ host: Int, _ process: Process) {
-        guard plan.profile == .jobs, let state = history.newest?.state else { return }
-        if state.epoch != installation.epoch.number {
-            (installation.epoch, installation.hasRestarted) = ((state.epoch, now), false)
-            installation.isNamed =
-                state.cause == .transfer && !state.askedBy.isEmpty && state.reason == nil
-        }
-        if state.leader == hosts[host].node, local(host) < process.inherited ?? .zero {
-            installation.hasRestarted = true
-        }
+    mutating func noteEpoch() {
+        guard plan.profile == .jobs, let state = history.newest?.state,
+            state.epoch != installation.epoch
+        else { return }
+        installation.epoch = state.epoch
+        installation.isNamed =
+            state.cause == .transfer && !state.askedBy.isEmpty && state.reason == nil
+        if installation.isNamed { jobWatch.progress.wasComplete = false }
     }
 
-    /// An operator may name a leader without the job, remove the job from the leader, or install it
-    /// on the other hosts. A leader that has restarted cannot know whether that has happened.
-    func excuse(ofLeaderWithoutJob leader: Int) -> Excuse? {
-        func hasChanged(_ host: Int) -> Bool {
-            installation.changedAt[host] ?? -1 >= installation.epoch.since
+    func hasAllUnits(_ host: Int) -> Bool {
+        unitSet(of: host).leader.members.count == setup.members.count
+    }
+
+    /// Called at each poll while the job is up. A part that has run after the faults must not stay
+    /// lost beside a ready host that has it.
+    mutating func lostUnitsReturn(on leader: Int) {
+        guard setup.has(.differentUnits) else { return }
+        if hasAllUnits(leader) { jobWatch.progress.wasComplete = true }
+        let isAvailable = ableHosts.contains {
+            hasAllUnits($0.index) && $0.process?.jobs.readiness.reasons.isEmpty == true
         }
-        if installation.isNamed || hasChanged(leader) { return .notInstalled }
-        if ableHosts.allSatisfy({ hasChanged($0.index) }) { return .notInstalled }
-        return installation.hasRestarted ? .restartedWithoutJob : nil
+        let isDue =
+            jobWatch.progress.wasComplete && !hasAllUnits(leader) && isAvailable
+            && hosts[leader].machine.defect == nil
+        let since = jobWatch.progress.incompleteSince ?? now
+        jobWatch.progress.incompleteSince = isDue ? since : nil
+        if isDue, now - since > 5 * Self.second + plan.lease * 2 {
+            violate("lostUnitsReturn", "\(hosts[leader].node) keeps the job without its address")
+        }
     }
 
     private func publishedJob(on host: Int) -> JobState? {

@@ -21,6 +21,9 @@ struct JobProgress {
     /// The longer one of the two outages, including the waits.
     var longestOutage: Moment = 0
     var badRelease: BadRelease?
+    /// Whether all units have run together, and since when they could do so again on another host.
+    var wasComplete = false
+    var incompleteSince: Moment?
     var lastFaultAt: Moment = 0
     var isLastFaultDue = false
     /// When random faults last caused a hand-over to be aborted, and the longest back-off after that.
@@ -132,6 +135,7 @@ extension World {
         if host != jobWatch.progress.up?.host { jobWatch.progress.up = host.map { ($0, now) } }
         noHostClaimsDeadJob()
         if let (host, since) = jobWatch.progress.up {
+            lostUnitsReturn(on: host)
             if jobWatch.progress.isLastFaultDue, faultDice.one(in: 30) { return strikeLast(host) }
             isOver = now - since > Self.settleTime && !jobWatch.progress.isLastFaultDue
             if isOver {
@@ -174,6 +178,7 @@ extension World {
         if !setup.usesUnits || [.busyMount, .silentSystemd].contains(progress.defect) {
             time = time + setup.holdLimit + JobTimeout.killedUnits
         }
+        if installation.hasChanged { time = time + Placement.installationGrace }
         if progress.wasLeftDown { time = time + timeToLeave(.failingService) }
         if let defect = progress.defect { time = time + timeToLeave(defect) }
         // A clock may lose a tenth.
@@ -204,6 +209,11 @@ extension World {
         guard isUnready || (hasJob(leader) && !hasService(leader)) else { return nil }
         let (abort, lastFaultAt) = (jobWatch.progress.abort, jobWatch.progress.lastFaultAt)
         if now - abort.at < abort.backoff * 11 / 10 { return .abortedHandover }
+        // After a rollback nothing runs, so only the interval between fruitless moves applies. A
+        // sidecar may be at work, however.
+        if setup.has(.badRelease), !setup.has(.sidecar), now - lastFaultAt > 17 * Self.second {
+            return nil
+        }
         // A relapse doubles the time of `MoveAfter=`, so all earlier ones together were as long.
         let verdict = setup.moveAfter > .zero ? setup.moveAfter.nanoseconds * 11 + lastFaultAt : 0
         let longestUnready = max(Backoff.recovery.limit.nanoseconds, verdict)

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+package import Paxos
+
+/// What a host remembers about the job under earlier leaders.
+///
+/// The reports alone do not show why a leader lacks a unit that another host has. If a failover has
+/// lost the unit, the job should move. If an operator is installing or removing it host by host, the
+/// job should stay. Followers keep this memory too, because any of them may lead next.
+package struct JobMemory: Hashable, Sendable {
+    /// How the present leader got the leadership.
+    package enum Origin: Hashable, Sendable {
+        /// An election, or a hand-over for none of the reasons below.
+        case failover
+        /// An operator has run `electctl transfer`.
+        case transfer
+        case priority
+        case unreadyLeader
+    }
+
+    private struct LostUnit: Hashable, Sendable {
+        let unit: Inventory.Item
+        /// The host that had it. Removing the unit there shows that it is no longer wanted.
+        let owner: NodeID
+    }
+
+    package private(set) var epoch: UInt64 = 0
+    private(set) var origin = Origin.failover
+    /// Whether this leader has lacked the job from the start, and not through a later installation.
+    private(set) var wasElectedWithoutJob = false
+    /// Whether the leader has had units in this epoch, even if it has not named them.
+    private var hadUnits = false
+    private var leader = NodeID.nobody
+    private var leaderUnits: [Inventory.Item] = []
+    private var lost: [LostUnit] = []
+    /// The hosts whose units this leader has yet to learn for the first time.
+    private var unheard: [NodeID] = []
+    /// If false, as after a boot, any unit in a host's first report may have been part of the job.
+    private var knowsFormerJob = false
+
+    package init() {}
+
+    /// The units that an earlier leader had, and that the present one has never had.
+    var lostUnits: [Inventory.Item] { lost.map(\.unit) }
+
+    package var awaitsReports: Bool { !unheard.isEmpty }
+
+    /// - Parameter keepsJob: Whether only this leader's daemon has restarted, which loses no unit.
+    package mutating func begin(
+        epoch: UInt64,
+        leader: NodeID,
+        origin: Origin,
+        keepsJob: Bool = false,
+        in placement: Placement
+    ) {
+        addLost(leaderUnits, of: self.leader)
+        knowsFormerJob = keepsJob || !leaderUnits.isEmpty
+        // The operator's choice defines the job anew. So does a priority, because release 0.4.0
+        // follows it even to an incomplete host, and would do so again after each move back.
+        if origin == .transfer || origin == .priority {
+            lost = []
+            knowsFormerJob = true
+        }
+        self.epoch = epoch
+        self.leader = leader
+        self.origin = origin
+        leaderUnits = []
+        hadUnits = false
+        wasElectedWithoutJob = false
+        unheard = leader == placement.me ? placement.hosts.map(\.id).filter { $0 != leader } : []
+    }
+
+    /// Call this after `begin`, and whenever the units of a host may have changed.
+    package mutating func update(_ placement: Placement) {
+        let present = placement[leader]
+        if present.hasJob == true { hadUnits = true }
+        let isUninstalled = hadUnits && present.hasJob == false
+        for host in unheard.map({ placement[$0] }) {
+            if placement.offersJob(host), !isUninstalled { wasElectedWithoutJob = true }
+            if !knowsFormerJob { addLost(host.units, of: host.id) }
+            if host.areUnitsKnown { unheard.removeAll { $0 == host.id } }
+        }
+        if present.hasService { wasElectedWithoutJob = false }
+        if present.areUnitsKnown { leaderUnits = present.units }
+        lost.removeAll { entry in
+            // A host that is booting has no units for a moment.
+            let units = placement[entry.owner].units
+            return present.units.contains(entry.unit)
+                || !(units.isEmpty || units.contains(entry.unit))
+        }
+    }
+
+    private mutating func addLost(_ units: [Inventory.Item], of owner: NodeID) {
+        let known = lostUnits
+        lost += units.filter { !known.contains($0) }.map { LostUnit(unit: $0, owner: owner) }
+    }
+}
+
+extension JobMemory.Origin {
+    /// The origin of a leader to which another has handed over by itself, from `Move.reason`.
+    /// Releases before 0.3.0 give no reason, so it may have been a priority.
+    package init(reason: String?) {
+        switch reason?.prefix(while: { $0 != ":" }) {
+        case nil, "priority": self = .priority
+        case "unready": self = .unreadyLeader
+        default: self = .failover
+        }
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Paxos
+import Testing
+
+@testable import Election
+@testable import Scenarios
+
+@Suite("a job that has lost a unit") struct LostUnitTests {
+    private let stage = Stage("founded n1 n2 n3:witness")
+    private let whole = "app.service electd-address@a.service"
+
+    init() {
+        stage.run("nounits", "advance 200ms", "install n1 \(whole)", "install n2 app.service")
+        stage.run("advance 200ms")
+    }
+
+    @Test(
+        "the job returns to the complete host",
+        arguments: [
+            ("crash n1", "start n1"), ("stop n1", "start n1"), ("unready n1", "ready n1"),
+            ("ask n1 drain n1 --force", "ask n1 undrain n1"),
+        ]
+    )
+    func returns(event: String, repair: String) {
+        stage.run(event, "advance 3s")
+        #expect(stage.leader == "n2")
+        stage.run(repair, "advance 3s")
+        #expect(stage.leader == "n1" && stage.newest?.reason == "lost unit")
+    }
+
+    @Test("it also returns if the complete host is the last to boot")
+    func boot() {
+        stage.run("crash n1", "crash n2", "start n2", "advance 3s", "start n1", "advance 3s")
+        #expect(stage.leader == "n1" && stage.newest?.epoch == 3)
+    }
+
+    @Test("a leader that the operator has chosen stays, even after a restart")
+    func chosen() {
+        stage.run("ask n1 transfer n2", "advance 3s", "ask n1 set max-voters=5", "advance 100ms")
+        stage.run("restart n2", "advance 3s")
+        #expect(stage.leader == "n2" && stage.newest?.epoch == 2)
+    }
+
+    @Test("installing or removing a unit host by host moves nothing")
+    func rollOut() {
+        stage.run("install n2 \(whole) new.service", "advance 3s", "restart n2", "advance 3s")
+        stage.run("restart n1", "advance 3s", "install n1 app.service", "advance 3s")
+        #expect(stage.newest?.epoch == 1)
+    }
+
+    @Test("a unit that was removed meanwhile is no longer lost")
+    func removed() {
+        stage.run("unready n1", "advance 1s", "install n1 app.service", "ready n1", "advance 1s")
+        stage.run("install n1 \(whole)", "advance 3s")
+        #expect(stage.leader == "n2")
+    }
+
+    @Test("the job stays if the move would lose another unit")
+    func otherUnit() {
+        stage.run("install n2 app.service own.service", "unready n1", "advance 1s")
+        stage.run("ready n1", "advance 3s")
+        #expect(stage.leader == "n2")
+    }
+
+    @Test("a pause and a deliberate stop prevent the move", arguments: [false, true])
+    func held(isPaused: Bool) {
+        stage.run("unready n1", "advance 1s")
+        if isPaused {
+            stage.run("ask n2 pause 60s")
+        } else {
+            stage["n2"].hasJob = nil
+            stage.updateJob(stage["n2"]) { $0.state = JobState(.stopped) }
+        }
+        stage.run("ready n1", "advance 3s")
+        #expect(stage.leader == "n2")
+    }
+
+    @Test("a priority does not move the job to a host that would lose a unit")
+    func priority() {
+        stage.run("ask n1 set n2 priority=200", "ask n1 set preempt-after=200ms", "advance 3s")
+        #expect(stage.newest?.epoch == 1)
+        stage.run("install n2 \(whole)", "advance 1s")
+        #expect(stage.leader == "n2")
+    }
+
+    @Test("a leader whose units were all removed hands over after ten seconds")
+    func nothingRuns() {
+        stage.run("install n1", "advance 9s")
+        #expect(stage.leader == "n1")
+        stage.run("advance 1500ms")
+        #expect(stage.leader == "n2" && stage.newest?.reason == "no job")
+    }
+}
+
+@Suite("a host that is only recovering") struct RecoveringHostTests {
+    private let stage = Stage("founded n1 n2 n3")
+
+    init() {
+        stage.run("unready n2")
+        fail("n3", isRecovering: true)
+    }
+
+    private func fail(_ host: String, isRecovering: Bool = false, isIdle: Bool = false) {
+        stage.updateJob(stage[host]) {
+            $0.unreadyReason = "broken"
+            $0.isRecovering = isRecovering
+            $0.isIdle = isIdle
+        }
+        stage.run("advance 200ms")
+    }
+
+    @Test("it takes a job that is down, but not one that may be running")
+    func skipsDelay() {
+        fail("n1")
+        #expect(stage.leader == "n1")
+        fail("n1", isIdle: true)
+        #expect(stage.leader == "n3")
+    }
+
+    @Test("after a fruitless move, the next one waits 15 s and goes to the third host")
+    func fruitless() {
+        fail("n1", isIdle: true)
+        for host in ["n1", "n2"] { fail(host, isRecovering: true) }
+        fail("n3", isIdle: true)
+        stage.run("advance 14s")
+        #expect(stage.leader == "n3")
+        stage.run("advance 500ms")
+        #expect(stage.leader == "n2")
+    }
+
+    @Test("a transfer waits for it", arguments: [nil, "n3"])
+    func transfer(name: String?) {
+        let ask = Ask(id: RequestID(77), command: .transfer(to: name), force: false)
+        stage.step(stage["n2"], .asked(.command(ask, retriesIfPostponed: true)))
+        stage.run("advance 3s")
+        #expect(stage.leader == "n1" && stage["n1"].replica?.handsOver == false)
+        stage.run("ready n3", "advance 500ms")
+        #expect(stage.leader == "n3")
+    }
+
+    @Test("a transfer that cannot wait says why")
+    func refused() {
+        stage.run("ask n1 transfer n3", "advance 1s")
+        #expect(stage.tells("n3 has just recovered from a failure; try again in a minute"))
+    }
+}
