@@ -115,6 +115,9 @@ test-long: test-programs ## the Swift tests that simulate too much for `make tes
 explore: release-electsim ## visit every state of small worlds
 	.build/release/electsim explore
 
+placements: release-placements ## for any three hosts, the job's moves must end on one that can run it
+	.build/release/placements
+
 # Debian's python3-z3 belongs to Debian's Python.
 proof: ## prove the rules for any number of hosts, and show that each one is needed
 	@Packaging/need.sh python3 python3-z3
@@ -187,7 +190,7 @@ power-cut: root deb $(VENV)/ready ## a virtual machine loses power during change
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
 
-test-all: lint test test-long explore simulate proof model-small test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
+test-all: lint test test-long explore placements simulate proof model-small test-clients test-outside test-packages old-release ## every suite of CI in full; needs root (hours)
 	ALL=1 $(MAKE) test-host test-services test-operations
 	$(MAKE) chaos fuzz
 

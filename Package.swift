@@ -239,6 +239,14 @@ let package = Package(
             linkerSettings: fullyStatic
         ),
 
+        // The exhaustive check of `Placement`.
+        .executableTarget(
+            name: "placements",
+            dependencies: ["ElectTypes", "Paxos", "Placement"],
+            path: "Tests/Search/Placements",
+            swiftSettings: strict
+        ),
+
         // The benchmark, which is not installed.
         .executableTarget(
             name: "electbench",
