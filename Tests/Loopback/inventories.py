@@ -84,6 +84,24 @@ def an_address_hides_no_missing_service():
 
 
 @pytest.mark.case
+def a_lost_address_returns():
+    """after a failover to a host without the address, the job goes back to the complete host"""
+    with attended() as (cluster, complete):
+        standbys = cluster.others(complete)
+        install(complete, ADDRESS, "app.service")
+        for host in standbys:
+            install(host, "app.service")
+        all_say(cluster.hosts, "missing_units", [{"unit": ADDRESS, "hosts": [host.name for host in standbys]}])
+        epoch = complete.page().epoch
+        complete.send(signal.SIGTERM)
+        complete.ended()
+        cluster.agreed(standbys, above=epoch)
+        complete.start()
+        assert cluster.agreed(above=epoch + 1) is complete
+        eventually("the reason", lambda: "lacked a part of the job" in complete.electctl("status")[1])
+
+
+@pytest.mark.case
 def runs_of_timers_spread():
     """the last run of a timer reaches all voters, even one that returns after the host that made it has gone"""
 
