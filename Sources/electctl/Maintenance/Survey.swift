@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import Control
 import ElectClient
 import ElectTypes
+import Jobs
 
 /// The answer to a question about maintenance, with its reason.
 enum Verdict: Equatable {
@@ -23,6 +25,9 @@ enum Verdict: Equatable {
 struct Survey {
     var status: Status
     var probes: [MeasuredHost]
+    /// Whether this host has leader units or a `Program=` line. Only then would a standby
+    /// without the job stand out, because hosts do not tell each other which programs are waiting.
+    var isJobDeclared = true
 
     /// Whether the cluster keeps its quorum and its job without this member.
     func mayStop(_ name: String) -> Verdict {
@@ -54,6 +59,7 @@ struct Survey {
         }
         for standby in others where standby.role == .voter && standby.name != leader.name {
             guard let obstacle = obstacle(to: standby, succeeding: leader, among: voters) else {
+                if runsUndeclaredProgram { return .unknown(Self.undeclaredProgram) }
                 return .yes("a quorum remains, and \(standby.name) is ready to take over")
             }
             obstacles.append("\(standby.name) \(obstacle)")
@@ -85,6 +91,15 @@ struct Survey {
     }
 
     private var leader: Member? { status.members.first { $0.name == status.answer.leader } }
+
+    private var runsUndeclaredProgram: Bool {
+        status.answer.role == .leader && status.job?.kind == .running && !isJobDeclared
+    }
+
+    private static let undeclaredProgram = """
+        the job is a program that electd.conf does not list, and the standbys may lack it; add \
+        Program= to [Ready] on each host, or first run 'electctl transfer && electctl job --wait'
+        """
 
     private var readmission: String {
         let finding = ClusterFinding.notAdmitted(status.selfName)
@@ -153,7 +168,15 @@ extension Survey {
     /// Takes 1.5 s. The status comes last, so that it is no older than the probes.
     init(socket: String) throws(ClientError) {
         var electd = try Electd(socket: socket)
-        probes = try electd.measure().hosts
+        let measured = try electd.measure()
+        probes = measured.hosts
         status = try electd.status()
+        isJobDeclared = measured.setup.map(Self.declaresJob) ?? false
+    }
+
+    private static func declaresJob(_ setup: Setup) -> Bool {
+        if UnitReport(runtime: setup.runtimeDirectory).target != nil { return true }
+        guard let file = try? Configuration(readingFrom: setup.configuration) else { return false }
+        return !file.ready.values(of: .program).isEmpty
     }
 }
