@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """`electctl ok-to-stop` lets a leader go only if its successor can run the job."""
 
+import os
+
 import pytest
 from hosts import eventually
+from inventories import ADDRESS, all_say, attended, install
 from readiness import Checked, status
 
 YES = 0
@@ -47,3 +50,24 @@ def a_listed_program():
         answers(leader, NO, f"{standby.name} is not ready")
         cluster.run(standby, "exec sleep infinity")
         answers(leader, YES, f"{standby.name} is ready")
+
+
+@pytest.mark.case
+def a_preferred_standby_without_the_address():
+    """a complete standby is not enough if the hand-over would go to another one"""
+    with attended() as (cluster, leader):
+        lacking, complete = cluster.others(leader)
+        switch = leader.runtime.with_name(f"{leader.runtime.name}-switch")
+        switch.mkdir()
+        (switch / "pid").write_text(f"{os.getpid()}\n")
+        units = "".join(f"member {unit}\nrunning {unit}\n" for unit in (ADDRESS, "app.service"))
+        (switch / "report.new").write_text(f"target electd-leader.target {leader.page().epoch}\n{units}")
+        (switch / "report.new").rename(switch / "report")
+        wait_for_job(leader)
+        install(complete, ADDRESS, "app.service")
+        install(lacking, "app.service")
+        all_say([leader], "missing_units", [{"unit": ADDRESS, "hosts": [lacking.name]}])
+        answers(leader, YES, f"{complete.name} is ready")
+
+        assert leader.electctl("set", lacking.name, "priority=200")[0] == 0
+        answers(leader, NO, f"run 'electctl transfer --to {complete.name}' first")

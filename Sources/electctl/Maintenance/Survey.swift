@@ -57,12 +57,21 @@ struct Survey {
             }
             obstacles.append(problem)
         }
-        for standby in others where standby.role == .voter && standby.name != leader.name {
-            guard let obstacle = obstacle(to: standby, succeeding: leader, among: voters) else {
-                if runsUndeclaredProgram { return .unknown(Self.undeclaredProgram) }
+        // A standby that electd would choose, although it could not run the whole job.
+        var badChoice: String?
+        for standby in succession where standby.name != name {
+            if let reason = reasonToSkip(standby) {
+                obstacles.append("\(standby.name) \(reason)")
+            } else if let defect = defect(of: standby, succeeding: leader, among: voters) {
+                obstacles.append("\(standby.name) \(defect)")
+                badChoice = badChoice ?? "\(standby.name) would take over, but \(defect)"
+            } else if let badChoice, leader.name == name {
+                return .no("\(badChoice); run 'electctl transfer --to \(standby.name)' first")
+            } else if runsUndeclaredProgram {
+                return .unknown(Self.undeclaredProgram)
+            } else {
                 return .yes("a quorum remains, and \(standby.name) is ready to take over")
             }
-            obstacles.append("\(standby.name) \(obstacle)")
         }
         if obstacles.isEmpty { return .no("no other host may lead") }
         return .no("no other host is ready for the job: \(obstacles.joined(separator: "; "))")
@@ -140,16 +149,30 @@ struct Survey {
         status.job?.kind == .running ? "the job runs on \(leader.name)" : "\(leader.name) leads"
     }
 
-    /// Why a standby cannot take the job; nil if it can.
-    private func obstacle(
-        to standby: Member,
-        succeeding leader: Member,
-        among voters: [Member]
-    ) -> String? {
+    /// The standbys in the order of `Succession`, in which a priority outweighs a missing unit.
+    private var succession: [Member] {
+        func rank(_ member: Member) -> (Int, Int) {
+            (-Int(member.priority), status.missingUnits.count { $0.hosts.contains(member.name) })
+        }
+        return status.members
+            .filter { $0.role == .voter && $0.name != status.answer.leader }
+            .sorted { rank($0) < rank($1) }
+    }
+
+    /// Why electd would prefer any healthy standby to this one; nil if it would not.
+    private func reasonToSkip(_ standby: Member) -> String? {
         if !standby.up || !answers(standby) { return "is down" }
         if !standby.mayLead { return standby.drained ? "is drained" : "has priority 0" }
         if status.withoutJob.contains(standby.name) { return "lacks the job" }
-        if status.unready.contains(standby.name) { return "is not ready" }
+        return status.unready.contains(standby.name) ? "is not ready" : nil
+    }
+
+    /// Why a standby that looks healthy to electd cannot take the job; nil if it can.
+    private func defect(
+        of standby: Member,
+        succeeding leader: Member,
+        among voters: [Member]
+    ) -> String? {
         if !reachesQuorum(standby, among: voters) { return "reaches too few of the other voters" }
         // If each host has a unit of its own, the difference is presumably intended.
         let missing = units(of: leader, missingOn: standby)
