@@ -46,6 +46,9 @@ struct Survey {
 
         var obstacles: [String] = []
         if leader.name != name {
+            guard answers(leader) else {
+                return .no("the leader \(leader.name) does not answer; wait for the failover")
+            }
             guard reachesQuorum(leader, among: voters) else {
                 return .no(
                     "the leader \(leader.name) reaches too few of the other voters; run "

@@ -56,6 +56,12 @@ struct MaintenanceTests {
         #expect(!isYes(survey { $0.probes[1].ways.removeLast() }.mayStop("db1")))
     }
 
+    @Test("a leader that has just died is not mistaken for a network fault")
+    func deadLeader() {
+        let no = Verdict.no("the leader db2 does not answer; wait for the failover")
+        #expect(survey { $0.probes[1].answered = false }.mayStop("observer") == no)
+    }
+
     @Test("the leader needs a standby that can take the whole job")
     func standby() {
         let address = MissingUnit(unit: "vip.service", hosts: ["db1"])
