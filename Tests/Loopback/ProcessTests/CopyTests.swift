@@ -90,6 +90,12 @@ extension ProcessTests {
                 #expect(done.status == 0, "\(done.text)")
             }
             try host.crash()
+            // A follower learns of the last write from a heartbeat, and reports the image only if
+            // that heartbeat has arrived before the next handshake.
+            let renewed = try leader.pageFields().validUntil + 300_000_000
+            try eventually("the follower has answered further heartbeats") {
+                try leader.pageFields().validUntil > renewed ? true : nil
+            }
             try FileManager.default.removeItem(atPath: host.state)
             try FileManager.default.moveItem(atPath: image, toPath: host.state)
             try host.start()
