@@ -74,7 +74,8 @@ extension Placement {
         let state = leader.job.state?.kind
         // Addresses and mounts must stop before the hand-over, which must continue meanwhile.
         guard state == .absent || (hasUnits && state == .stopping) else { return nil }
-        let isOverdue = !hasUnits && leader.stateAge >= Self.installationGrace
+        let runsNothing = !hasUnits && leader.job.isIdle
+        let isOverdue = runsNothing && leader.stateAge >= Self.installationGrace
         guard leader.memory.wasElectedWithoutJob || isOverdue, leader.memory.origin != .transfer
         else { return nil }
         return hosts.filter { offersJob($0) && isRetryDue($0, leader) }.min { rank($0) < rank($1) }

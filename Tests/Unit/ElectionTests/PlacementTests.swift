@@ -86,10 +86,17 @@ import Testing
 
     @Test("a leader whose units were all removed hands over after ten seconds")
     func nothingRuns() {
+        stage.updateJob(stage["n1"]) { $0.isIdle = true }
         stage.run("install n1", "advance 9s")
         #expect(stage.leader == "n1")
         stage.run("advance 1500ms")
         #expect(stage.leader == "n2" && stage.newest?.reason == "no job")
+    }
+
+    @Test("a leader without units stays while a program may be working there")
+    func programMayRun() {
+        stage.run("install n1", "advance 11s")
+        #expect(stage.newest?.epoch == 1)
     }
 }
 
