@@ -204,8 +204,9 @@ def unmount_is_spared():
         fleet.agreed(fleet.others(leader), above=epoch)
         eventually("the unmount", lambda: " /mnt " not in leader.run("cat", "/proc/1/mounts").stdout, within=15)
     finally:
-        leader.plug_in()
+        # Only this host has the mount, so the job would move back if it returned with it.
         everywhere(f"mv /usr/bin/umount.real /usr/bin/umount; systemctl disable --now mnt.mount; rm {unit}", [leader])
+        leader.plug_in()
 
 
 @pytest.mark.case
