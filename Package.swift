@@ -49,6 +49,189 @@ let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto")
 let system = Target.Dependency.product(name: "SystemPackage", package: "swift-system")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 
+/// Places each module in `Sources/FOLDER/MODULE`.
+func modules(in folder: String, _ targets: [Target]) -> [Target] {
+    for target in targets { target.path = "Sources/\(folder)/\(target.name)" }
+    return targets
+}
+
+/// Who is in the cluster, and who leads it. These are values without a clock, a disk or a network.
+let consensus = modules(
+    in: "Consensus",
+    [
+        .target(name: "Paxos", swiftSettings: pure),
+        .target(
+            name: "Election",
+            dependencies: ["ElectTypes", "Paxos", "Placement"],
+            swiftSettings: pure
+        ),
+        .target(
+            name: "Wire",
+            dependencies: ["Election", "ElectTypes", "Paxos"],
+            swiftSettings: pure
+        ),
+        .target(
+            name: "RecordFormat",
+            dependencies: ["Election", "Paxos", "Wire"],
+            swiftSettings: pure
+        ),
+        .target(
+            name: "Session",
+            dependencies: ["ElectTypes", "Paxos", crypto],
+            swiftSettings: pure
+        ),
+    ]
+)
+
+/// Where and when the job runs, its health checks, and its virtual IPs.
+let job = modules(
+    in: "Job",
+    [
+        .target(name: "Placement", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
+        .target(name: "JobRules", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
+        .target(
+            name: "HealthChecks",
+            dependencies: ["Config", "Control", "ElectClient", "ElectTypes", "Linux", system],
+            swiftSettings: strict
+        ),
+        .target(
+            name: "VirtualIP",
+            dependencies: ["Control", "ElectClient", "ElectTypes", "Linux", system],
+            swiftSettings: strict
+        ),
+    ]
+)
+
+/// The interfaces of Linux and systemd.
+let platform = modules(
+    in: "Platform",
+    [
+        .target(name: "CLinux"),
+        .target(
+            name: "Linux",
+            dependencies: ["CLinux", "ElectTypes", system],
+            swiftSettings: strict
+        ),
+        .systemLibrary(
+            name: "CSystemd",
+            pkgConfig: "libsystemd",
+            providers: [.apt(["libsystemd-dev"])]
+        ),
+        .target(
+            name: "Systemd",
+            dependencies: ["CSystemd", "ElectTypes", system],
+            swiftSettings: strict
+        ),
+    ]
+)
+
+/// What users and their programs see: the configuration, the socket and the client library.
+let api = modules(
+    in: "API",
+    [
+        .target(name: "ElectTypes", swiftSettings: strict),
+        .target(
+            name: "Config",
+            dependencies: ["CLinux", "ElectTypes", system],
+            swiftSettings: strict
+        ),
+        .target(
+            name: "Control",
+            dependencies: ["ElectTypes"],
+            resources: [
+                .embedInCode("io.electd.varlink"), .embedInCode("org.varlink.service.varlink"),
+            ],
+            swiftSettings: strict
+        ),
+        .target(
+            name: "ElectClient",
+            dependencies: ["Control", "Linux", system],
+            swiftSettings: strict
+        ),
+    ]
+)
+
+/// What runs on a host, and connects the rules to the platform.
+let programs = modules(
+    in: "Programs",
+    [
+        .target(
+            name: "StateStore",
+            dependencies: ["Election", "Linux", "Paxos", "RecordFormat", "Session", crypto],
+            swiftSettings: strict
+        ),
+        .target(
+            name: "Daemon",
+            dependencies: [
+                "Config", "Control", "Election", "ElectTypes", "JobRules", "Linux", "Paxos",
+                "RecordFormat", "Session", "StateStore", "Systemd", "Wire", system,
+            ],
+            swiftSettings: strict
+        ),
+        .target(
+            name: "electd-switch",
+            dependencies: [
+                "Config", "Control", "ElectClient", "ElectTypes", "JobRules", "Linux", "Paxos",
+                "Systemd", arguments, system,
+            ],
+            swiftSettings: strict
+        ),
+        .executableTarget(
+            name: "electd",
+            dependencies: [
+                "Config", "Control", "Daemon", "ElectClient", "electd-switch", "HealthChecks",
+                "Linux", "Systemd", "VirtualIP", arguments,
+            ],
+            swiftSettings: strict,
+            linkerSettings: daemon
+        ),
+        .executableTarget(
+            name: "electctl",
+            dependencies: [
+                "Config", "Control", "ElectClient", "Election", "ElectTypes", "HealthChecks",
+                "JobRules", "Linux", "StateStore", "VirtualIP", arguments, system,
+            ],
+            swiftSettings: strict,
+            linkerSettings: fullyStatic
+        ),
+    ]
+)
+
+/// The same rules under simulated faults.
+let simulation = modules(
+    in: "Simulation",
+    [
+        .target(
+            name: "Simulator",
+            dependencies: [
+                "Election", "ElectTypes", "JobRules", "Paxos", "RecordFormat", "Session", "Wire",
+            ],
+            swiftSettings: pure
+        ),
+        .target(
+            name: "Scenarios",
+            dependencies: ["Election", "ElectTypes", "Paxos"],
+            swiftSettings: pure
+        ),
+        .target(
+            name: "Explorer",
+            dependencies: ["Election", "Paxos"],
+            swiftSettings: pure
+        ),
+        .executableTarget(
+            name: "electsim",
+            dependencies: [
+                "Config", "Control", "Election", "Explorer", "Linux", "Scenarios", "Simulator",
+                arguments,
+            ],
+            swiftSettings: strict,
+            linkerSettings: fullyStatic
+        ),
+    ]
+)
+
+let hostModules = consensus + job + platform + api + programs
+
 /// The program that reads generated input; its `main` is libFuzzer's.
 let fuzzing: [Target] = [
     .target(name: "CLeasePage", path: "Tests/Search/Fuzz/CLeasePage"),
@@ -57,7 +240,7 @@ let fuzzing: [Target] = [
         dependencies: [
             "CLeasePage", "Config", "Control", "ElectClient", "ElectTypes", "Election",
             "GoldenFile",
-            "Linux", "Paxos", "Session", "Storage", "Wire",
+            "Linux", "Paxos", "Session", "RecordFormat", "Wire",
         ],
         path: "Tests/Search/Fuzz",
         exclude: ["CLeasePage", "electfuzz", "run.sh"],
@@ -84,6 +267,111 @@ func unitTests(_ name: String, dependencies: [Target.Dependency], exclude: [Stri
     )
 }
 
+/// The tests, the benchmark and their helpers.
+let tests: [Target] = [
+    // The exhaustive check of `Placement`.
+    .executableTarget(
+        name: "placements",
+        dependencies: ["ElectTypes", "Paxos", "Placement"],
+        path: "Tests/Search/Placements",
+        swiftSettings: strict
+    ),
+
+    // The benchmark, which is not installed.
+    .executableTarget(
+        name: "electbench",
+        dependencies: ["Control", "ElectClient", "Linux", system],
+        path: "Benchmarks/electbench",
+        swiftSettings: strict,
+        linkerSettings: fullyStatic
+    ),
+
+    // Helpers for several test modules.
+    .target(
+        name: "GoldenFile",
+        dependencies: ["ElectTypes", "Election", "Paxos"],
+        path: "Tests/Harness/GoldenFile",
+        swiftSettings: strict
+    ),
+    .target(
+        name: "FakeElectd",
+        dependencies: ["Control", "Linux", system],
+        path: "Tests/Harness/FakeElectd",
+        swiftSettings: strict
+    ),
+
+    unitTests("PaxosTests", dependencies: ["Paxos"]),
+    unitTests(
+        "ElectionTests",
+        dependencies: ["ElectTypes", "Paxos", "Election", "Scenarios", "GoldenFile"],
+        exclude: ["testdata"]
+    ),
+    unitTests(
+        "SimulatorTests",
+        dependencies: ["ElectTypes", "Paxos", "Election", "Simulator", "RecordFormat", "Wire"]
+    ),
+    unitTests("ExplorerTests", dependencies: ["Explorer", "Election", "Paxos"]),
+    unitTests(
+        "ScenariosTests",
+        dependencies: ["Scenarios", "GoldenFile"],
+        exclude: ["testdata"]
+    ),
+    unitTests(
+        "WireTests",
+        dependencies: ["ElectTypes", "Wire", "Election", "Paxos", "GoldenFile"],
+        exclude: ["testdata"]
+    ),
+    unitTests(
+        "RecordFormatTests",
+        dependencies: ["ElectTypes", "RecordFormat", "Election", "Paxos", "GoldenFile"],
+        exclude: ["testdata"]
+    ),
+    unitTests("LinuxTests", dependencies: ["Linux", system]),
+    unitTests("JobRulesTests", dependencies: ["Control", "ElectTypes", "JobRules"]),
+    unitTests(
+        "ElectdSwitchTests",
+        dependencies: ["electd-switch", "Control", "ElectTypes", "JobRules"]
+    ),
+    unitTests("VirtualIPTests", dependencies: ["Control", "ElectTypes", "Linux", "VirtualIP"]),
+    unitTests("SystemdTests", dependencies: ["Systemd", "Linux", system]),
+    unitTests("ConfigTests", dependencies: ["Config", "ElectTypes", system]),
+    unitTests("ControlTests", dependencies: ["Control"]),
+    unitTests(
+        "ElectClientTests",
+        dependencies: ["ElectClient", "FakeElectd", "Control", "Linux"]
+    ),
+    unitTests(
+        "ElectctlTests",
+        dependencies: [
+            "electctl", "Config", "ElectClient", "ElectTypes", "FakeElectd", "Control", "JobRules",
+            "Linux",
+            arguments,
+        ]
+    ),
+    unitTests("ElectsimTests", dependencies: ["electsim"]),
+    unitTests(
+        "SessionTests",
+        dependencies: ["ElectTypes", "Paxos", "Session", "GoldenFile"],
+        exclude: ["testdata"]
+    ),
+    unitTests(
+        "DaemonTests",
+        dependencies: [
+            "Config", "Daemon", "StateStore", "RecordFormat", "Session", "Control", "ElectClient",
+            "FakeElectd", "GoldenFile", "ElectTypes", "Election", "JobRules", "Linux", "Paxos",
+            system,
+        ]
+    ),
+    .testTarget(
+        name: "ProcessTests",
+        dependencies: [
+            "Control", "ElectClient", "FakeElectd", "Linux", "electd", "electctl",
+        ],
+        path: "Tests/Loopback/ProcessTests",
+        swiftSettings: testing
+    ),
+]
+
 let package = Package(
     name: "electd",
     products: [
@@ -96,251 +384,11 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
         .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
     ],
-    targets: [
-        // The core: values, no clock, no disk, no network.
-        .target(name: "ElectTypes", swiftSettings: strict),
-        .target(name: "Paxos", swiftSettings: pure),
-        .target(name: "Placement", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
-        .target(
-            name: "Election",
-            dependencies: ["ElectTypes", "Paxos", "Placement"],
-            swiftSettings: pure
-        ),
-        .target(
-            name: "Wire",
-            dependencies: ["ElectTypes", "Election", "Paxos"],
-            swiftSettings: pure
-        ),
-        .target(
-            name: "Storage",
-            dependencies: ["Wire", "Election", "Paxos"],
-            swiftSettings: pure
-        ),
-        .target(
-            name: "Session",
-            dependencies: ["ElectTypes", "Paxos", crypto],
-            swiftSettings: pure
-        ),
-        .target(name: "Jobs", dependencies: ["ElectTypes", "Paxos"], swiftSettings: pure),
-
-        // The operating system and the programs.
-        .target(name: "CLinux"),
-        .target(
-            name: "Linux",
-            dependencies: ["CLinux", "ElectTypes", system],
-            swiftSettings: strict
-        ),
-        .systemLibrary(
-            name: "CSystemd",
-            pkgConfig: "libsystemd",
-            providers: [.apt(["libsystemd-dev"])]
-        ),
-        .target(
-            name: "Systemd",
-            dependencies: ["CSystemd", "ElectTypes", system],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Config",
-            dependencies: ["CLinux", "ElectTypes", system],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Control",
-            dependencies: ["ElectTypes"],
-            resources: [
-                .embedInCode("io.electd.varlink"), .embedInCode("org.varlink.service.varlink"),
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "State",
-            dependencies: ["Paxos", "Election", "Storage", "Linux", "Session", crypto],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Daemon",
-            dependencies: [
-                "Paxos", "Election", "Wire", "Storage", "Session", "State", "Linux", "Systemd",
-                "Config", "Control", "ElectTypes", "Jobs", system,
-            ],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "ElectClient",
-            dependencies: ["Control", "Linux", system],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "Services",
-            dependencies: ["Config", "Control", "ElectClient", "ElectTypes", "Linux", system],
-            swiftSettings: strict
-        ),
-        .target(
-            name: "electd-switch",
-            dependencies: [
-                "Config", "Control", "ElectClient", "ElectTypes", "Jobs", "Linux", "Paxos",
-                "Systemd",
-                arguments,
-                system,
-            ],
-            swiftSettings: strict
-        ),
-        .executableTarget(
-            name: "electd",
-            dependencies: [
-                "Config", "Control", "Daemon", "ElectClient", "Linux", "Services", "Systemd",
-                "electd-switch",
-                arguments,
-            ],
-            swiftSettings: strict,
-            linkerSettings: daemon
-        ),
-        .executableTarget(
-            name: "electctl",
-            dependencies: [
-                "Config", "Control", "ElectClient", "ElectTypes", "Election", "Jobs", "Linux",
-                "Services",
-                "State", arguments, system,
-            ],
-            swiftSettings: strict,
-            linkerSettings: fullyStatic
-        ),
-
-        // The same replica with simulated faults.
-        .target(
-            name: "Simulator",
-            dependencies: [
-                "ElectTypes", "Paxos", "Election", "Jobs", "Wire", "Storage", "Session",
-            ],
-            path: "Sources/Simulation/Simulator",
-            swiftSettings: pure
-        ),
-        .target(
-            name: "Scenarios",
-            dependencies: ["ElectTypes", "Paxos", "Election"],
-            path: "Sources/Simulation/Scenarios",
-            swiftSettings: pure
-        ),
-        .target(
-            name: "Explorer",
-            dependencies: ["Paxos", "Election"],
-            path: "Sources/Simulation/Explorer",
-            swiftSettings: pure
-        ),
-        .executableTarget(
-            name: "electsim",
-            dependencies: [
-                "Config", "Control", "Election", "Linux", "Simulator", "Scenarios", "Explorer",
-                arguments,
-            ],
-            path: "Sources/Simulation/electsim",
-            swiftSettings: strict,
-            linkerSettings: fullyStatic
-        ),
-
-        // The exhaustive check of `Placement`.
-        .executableTarget(
-            name: "placements",
-            dependencies: ["ElectTypes", "Paxos", "Placement"],
-            path: "Tests/Search/Placements",
-            swiftSettings: strict
-        ),
-
-        // The benchmark, which is not installed.
-        .executableTarget(
-            name: "electbench",
-            dependencies: ["Control", "ElectClient", "Linux", system],
-            path: "Benchmarks/electbench",
-            swiftSettings: strict,
-            linkerSettings: fullyStatic
-        ),
-
-        // Helpers for several test modules.
-        .target(
-            name: "GoldenFile",
-            dependencies: ["ElectTypes", "Election", "Paxos"],
-            path: "Tests/Harness/GoldenFile",
-            swiftSettings: strict
-        ),
-        .target(
-            name: "FakeElectd",
-            dependencies: ["Control", "Linux", system],
-            path: "Tests/Harness/FakeElectd",
-            swiftSettings: strict
-        ),
-
-        unitTests("PaxosTests", dependencies: ["Paxos"]),
-        unitTests(
-            "ElectionTests",
-            dependencies: ["ElectTypes", "Paxos", "Election", "Scenarios", "GoldenFile"],
-            exclude: ["testdata"]
-        ),
-        unitTests(
-            "SimulatorTests",
-            dependencies: ["ElectTypes", "Paxos", "Election", "Simulator", "Storage", "Wire"]
-        ),
-        unitTests("ExplorerTests", dependencies: ["Explorer", "Election", "Paxos"]),
-        unitTests(
-            "ScenarioTests",
-            dependencies: ["Scenarios", "GoldenFile"],
-            exclude: ["testdata"]
-        ),
-        unitTests(
-            "WireTests",
-            dependencies: ["ElectTypes", "Wire", "Election", "Paxos", "GoldenFile"],
-            exclude: ["testdata"]
-        ),
-        unitTests(
-            "StorageTests",
-            dependencies: ["ElectTypes", "Storage", "Election", "Paxos", "GoldenFile"],
-            exclude: ["testdata"]
-        ),
-        unitTests("LinuxTests", dependencies: ["Linux", system]),
-        unitTests("SwitchTests", dependencies: ["electd-switch", "Control", "ElectTypes", "Jobs"]),
-        unitTests("ServicesTests", dependencies: ["Control", "ElectTypes", "Linux", "Services"]),
-        unitTests("SystemdTests", dependencies: ["Systemd", "Linux", system]),
-        unitTests("ConfigTests", dependencies: ["Config", "ElectTypes", system]),
-        unitTests("ControlTests", dependencies: ["Control"]),
-        unitTests(
-            "ElectClientTests",
-            dependencies: ["ElectClient", "FakeElectd", "Control", "Linux"]
-        ),
-        unitTests(
-            "ElectctlTests",
-            dependencies: [
-                "electctl", "Config", "ElectClient", "ElectTypes", "FakeElectd", "Control", "Jobs",
-                "Linux",
-                arguments,
-            ]
-        ),
-        unitTests("ElectsimTests", dependencies: ["electsim"]),
-        unitTests(
-            "SessionTests",
-            dependencies: ["ElectTypes", "Paxos", "Session", "GoldenFile"],
-            exclude: ["testdata"]
-        ),
-        unitTests(
-            "DaemonTests",
-            dependencies: [
-                "Config", "Daemon", "State", "Storage", "Session", "Control", "ElectClient",
-                "FakeElectd", "GoldenFile", "ElectTypes", "Election", "Jobs", "Linux", "Paxos",
-                system,
-            ]
-        ),
-        .testTarget(
-            name: "ProcessTests",
-            dependencies: [
-                "Control", "ElectClient", "FakeElectd", "Linux", "electd", "electctl",
-            ],
-            path: "Tests/Loopback/ProcessTests",
-            swiftSettings: testing
-        ),
-    ] + (isFuzzed ? fuzzing : []),
+    targets: hostModules + simulation + tests + (isFuzzed ? fuzzing : []),
     swiftLanguageModes: [.v6]
 )
 
-// `swift test --filter` builds every test module. ELECTD_TESTS="WireTests StorageTests" builds only these.
+// `swift test --filter` builds every test module. ELECTD_TESTS="WireTests RecordFormatTests" builds only these.
 if let wanted = Context.environment["ELECTD_TESTS"]?.split(separator: " ") {
     package.targets.removeAll { $0.isTest && !wanted.contains($0.name[...]) }
 }
@@ -353,8 +401,7 @@ if let directory = Context.environment["ELECTD_COVERAGE"] {
         "-Xllvm", "-runtime-counter-relocation",
         "-Xllvm", "-instrprof-atomic-counter-update-all",
     ]
-    // Only the modules that run on a host of a cluster have the default path.
-    for target in package.targets where target.path == nil {
+    for target in hostModules {
         target.swiftSettings?.append(.unsafeFlags(counting))
     }
     // The test program contains the executable targets, and gets their settings.

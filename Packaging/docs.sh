@@ -19,5 +19,5 @@ imports=$(Packaging/import-flags.sh)
 # shellcheck disable=SC2086
 "$bin/swift-symbolgraph-extract" -module-name ElectClient -minimum-access-level public \
     -target "$(uname -m)-unknown-linux-gnu" $imports -output-dir "$symbols"
-"$bin/docc" convert Sources/ElectClient/ElectClient.docc --warnings-as-errors \
+"$bin/docc" convert Sources/API/ElectClient/ElectClient.docc --warnings-as-errors \
     --additional-symbol-graph-dir "$symbols" --output-dir "${1:-dist/docs}"

@@ -11,4 +11,4 @@ if [ -z "$module" ]; then
     echo "import-flags: ElectClient is not built; run 'make test'" >&2
     exit 1
 fi
-printf -- '-I%s\n' "$(dirname "$module")" Sources/CLinux/include .build/checkouts/swift-system/Sources/CSystem/include
+printf -- '-I%s\n' "$(dirname "$module")" Sources/Platform/CLinux/include .build/checkouts/swift-system/Sources/CSystem/include

@@ -23,7 +23,7 @@ done
 
 cp -R LICENSE README.md CHANGELOG.md Packaging/install.sh Packaging/services.sh Packaging/systemd Packaging/dev \
     Packaging/monitoring HTTP/electd-http.service "$stage"
-cp Sources/Control/io.electd.varlink "$stage/dev"
+cp Sources/API/Control/io.electd.varlink "$stage/dev"
 sed -i "s/@VERSION@/$(Packaging/version.sh)/" "$stage/dev/electd.pc"
 Packaging/notices.sh >"$stage/NOTICE"
 Packaging/manual.sh man "$stage/man"

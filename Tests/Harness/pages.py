@@ -14,7 +14,7 @@ def examples():
     for path in sorted((ROOT / "man").glob("*.adoc")):
         found += [(path.stem, block) for block in listings(path.read_text())]
     found += [("README.md", block) for block in indented((ROOT / "README.md").read_text())]
-    library = (ROOT / "Sources/ElectClient/ElectClient.docc/ElectClient.md").read_text()
+    library = (ROOT / "Sources/API/ElectClient/ElectClient.docc/ElectClient.md").read_text()
     blocks = re.findall(r"^```\w+\n(.*?)^```$", library, re.MULTILINE | re.DOTALL)
     return found + [("ElectClient.md", block) for block in blocks]
 

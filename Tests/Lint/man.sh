@@ -72,7 +72,7 @@ tags() { sed -n 's/::$//p' | plain | tr ',|=' '   '; }
 words() { sed 's/\([a-z]\)\([A-Z0-9]\)/\1 \2/g' | tr '[:upper:]' '[:lower:]'; }
 
 # All Swift code of a module, in whichever files it is.
-code() { find "Sources/$1" -name '*.swift' -exec cat {} +; }
+code() { find Sources/*/"$1" -name '*.swift' -exec cat {} +; }
 
 # The declarations of a module that match, each with its body.
 body() { # MODULE PATTERN
@@ -259,12 +259,12 @@ for program in electctl electsim; do
     same "$page: options"
 done
 
-options Sources/electd/DaemonCommand.swift | sed 's/^electd/*/' >"$work/code"
+options Sources/Programs/electd/DaemonCommand.swift | sed 's/^electd/*/' >"$work/code"
 printf '%s\n' '* -h' '* --help' '* --version' >>"$work/code"
 page_options man/electd.8 >"$work/page"
 same "man/electd.8: options"
 
-options Sources/electd-switch/*.swift | sed 's/^electd-switch/*/' >"$work/code"
+options Sources/Programs/electd-switch/*.swift | sed 's/^electd-switch/*/' >"$work/code"
 printf '%s\n' '* -h' '* --help' '* --version' >>"$work/code"
 page_options man/electd-switch.8 >"$work/page"
 same "man/electd-switch.8: options"
@@ -297,10 +297,10 @@ environment() { # PAGE DIRECTORY...
     } >"$work/code" || true
     same "$page: environment"
 }
-notifier=Sources/Linux/Notifier.swift
-environment man/electctl.1 Sources/electctl Sources/ElectClient Sources/Services $notifier
-environment man/electd.8 Sources/electd Sources/Daemon Sources/Systemd $notifier
-environment man/electd-switch.8 Sources/electd-switch $notifier
+notifier=Sources/Platform/Linux/Notifier.swift
+environment man/electctl.1 Sources/Programs/electctl Sources/API/ElectClient Sources/Job/HealthChecks Sources/Job/VirtualIP $notifier
+environment man/electd.8 Sources/Programs/electd Sources/Programs/Daemon Sources/Platform/Systemd $notifier
+environment man/electd-switch.8 Sources/Programs/electd-switch $notifier
 
 section man/electd.8 SIGNALS | tags | tr -s ' ' '\n' | sed '/^$/d' >"$work/page"
 code Daemon | sed -n 's/.*signalNumbers = \[\(.*\)\]/\1/p' | tr -d ' ' | tr , '\n' >"$work/code"
@@ -401,7 +401,7 @@ body Daemon 'func explanation' |
     sed -n -e 's/.*("\([a-z_]*\)".*/\1/p' -e 's/^ *"\([a-z_]*\)",$/\1/p' >"$work/code"
 same "man/electd-status.5: causes while unsure"
 columns man/electd-status.5 causes 1 >"$work/page"
-cases Sources/Election Cause | cut -d@ -f2 >"$work/code"
+cases Sources/Consensus/Election Cause | cut -d@ -f2 >"$work/code"
 same "man/electd-status.5: causes of decrees"
 columns man/electd-status.5 lease 1,3 | sed -n '/^[0-9]/p' >"$work/page"
 code Control | sed -n 's/.*static let \([A-Za-z]*\)Offset = \([0-9]*\)$/\2@\1/p' |
@@ -414,19 +414,19 @@ protocol() { # NAME
     columns man/electd-protocol.7 "$1" 1,2 >"$work/page"
     same "man/electd-protocol.7: $1"
 }
-cases Sources/Session DatagramKind >"$work/code" && protocol DatagramKind
-cases Sources/Wire MessageKind >"$work/code" && protocol MessageKind
-cases Sources/Wire ProbeKind >"$work/code" && protocol ProbeKind
-cases Sources/Wire PatchedKind >"$work/code" && protocol PatchedKind
-constants Sources/Wire Tag >"$work/code" && protocol Tag
-cases Sources/Election Reason >"$work/code" && protocol Reason
-cases Sources/Election Cause >"$work/code" && protocol Cause
+cases Sources/Consensus/Session DatagramKind >"$work/code" && protocol DatagramKind
+cases Sources/Consensus/Wire MessageKind >"$work/code" && protocol MessageKind
+cases Sources/Consensus/Wire ProbeKind >"$work/code" && protocol ProbeKind
+cases Sources/Consensus/Wire PatchedKind >"$work/code" && protocol PatchedKind
+constants Sources/Consensus/Wire Tag >"$work/code" && protocol Tag
+cases Sources/Consensus/Election Reason >"$work/code" && protocol Reason
+cases Sources/Consensus/Election Cause >"$work/code" && protocol Cause
 for row in ClusterState Member; do
-    constants Sources/Election Tag $row >"$work/code" && protocol $row
+    constants Sources/Consensus/Election Tag $row >"$work/code" && protocol $row
 done
-cases Sources/ElectTypes Setting >"$work/code" && protocol Settings
-constants Sources/Storage Tag >"$work/code" && protocol Record
-constants Sources/Storage FounderTag >"$work/code" && protocol Founder
+cases Sources/API/ElectTypes Setting >"$work/code" && protocol Settings
+constants Sources/Consensus/RecordFormat Tag >"$work/code" && protocol Record
+constants Sources/Consensus/RecordFormat FounderTag >"$work/code" && protocol Founder
 
 # The code names the rules of the list, and no others.
 sed -n 's/^\*\*\(R[0-9]*\), .*/\1/p' Sources/PROTOCOL.md >"$work/page"
@@ -459,7 +459,7 @@ same "man/electd-protocol.7: the example is the golden heartbeat"
 # --- The simulator, and the examples.
 
 sed -n 's/^| `\([A-Za-z]*\)` .*/\1/p' Tests/Search/Seeds/README.md >"$work/page"
-code Simulation/Simulator | tr -s ' \n' ' ' | grep -oE '(violate|Wrong)\( ?"[A-Za-z]+"' |
+code Simulator | tr -s ' \n' ' ' | grep -oE '(violate|Wrong)\( ?"[A-Za-z]+"' |
     sed 's/.*"\(.*\)"/\1/' >"$work/code"
 same "Tests/Search/Seeds/README.md: properties"
 
@@ -515,7 +515,7 @@ sed -n 's/^-- \([0-9a-f]*\)$/\1/p' Packaging/systemd/electd.catalog >"$work/page
 code Daemon | sed -n 's/^ *case .*: "\([0-9a-f]\{32\}\)"$/\1/p' >"$work/code"
 same "Packaging/systemd/electd.catalog: numbers of events"
 sort "$work/code" | uniq -d >"$work/said"
-silent "Sources/Daemon: two kinds of event with one number"
+silent "Sources/Programs/Daemon: two kinds of event with one number"
 
 cat >"$work/header.c" <<'EOF'
 #include <electd/lease.h>

@@ -35,7 +35,7 @@ def main():
         TABLES.write_text(ROW.sub(rewritten, TABLES.read_text()))
     rows = ROW.findall(TABLES.read_text())
     allowed = {module: names(imports) for _, modules, imports in rows for module in names(modules)}
-    directories = {path.name: path for path in pathlib.Path("Sources").rglob("*") if path.is_dir()}
+    directories = {path.name: path for path in pathlib.Path("Sources").glob("*/*") if path.is_dir()}
 
     wrong = [
         f"Sources/README.md has no row for {module}"
@@ -54,7 +54,7 @@ def main():
                 verb = "imports" if other in found else "does not import"
                 wrong.append(f"{module} {verb} {other} in {where}, unlike in Sources/README.md")
     files = {path.name: path.read_text()
-             for module in ("electctl", "Daemon", "Election", "Placement", "Jobs", "electd-switch")
+             for module in ("electctl", "Daemon", "Election", "Placement", "JobRules", "electd-switch")
              for path in directories[module].rglob("*.swift")}
     for file, functions in FUNCTIONS.findall(TABLES.read_text()):
         for function in sorted(names(functions)):

@@ -32,12 +32,12 @@ SOURCES = [
     ("Election", "func handleAsk("),
     ("Election", "func demandQuorum("),
     ("Linux", "case .locked(let path, let holder?):"),
-    ("State", "enum FoundingError:"),
-    ("State", "func recover("),
-    ("State", "var reasonToStay"),
-    ("State", "func remembered("),
-    ("State", "func sentence("),
-    ("Storage", "struct Unreadable:"),
+    ("StateStore", "enum FoundingError:"),
+    ("StateStore", "func recover("),
+    ("StateStore", "var reasonToStay"),
+    ("StateStore", "func remembered("),
+    ("StateStore", "func sentence("),
+    ("RecordFormat", "struct Unreadable:"),
     ("electctl", "guard readLine()"),
     ("electctl", "exists\n"),
     ("electctl", "guard answer.role"),
@@ -135,12 +135,12 @@ def said():
     found = {}
     modules = {}
     for path in sorted(glob.glob("Sources/*/**/*.swift", recursive=True)):
-        modules.setdefault(path.split("/")[1], []).append(read(path))
+        modules.setdefault(path.split("/")[2], []).append(read(path))
     texts = []
     for module, start in SOURCES:
         parts = [part for text in modules[module] for part in blocks(text, start)]
         if not parts:
-            raise SystemExit(f"cannot find '{start}' in Sources/{module}; correct SOURCES in Tests/Lint/refusals.py")
+            raise SystemExit(f"cannot find '{start}' in the module {module}; correct SOURCES in Tests/Lint/refusals.py")
         texts += [(module, part) for part in parts]
     for text in modules["Election"]:
         for refused in re.finditer(r"\b[rR]efuse\w*\(", text):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints each difference between electd-socket(7) and the interfaces in Sources/Control."""
+"""Prints each difference between electd-socket(7) and the interfaces in Sources/API/Control."""
 
 import pathlib
 import re
@@ -32,7 +32,7 @@ def compare(what, page, interface):
 
 def main():
     methods, errors = {}, {}
-    for file in (ROOT / "Sources/Control").glob("*.varlink"):
+    for file in (ROOT / "Sources/API/Control").glob("*.varlink"):
         text = re.sub("#.*", "", file.read_text())
         for name, given, returned in re.findall(r"method (\w+)\(([^)]*)\) -> \(([^)]*)\)", text):
             methods[f"{file.stem}.{name}"] = fields(given), fields(returned)

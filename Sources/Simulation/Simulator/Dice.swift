@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 package import Election
-import Storage
+import RecordFormat
 
 /// Each part of the world has its own dice, so that leaving out one fault does not change the
 /// others.

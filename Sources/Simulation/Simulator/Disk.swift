@@ -2,7 +2,7 @@
 
 import Election
 import Paxos
-import Storage
+import RecordFormat
 
 /// The file `record` on one host's disk.
 ///

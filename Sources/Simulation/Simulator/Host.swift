@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 import Session
-import Storage
+import RecordFormat
 
 struct Host {
     let index: Int

@@ -2,7 +2,7 @@
 
 import Election
 import Paxos
-import Storage
+import RecordFormat
 
 // Each property is a function with its name. It is checked in true time, at the only moments at
 // which it can break.

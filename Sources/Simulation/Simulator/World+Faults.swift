@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 extension Fault {

@@ -3,7 +3,7 @@
 import ElectTypes
 import Election
 import Paxos
-import Storage
+import RecordFormat
 
 extension World {
     /// Gives a host a random command, or any list of members. Most of these are mistakes, and the

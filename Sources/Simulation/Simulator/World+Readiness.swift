@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 // Readiness changes at random while there are faults, without the delays that the daemon adds.

@@ -3,7 +3,7 @@
 import Election
 import Paxos
 import Session
-import Storage
+import RecordFormat
 
 /// A simulated cluster: hosts, network, true time, and faults.
 ///

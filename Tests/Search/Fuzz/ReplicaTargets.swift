@@ -4,7 +4,7 @@ import ElectTypes
 import Election
 import GoldenFile
 import Paxos
-import Storage
+import RecordFormat
 import Wire
 
 /// Four hosts found a cluster, one more joins, and operators send commands. The messages, decrees

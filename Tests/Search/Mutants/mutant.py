@@ -5,7 +5,7 @@ Each list in this directory has one group of rules. An entry looks like this:
 
     ack-from-receipt R15
       A grant counts from the arrival of the ack, not from the sending of the heartbeat.
-      Sources/Election/Leading/Replica+Leading.swift
+      Sources/Consensus/Election/Leading/Replica+Leading.swift
       - let end = sentAt + own.clocks
       + let end = now + own.clocks
       caught by late-ack.txt

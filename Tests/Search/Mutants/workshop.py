@@ -19,21 +19,23 @@ from pathlib import Path
 from branches import selector, with_branches
 from mutant import Mutant
 
-CORE = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "Storage", "Scenarios", "GoldenFile"]
+CORE = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Scenarios", "GoldenFile"]
 SHELL = CORE + [
-    "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "State", "Session", "Jobs", "Daemon",
-    "ElectClient", "FakeElectd", "electd-switch", "Services", "electd", "electctl", "electbench",
+    "CLinux", "Linux", "CSystemd", "Systemd", "Config", "Control", "StateStore", "Session", "JobRules", "Daemon",
+    "ElectClient", "FakeElectd", "electd-switch", "HealthChecks", "VirtualIP", "electd", "electctl", "electbench",
     # Of these, only the tests that a mutant names are run.
     "ElectctlTests", "ProcessTests",
 ]
 
 # The tests of each bench. The second group takes longer, and runs only if the first one finds nothing.
 TESTS = {
-    "core": [["PaxosTests", "ElectionTests"], ["WireTests", "StorageTests"]],
-    "shell": [["DaemonTests", "SwitchTests"], ["SessionTests"]],
+    "core": [["PaxosTests", "ElectionTests"], ["WireTests", "RecordFormatTests"]],
+    "shell": [["DaemonTests", "JobRulesTests", "ElectdSwitchTests"], ["SessionTests"]],
     "seeds": [],
 }
-SEEDS = ["ElectTypes", "Paxos", "Placement", "Election", "Wire", "Storage", "Session", "Jobs", "Simulator", "seeds"]
+SEEDS = [
+    "ElectTypes", "Paxos", "Placement", "Election", "Wire", "RecordFormat", "Session", "JobRules", "Simulator", "seeds",
+]
 TARGETS = {"core": CORE, "shell": SHELL, "seeds": SEEDS}
 BUILDS = {
     "core": ["debug", "--build-tests"],
@@ -87,7 +89,7 @@ class Workshop:
         for file in {Path(mutant.file) for mutant in self.numbers}:
             numbers = {mutant: number for mutant, number in self.numbers.items() if Path(mutant.file) == file}
             wanted[file] = with_branches(wanted[file].decode(), numbers).encode()
-            wanted[Path(*file.parts[:2], "ChosenMutant.swift")] = selector(self.choice).encode()
+            wanted[Path(*file.parts[:3], "ChosenMutant.swift")] = selector(self.choice).encode()
         for path in list(self.tree.rglob("*")):
             if path.is_file() and path.relative_to(self.tree) not in wanted:
                 path.unlink()

@@ -6,7 +6,7 @@ import Election
 import FakeElectd
 import FoundationEssentials
 import Linux
-import State
+import StateStore
 import Testing
 
 @testable import Daemon

@@ -3,7 +3,7 @@
 import Control
 import Election
 import FakeElectd
-import Jobs
+import JobRules
 import Linux
 import Testing
 

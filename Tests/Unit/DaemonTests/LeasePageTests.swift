@@ -5,7 +5,7 @@ import Election
 import FakeElectd
 import Linux
 import Paxos
-import State
+import StateStore
 import Testing
 
 @testable import Daemon

@@ -7,8 +7,8 @@ import Glibc
 import Linux
 import Paxos
 import Session
-import State
-import Storage
+import StateStore
+import RecordFormat
 import Synchronization
 import SystemPackage
 import Testing

@@ -6,11 +6,11 @@ import FakeElectd
 import Glibc
 import Linux
 import Paxos
-import Storage
+import RecordFormat
 import Testing
 
 @testable import Daemon
-@testable import State
+@testable import StateStore
 
 @Suite("starting with a state directory")
 struct OpenedStateTests {

@@ -3,7 +3,7 @@
 import Control
 import Election
 import Paxos
-import State
+import StateStore
 import Testing
 import Wire
 

@@ -4,7 +4,7 @@ import Config
 import ElectTypes
 import Testing
 
-@testable import Jobs
+@testable import JobRules
 
 @Suite struct ReadinessTests {
     private final class Host {

@@ -4,11 +4,11 @@ import Election
 import FakeElectd
 import Linux
 import Paxos
-import Storage
+import RecordFormat
 import Testing
 
 @testable import Daemon
-@testable import State
+@testable import StateStore
 
 @Suite("what 'electctl recover' does to a state directory")
 struct RecoveringTests {

@@ -5,7 +5,7 @@ import Election
 import Glibc
 import Linux
 import Paxos
-import State
+import StateStore
 import Synchronization
 
 /// Hosts and decrees for tests.

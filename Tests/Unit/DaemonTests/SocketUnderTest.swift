@@ -4,7 +4,7 @@ import Control
 import Election
 import FakeElectd
 import Glibc
-import Jobs
+import JobRules
 import Linux
 import SystemPackage
 import Testing

@@ -7,7 +7,7 @@ import Election
 import FakeElectd
 import Linux
 import Paxos
-import State
+import StateStore
 import Testing
 
 @Suite("the status")

@@ -5,7 +5,7 @@ import ElectClient
 import ElectTypes
 import FakeElectd
 import Glibc
-import Jobs
+import JobRules
 import SystemPackage
 import Testing
 

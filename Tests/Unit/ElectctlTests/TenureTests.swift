@@ -2,7 +2,7 @@
 
 import Control
 import ElectTypes
-import Jobs
+import JobRules
 import Testing
 
 @testable import electctl

@@ -7,7 +7,7 @@ import Testing
 import Wire
 
 @testable import Simulator
-@testable import Storage
+@testable import RecordFormat
 
 /// Properties that hold only under a condition.
 @Suite struct CheckerConditionTests {

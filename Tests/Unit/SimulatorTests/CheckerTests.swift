@@ -2,7 +2,7 @@
 
 import Election
 import Paxos
-import Storage
+import RecordFormat
 import Testing
 
 @testable import Simulator

@@ -3,7 +3,7 @@
 import ElectTypes
 import Election
 import Foundation
-import Jobs
+import JobRules
 import Testing
 
 @testable import Simulator

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import Jobs
+import JobRules
 
 /// The configuration of the job. `Installation` says which parts of it each host has.
 struct JobSetup {

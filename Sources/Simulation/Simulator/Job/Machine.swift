@@ -9,7 +9,7 @@
 // Most profiles have only the command. The profile `jobs` has all parts, and their faults.
 
 import Election
-import Jobs
+import JobRules
 
 /// The processes of a host that take turns beside the replica.
 enum Part: Int, CaseIterable {

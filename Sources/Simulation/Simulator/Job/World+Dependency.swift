@@ -2,7 +2,7 @@
 
 // How systemd passes starts, stops and restarts between the service and its dependency.
 
-import Jobs
+import JobRules
 
 extension UnitState {
     static var running: UnitState {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 /// A reason of electd-limits(7) for which the job may stay down. Every host must then say why it is down.

@@ -3,7 +3,7 @@
 // The shells of `JobControl` and `Tenure`: the daemon, `electctl run`, and the checker.
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 extension World {

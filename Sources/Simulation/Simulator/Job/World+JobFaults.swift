@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Election
-import Jobs
+import JobRules
 
 extension World {
     /// systemd kills a companion or a guard that stalls for longer.

@@ -3,7 +3,7 @@
 // Hosts that lack the job, and the state of the job that every host publishes.
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 /// The hosts that have the job. In a third of the worlds with units, some lack it.

@@ -3,7 +3,7 @@
 // The programs that `Program=` names, their deployments, and the virtual IP under `electctl run`.
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 /// A release whose command fails soon after each start, so that only leaders notice.

@@ -8,7 +8,7 @@
 //          '─── outage ───'                 '─ outage ─'          each outage ≤ `jobBound`
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 struct JobProgress {

@@ -4,7 +4,7 @@
 // least once, is in World+Progress.swift.
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 struct JobWatch {

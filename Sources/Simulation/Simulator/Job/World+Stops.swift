@@ -2,7 +2,7 @@
 
 // An administrator stops the service, and the checks on what the companion may start.
 
-import Jobs
+import JobRules
 
 extension World {
     /// `systemctl stop`, when the job runs and the companion has seen that.

@@ -3,7 +3,7 @@
 // The shells of `Supervisor` and `GuardRules`: the companion and the guard.
 
 import Election
-import Jobs
+import JobRules
 import Paxos
 
 extension World {

@@ -7,7 +7,7 @@
 //             └───────── deactivating ◀── stop                └─ auto-restart, or see `endUnasked`
 
 import Election
-import Jobs
+import JobRules
 
 extension Machine {
     func queue(_ job: String, for unit: String) {

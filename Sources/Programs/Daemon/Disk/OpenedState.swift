@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A start depends on what the state directory contains:
+//
+//      nothing            a new identity, which may join and never found (R20, who may found)
+//      a valid record     this host continues, after the record is written again
+//      a damaged record   the files are renamed, with a warning, and a new identity joins
+//      a tombstone        electd ends: this host was removed (R22, leaving), or gave way (R25, recovery)
+//      another machine's  electd ends before it writes or sends, so the original keeps its place
+//
+// A damaged record is never treated as an empty one: a voter that has forgotten a promise
+// may promise twice.
+
+internal import Election
+internal import Linux
+internal import Paxos
+internal import Session
+internal import StateStore
+internal import RecordFormat
+
+struct OpenedState: ~Copyable {
+    /// Holds the lock as long as the process lives.
+    let directory: Directory
+    let record: Record
+    let key: StaticKey
+    let place: RecordFile
+    let remarks: [String]
+    let wantedCluster: ClusterID?
+    /// As they were last read or written.
+    var outlived: [NodeID]
+    var hasAskedToLeave: Bool
+
+    /// Creates what is missing, and writes the record again.
+    ///
+    /// - Parameter isNameWritten: whether the configuration file has the name. Otherwise it is the
+    ///   host name, which counts only for a new identity, because it may be set late in a boot.
+    init(
+        at path: String,
+        name: String,
+        isNameWritten: Bool = true,
+        versions: ClosedRange<UInt8> = ProtocolVersion.supported
+    ) throws(StartupError) {
+        let directory = try Self.open(path)
+        try Self.lookForTombstone(in: directory)
+        if let objection = HomeMachine.objection(to: directory) { throw .configuration(objection) }
+        var (identity, record, slots, remarks) = try Self.recall(directory, name)
+        // With another name it would be another host (R2, identity).
+        guard record.node.name == name || !isNameWritten else {
+            throw .configuration(
+                "\(path) is the state of \(record.node.name), and Name= in [Node] says \(name): put "
+                    + "the old name back, or run 'electctl leave' and join as a new host"
+            )
+        }
+        // After a downgrade, a voter must not vote by rules that this release does not know.
+        if let state = record.decided?.state, state.voters.contains(record.node),
+            !versions.contains(state.settings.protocolVersion)
+        {
+            throw .failed(
+                "\(path): its cluster speaks protocol version \(state.settings.protocolVersion), and "
+                    + "this release \(versions.lowerBound) to \(versions.upperBound): nothing was "
+                    + "touched; install a release that speaks it"
+            )
+        }
+        guard let key = StaticKey(bytes: identity.privateKey),
+            key.publicKey.bytes == identity.publicKey.bytes
+        else {
+            throw .failed(
+                "\(path)/identity: its two keys do not belong together; follow the steps under 'A "
+                    + "disk is lost' in electd-troubleshooting(7)"
+            )
+        }
+        do throws(SystemError) {
+            let file = try directory.open("record", .readWrite)
+            record = try file.renew(record, &slots)
+            place = RecordFile(file, slots)
+        } catch {
+            throw .refused(error, "the state directory must be writable, and nothing was started")
+        }
+        wantedCluster = WantedCluster.read(in: directory)
+        outlived = OutlivedSurvivors.read(in: directory, for: record.decided)
+        hasAskedToLeave = LeaveRequest.exists(by: record.node, in: directory)
+        self.directory = directory
+        self.record = record
+        self.key = key
+        self.remarks = remarks
+    }
+
+    private static func open(_ path: String) throws(StartupError) -> Directory {
+        let directory: Directory
+        do throws(SystemError) {
+            directory = try Directory.create(path, mode: 0o700)
+        } catch {
+            throw .refused(error, "the state directory cannot be opened")
+        }
+        // R1, one process for each state directory.
+        do throws(LockError) {
+            try directory.lock()
+        } catch {
+            throw .failed(error.description)
+        }
+        return directory
+    }
+
+    private static func lookForTombstone(in directory: borrowing Directory) throws(StartupError) {
+        let tombstone: Tombstone?
+        do throws(SystemError) {
+            tombstone = try Tombstone(in: directory)
+        } catch {
+            throw .refused(error, "the state directory cannot be used")
+        }
+        if let tombstone { throw .removed(tombstone.sentence(at: directory.path)) }
+    }
+
+    private typealias Found = (Identity, Record, RecordSlots<SHA256Digest>, [String])
+
+    private static func recall(
+        _ directory: borrowing Directory,
+        _ name: String
+    ) throws(StartupError) -> Found {
+        let unreadable: Unreadable
+        do throws(SystemError) {
+            let memory = try directory.recall(SHA256Digest.self)
+            switch memory {
+            case .whole(let identity, let record, let slots):
+                return (identity, record, slots, [])
+            case .none:
+                let remark =
+                    "\(directory.path) is empty, so \(name) starts as a new host; if it was a member "
+                    + "before, its disk may be missing: stop electd, mount it, and start again"
+                return try begin(in: directory, name, remarks: [remark])
+            case .lost(let lost):
+                let ending = try directory.setAside()
+                let remark = "\(directory.path): \(lost); they now end in .\(ending)"
+                return try begin(in: directory, name, remarks: [remark])
+            case .unreadable(let reason):
+                unreadable = reason
+            }
+        } catch {
+            throw .refused(error, "the state directory cannot be used")
+        }
+        throw .failed("\(directory.path): \(unreadable)")
+    }
+
+    private static func begin(
+        in directory: borrowing Directory,
+        _ name: String,
+        remarks: [String]
+    ) throws(SystemError) -> Found {
+        let (identity, record, slots) = try directory.makeIdentity(name: name, origin: .join)
+        return (identity, record, slots, remarks)
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Election
+internal import Linux
+internal import Paxos
+internal import StateStore
+internal import RecordFormat
+internal import Synchronization
+internal import SystemPackage
+
+/// The destination of records. It may block, and only one thread uses it at a time.
+protocol RecordPlace: AnyObject, Sendable {
+    /// Writes the record over the older copy, and syncs it.
+    func write(_ record: Record) throws(SystemError)
+
+    /// Writes the last record over the other copy too, and syncs it.
+    func mirror() throws(SystemError)
+}
+
+/// Writes records on the worker thread, one at a time. The second copy follows after a delay, so
+/// that it does not hold up the next record of an election:
+///
+///      loop     write #7 ───────────────── stored #7 ─── 15 ms delay ─── mirror
+///      worker      └── copy A, sync ──────────┘                             └── copy B, sync
+struct RecordWriter: ~Copyable {
+    enum Outcome: Equatable {
+        case stored(RecordID)
+        /// A write or a sync failed. It is never retried.
+        case failed(SystemError)
+        /// A job on which no record depends has failed.
+        case lost(SystemError)
+    }
+
+    private let worker: Worker
+    private let place: any RecordPlace
+    private var underWay: RecordID?
+    private var mirrorAt: Instant?
+    private(set) var syncs = Measurements()
+
+    static let quiet = Span.milliseconds(15)
+    private static let mirrorJob: UInt64 = 0
+    private static let asideJob = UInt64.max
+
+    init(to place: any RecordPlace) throws(SystemError) {
+        worker = try Worker()
+        self.place = place
+    }
+
+    var descriptor: FileDescriptor { worker.descriptor }
+
+    /// The watchdog checks this: the worker thread should always run.
+    var isAlive: Bool { worker.isAlive }
+
+    var busySince: Instant? { worker.busySince }
+
+    var isBusy: Bool { underWay != nil }
+
+    var deadline: Instant? { mirrorAt }
+
+    mutating func write(_ record: Record) {
+        invariant(
+            underWay == nil,
+            "\(record.id) must not be written while \(underWay, default: "") is being written"
+        )
+        invariant(record.id.number != Self.mirrorJob, "a record without a number: \(record)")
+        underWay = record.id
+        mirrorAt = nil
+        let place = place
+        worker.submit(id: record.id.number) { () throws(SystemError) in try place.write(record) }
+    }
+
+    mutating func mirrorIfDue(at now: Instant) {
+        guard let due = mirrorAt, due <= now else { return }
+        mirrorAt = nil
+        let place = place
+        worker.submit(id: Self.mirrorJob) { () throws(SystemError) in try place.mirror() }
+    }
+
+    /// Runs a job on which no record depends, after the jobs that are waiting.
+    func doAside(_ job: @escaping Worker.Job) { worker.submit(id: Self.asideJob, job) }
+
+    mutating func takeOutcomes() -> [Outcome] {
+        var outcomes: [Outcome] = []
+        for completion in worker.completions() {
+            if let error = completion.error {
+                let isAside = completion.id == Self.asideJob
+                outcomes.append(isAside ? .lost(error) : .failed(error))
+            } else if completion.id == Self.asideJob {
+                continue
+            } else if completion.id != Self.mirrorJob {
+                outcomes.append(.stored(RecordID(completion.id)))
+                underWay = nil
+                syncs.note(completion.duration)
+                mirrorAt = .now() + Self.quiet
+            }
+        }
+        return outcomes
+    }
+}
+
+/// Only the worker uses this file; the lock is for the compiler.
+final class RecordFile: RecordPlace {
+    private let file: File
+    private let slots: Mutex<RecordSlots<SHA256Digest>>
+
+    init(_ file: consuming File, _ slots: RecordSlots<SHA256Digest>) {
+        self.file = file
+        self.slots = Mutex(slots)
+    }
+
+    func write(_ record: Record) throws(SystemError) {
+        let write = slots.withLock { $0.next(record) }
+        try file.perform(write)
+        slots.withLock { $0.done(write) }
+    }
+
+    func mirror() throws(SystemError) {
+        guard let write = slots.withLock({ $0.mirror() }) else { return }
+        try file.perform(write)
+        slots.withLock { $0.done(write) }
+    }
+}

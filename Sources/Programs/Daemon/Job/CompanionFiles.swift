@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ElectTypes
+internal import Glibc
+internal import JobRules
+internal import Linux
+internal import SystemPackage
+
+/// Reads the files of electd-switch and the guard whenever the kernel reports a change. It also polls
+/// them slowly, because the directory may not exist yet, or the limit of watches may be reached.
+struct CompanionFiles: ~Copyable {
+    private let directory: String
+    private let changes: DirectoryChanges
+    private var isWatched = false
+    private var readAt: Instant?
+    private(set) var files = JobFiles()
+    /// The connection over which electd-switch holds the leadership, or waits for it.
+    private(set) var connection: UInt64?
+    private var connections: [UInt64] = []
+    private var reportText = ""
+    private var hasChanged = false
+
+    init(in directory: String) {
+        self.directory = directory
+        changes = DirectoryChanges(directory)
+    }
+
+    /// Readable after a change; nil if the kernel has refused an inotify instance.
+    var descriptor: FileDescriptor? {
+        changes.descriptor < 0 ? nil : FileDescriptor(rawValue: changes.descriptor)
+    }
+
+    private var pollInterval: Span {
+        isWatched || (files.units == .none && !files.hasJob) ? .seconds(1) : .milliseconds(100)
+    }
+
+    /// When a turn should read the files again.
+    var pollAt: Instant { readAt.map { $0 + pollInterval } ?? .zero }
+
+    /// When the loop must wake up for that. Heartbeats usually wake it earlier.
+    var deadline: Instant? { files.units == .none ? nil : pollAt + pollInterval / 2 }
+
+    mutating func noteChange() { hasChanged = true }
+
+    /// - Parameters:
+    ///   - connections: those of all programs that hold the leadership, or wait for it.
+    ///   - isEndingJob: whether a hand-over waits for the job.
+    mutating func refresh(
+        connections: [UInt64],
+        isEndingJob: Bool,
+        process: (UInt64) -> Int32?,
+        at now: Instant
+    ) {
+        let isPollDue = pollAt <= now
+        let readsAll = hasChanged || isPollDue
+        if readsAll { (isWatched, hasChanged) = (changes.clear(), false) }
+        let hasNewConnections = connections != self.connections
+        if hasNewConnections {
+            let companion = text(of: .pid).flatMap { CompanionProcess(text: $0).id }
+            self.connections = connections
+            connection = connections.first { companion != nil && process($0) == companion }
+        }
+        // Safety must not depend on a watch: electd-switch may list units and die in the next moment.
+        if readsAll || hasNewConnections || isEndingJob || !isWatched { readUnits(at: now) }
+        if readsAll { readReport(evenIfUnchanged: isPollDue) }
+        if isPollDue { readAt = now }
+    }
+
+    private mutating func readUnits(at now: Instant) {
+        var new = files
+        new.noteUnits(
+            listed: text(of: .units).map { [String](text: $0) },
+            isGateOpen: has(.permitted),
+            undemoted: text(of: .undemoted).map { [String](text: $0) },
+            version: { version(of: $0.file) },
+            at: now
+        )
+        files = new
+    }
+
+    private mutating func readReport(evenIfUnchanged: Bool) {
+        let text = text(of: .report) ?? ""
+        guard text != reportText || evenIfUnchanged else { return }
+        let report = text == reportText ? files.report : UnitReport(text: text)
+        let isFirstDaemon = directory == SwitchFile.directory()
+        reportText = text
+        files.noteReport(
+            report,
+            isCompanionConnected: connection != nil,
+            generatorFoundJob: isFirstDaemon
+                ? Self.exists("/run/systemd/generator/\(SwitchFile.jobMark)") : nil
+        )
+    }
+
+    /// A file that cannot be read, for example for lack of descriptors, counts as empty.
+    private func text(of file: SwitchFile) -> String? {
+        guard has(file) else { return nil }
+        let bytes = try? File.contents(path(of: file), limit: 1 << 20)
+        return String(decoding: bytes ?? [], as: UTF8.self)
+    }
+
+    /// The time of the last write. It is only compared for equality, so a step of the clock is harmless.
+    private func version(of file: SwitchFile) -> Int? {
+        var status = stat()
+        guard unsafe stat(path(of: file), &status) == 0 else { return nil }
+        return status.st_mtim.tv_sec &* 1_000_000_000 &+ status.st_mtim.tv_nsec
+    }
+
+    /// If the directory cannot be searched, units may be running, so a hand-over must wait for them.
+    private func has(_ file: SwitchFile) -> Bool {
+        let path = path(of: file)
+        return Self.exists(path) || (errno == EACCES && file == .units)
+    }
+
+    private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
+
+    private func path(of file: SwitchFile) -> String { "\(directory)/\(file.rawValue)" }
+}

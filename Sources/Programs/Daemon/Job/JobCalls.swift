@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// SetReady and the replies to Hold and KeepHold. `JobControl` decides.
+
+internal import Config
+internal import Control
+internal import JobRules
+internal import Linux
+
+extension ControlServer {
+    private static let reasonLimit = 200
+    static let unlistedLimit = 32
+
+    func setReady(_ call: SetReady, of connection: Connection) {
+        guard host.jobs.readiness.isOpen(call.name) || allows(connection) else { return }
+        let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
+        host.jobs.readiness.take(
+            call.name,
+            failure: call.isReady ? nil : String(decoding: reason, as: UTF8.self).printable,
+            for: call.milliseconds.map(Span.milliseconds),
+            from: connection.token,
+            at: .now()
+        )
+        let reply = SetReadyReply(
+            counts: host.jobs.readiness.counts(call.name),
+            configuredAt: call.name.contains("=") ? UInt64(host.jobs.readiness.configuredAt) : nil
+        )
+        if !reply.counts, let name = try? OperatorValue.name(call.name) { warnOfUnlisted(name) }
+        say(reply.reply(), to: connection)
+    }
+
+    /// Without this warning, a forgotten `Program=` would only show when a failover does not happen.
+    private func warnOfUnlisted(_ name: String) {
+        guard unlistedPrograms.count < Self.unlistedLimit, unlistedPrograms.insert(name).inserted
+        else { return }
+        host.warn(
+            "electd.conf does not list the program '\(name)', so its failure causes no failover; "
+                + "if it runs permanently, add Program=\(name) to [Ready] on each host"
+        )
+        if unlistedPrograms.count == Self.unlistedLimit {
+            host.warn("further programs without a Program= line are not reported")
+        }
+    }
+
+    func reply(_ news: HoldNews, to token: UInt64) {
+        guard let connection = connection(token) else { return }
+        let state: HoldReply.State =
+            switch news.state {
+            case .held: .held
+            case .letGo: .letGo
+            case .lost: .lost
+            }
+        if case .holdNews = connection.waitsFor {
+            let reply = KeepHoldReply(
+                state,
+                epoch: news.epoch,
+                workFor: UInt64(news.workFor.wholeMilliseconds),
+                endWithin: UInt64(news.endWithin.wholeMilliseconds)
+            )
+            return finish(connection, reply.reply())
+        }
+        let answer = host.leader(at: .now())
+        let reply = HoldReply(
+            state,
+            epoch: news.epoch,
+            bootID: answer.bootID,
+            validUntil: state == .lost ? 0 : answer.validUntil,
+            letGoBy: news.letGoBy.map(UInt64.init)
+        )
+        if state == .lost { return finish(connection, reply.reply()) }
+        say(reply.reply(continues: true), to: connection)
+    }
+
+    /// The process at the other end of a connection; 0 if it is unknown.
+    func process(of token: UInt64) -> Int32 {
+        (try? connection(token)?.stream.peerCredentials())?.process ?? 0
+    }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The state of the job has one source:
+//
+//      companion's report, holds ──▶ JobState(facts) ──▶ replica ── heartbeat ──▶ other hosts
+//                                                           ▼                         ▼
+//                                        Status.job: socket, files, metrics, page, electctl
+
+internal import Control
+internal import Election
+internal import Glibc
+internal import JobRules
+internal import Linux
+internal import Paxos
+
+struct JobReporter {
+    /// As it was published.
+    fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
+        nil, nil, []
+    )
+    fileprivate var missingUnits: [MissingUnit] = []
+    fileprivate var downtime = Downtime()
+    fileprivate(set) var lastOutage: Outage?
+}
+
+extension Node {
+    var missingUnits: [MissingUnit] {
+        replica.unitDifferences.map { MissingUnit(unit: $0.unit, hosts: $0.missingOn.map(\.name)) }
+    }
+
+    /// Logs each new difference between the units of the hosts.
+    func reportMissingUnits() {
+        let (old, new) = (jobReporter.missingUnits, missingUnits)
+        guard new != old else { return }
+        jobReporter.missingUnits = new
+        writeFiles(at: .now())
+        for missing in new where !old.contains(missing) { say(.notice, missing.sentence) }
+    }
+
+    /// Publishes a change of the state, and logs each outage that has ended.
+    func reportJobState() {
+        let now = Instant.now()
+        let (answer, state) = (replica.answer(at: now), replica.jobState(at: now))
+        let leader = answer.standing == .unsure ? nil : answer.decree?.leader
+        let leadership = leader.map {
+            Downtime.Leadership(
+                host: $0.name,
+                isOwn: $0 == me,
+                validUntil: answer.validUntil,
+                job: state
+            )
+        }
+        let ended = jobReporter.downtime.note(leadership, at: now)
+        for period in ended { report(period, at: now) }
+        let (old, new) = (jobReporter.shown, (state, leader, replica.membersWithoutJob))
+        guard new != old || !ended.isEmpty else { return }
+        jobReporter.shown = new
+        writeFiles(at: now)
+
+        // The events of the election say that there is no leader, and a cluster may have no job.
+        guard let state, state != old.state, state.isNews || old.state?.isNews == true,
+            let text = status(at: now).job?.text
+        else { return }
+        if let priority = state.priority { say(priority, text) }
+        tell(kind: "job", cause: nil, text: text)
+    }
+
+    private func report(_ period: Downtime.Period, at now: Instant) {
+        let length = Span.milliseconds((period.end - period.begin).millisecondsUp)
+        let cause = period.cause?.beginning(on: period.host) ?? "\(period.host) stopped leading"
+        let lack = period.lack == .job ? "the job did not run" : "there was no leader"
+        let outage = Outage(
+            of: period.lack.rawValue,
+            milliseconds: UInt64(length.wholeMilliseconds),
+            ended: timestamp(unixSeconds: time(nil) - Int((now - period.end).wholeSeconds)),
+            endedBoottime: UInt64(period.end),
+            text: "\(lack) for \(length.roundedText), after \(cause)"
+        )
+        jobReporter.lastOutage = outage
+        say(.notice, outage.text)
+    }
+}
+
+extension JobState {
+    fileprivate var isNews: Bool { kind != .none && (kind != .unknown || !unit.isEmpty) }
+
+    /// Nil for the usual course of a hand-over.
+    fileprivate var priority: Priority? {
+        switch kind {
+        case .failed, .stopped: .warning
+        case .unknown: unit.isEmpty ? nil : .warning
+        case .absent, .off: .notice
+        case .none, .starting, .running, .stopping: nil
+        }
+    }
+
+    /// As it continues "the job did not run, after …".
+    fileprivate func beginning(on host: String) -> String {
+        let subject = unit.isEmpty || kind == .starting || kind == .stopping ? "it" : unit
+        let event =
+            switch kind {
+            case .failed: "\(subject) failed on \(host)"
+            case .stopped, .stopping: "\(subject) was stopped on \(host)"
+            case .starting: "it had to start again on \(host)"
+            case .absent: "\(host) led without it"
+            case .off: "it was switched off"
+            case .none, .running, .unknown: "it ended on \(host)"
+            }
+        return reason.isEmpty ? event : "\(event) (\(reason))"
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Election
+internal import JobRules
+internal import Linux
+internal import Paxos
+
+/// The readiness that was last published.
+struct ReportedReadiness: Equatable {
+    var reasons: [String] = []
+    var unready: [NodeID] = []
+}
+
+extension Node {
+    var leads: Bool { reporter.publisher.published.standing == .leader }
+
+    func configure(_ ready: ReadySettings) { jobs.configure(ready, leads: leads, at: .now()) }
+
+    /// `finishTurn` does the work, because any input of the turn may concern the job.
+    var jobTimer: Timer {
+        Timer("the job") { [unowned self] in earlier(jobs.deadline, companion.deadline) }
+    }
+
+    /// Most turns only answer a question of a local program, and leave nothing to do here.
+    func followJobsIfDue(at now: Instant) {
+        guard jobsDueAt <= now else { return }
+        followJobs()
+        jobsDueAt = min(jobs.deadline, companion.pollAt)
+        reportReadiness()
+        reportJobState()
+        reportMissingUnits()
+    }
+
+    /// Takes steps of `JobControl` until it has no effect left.
+    func followJobs() {
+        while true {
+            let now = Instant.now()
+            let effects = jobs.step(jobFacts(at: now), at: now)
+            if effects.isEmpty { return }
+            for effect in effects { perform(effect) }
+        }
+    }
+
+    private func jobFacts(at now: Instant) -> JobControl.Facts {
+        var facts = JobControl.Facts()
+        let answer = replica.answer(at: now)
+        if answer.standing == .leader, let epoch = answer.decree?.epoch {
+            let writtenAt = reporter.publisher.writtenAt
+            facts.leadership = .here(
+                .init(epoch: epoch, writtenAt: writtenAt, validUntil: answer.validUntil)
+            )
+        } else if answer.standing == .follower {
+            facts.leadership = .elsewhere
+        }
+        facts.election = replica.electionFacts(at: now)
+        companion.refresh(
+            connections: jobs.connections,
+            isEndingJob: facts.election.handsOver || jobs.isStopping,
+            process: { control?.process(of: $0) },
+            at: now
+        )
+        (facts.files, facts.companion) = (companion.files, companion.connection)
+        facts.timers = updateTimerRuns()
+        let warning: JobEnd.Warning = settings.stopGuard.map { .stopGuard($0) } ?? .standard
+        let margin = JobMargin(lease: lease, heartbeat: clusterSettings.heartbeat, warning)
+        (facts.survivableOutage, facts.moveAfter) = (margin.silence, settings.moveAfter)
+        facts.program = describeProgram
+        return facts
+    }
+
+    func perform(_ effect: JobControl.Effect) {
+        switch effect {
+        case .write(let block, let request):
+            if !reporter.publisher.write(block, request) { jobs.retryWrite(at: .now()) }
+        case .promise(let end):
+            reporter.publisher.promisedUntil = max(reporter.publisher.promisedUntil, end)
+        case .noteAddresses(let note): reporter.publisher.addresses = note
+        case .reply(let news, let token): control?.reply(news, to: token)
+        case .log(let text): say(.notice, text)
+        case .warn(let text): warn(text)
+        case .ask(let request): ask(.job(request))
+        }
+    }
+
+    /// The program at the other end of a connection, such as "process 712 (gunicorn)".
+    private func describeProgram(on connection: UInt64) -> String {
+        // The kernel gives no id for a process outside the PID namespace of electd.
+        guard let process = control?.process(of: connection), process > 0 else {
+            return "a process outside the container of electd"
+        }
+        return "process \(process)" + (ProcessStatus(of: process).map { " (\($0.name))" } ?? "")
+    }
+
+    /// Reports changes of the readiness of all members.
+    func reportReadiness() {
+        let (old, reasons) = (reporter.readiness, jobs.readiness.reasons)
+        let new = ReportedReadiness(reasons: reasons, unready: replica.unreadyMembers)
+        guard new != old else { return }
+        reporter.readiness = new
+        if reasons != old.reasons {
+            let why = reasons.joined(separator: "; ")
+            report(
+                why.isEmpty ? "this host is ready" : "this host is not ready: \(why)",
+                isGood: why.isEmpty
+            )
+        }
+        let others = new.unready.filter { $0 != me }
+        if others != old.unready.filter({ $0 != me }) {
+            let names = others.isEmpty ? "none" : others.map(\.name).joined(separator: ", ")
+            report("other members that are not ready: \(names)", isGood: others.isEmpty)
+        }
+    }
+
+    private func report(_ text: String, isGood: Bool) {
+        say(isGood ? .notice : .warning, text)
+        tell(kind: "readiness", cause: nil, text: text)
+    }
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Election
+internal import Glibc
+internal import JobRules
+
+/// The contents of the file `timers`.
+struct TimerFile {
+    /// Nil until the file of the daemon's last run has been read.
+    fileprivate var runs: [Inventory.Item]?
+    fileprivate var isWritten = false
+}
+
+extension Node {
+    /// Returns the last run of each timer on any host, and writes these times for electd-switch. The job's
+    /// rules run afterwards, so the file is current when they let the units start.
+    func updateTimerRuns() -> [Inventory.Item] {
+        let known = timerFile.runs ?? reporter.publisher.timerRuns.times.map { .init($0, time: $1) }
+        let runs = companion.files.timerRuns(
+            with: known + replica.heardTimerRuns,
+            wallClock: UInt64(clamping: time(nil)) * 1_000_000
+        )
+        if runs != timerFile.runs || !timerFile.isWritten {
+            let times = Dictionary(uniqueKeysWithValues: runs.map { ($0.name, $0.time) })
+            timerFile.runs = runs
+            timerFile.isWritten = reporter.publisher.write(TimerRuns(times: times))
+        }
+        return runs
+    }
+}

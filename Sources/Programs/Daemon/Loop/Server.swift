@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The event loop: one thread, and the same order in each turn:
+//
+//      wait ─▶ withdraw what expired ─▶ read input ─▶ do what is due ─▶ publish ─▶ set the timer
+//
+// Withdrawing comes first, because the process may have been stopped since the wait, and the lease
+// page must not show an expired lease.
+
+internal import Control
+internal import Election
+internal import Glibc
+internal import JobRules
+internal import Linux
+internal import Paxos
+internal import SystemPackage
+
+final class Server {
+    private let loop: EventLoop
+    private var timer: BootTimer
+    private let signals: SignalSource
+    private let node: Node
+    private let control: ControlServer
+    private let manager: ServiceManager
+    private let reload: () -> Bool
+    private var files: FileWatcher
+    private let timers: [Timer]
+
+    static let signalNumbers = [SIGTERM, SIGINT, SIGUSR1, SIGHUP]
+
+    /// - Parameter reload: called on SIGHUP; returns whether the configuration was accepted.
+    init(
+        loop: EventLoop,
+        signals: consuming SignalSource,
+        node: Node,
+        control: ControlServer,
+        manager: ServiceManager,
+        reload: @escaping () -> Bool,
+        files: [WatchedFile]
+    ) throws(SystemError) {
+        let timer = try BootTimer()
+        self.loop = loop
+        self.timer = timer
+        self.signals = signals
+        self.node = node
+        self.control = control
+        self.manager = manager
+        self.reload = reload
+        self.files = FileWatcher(files, at: .now())
+        timers = node.timers + [control.timer, manager.timer]
+        node.control = control
+        node.manager = manager
+    }
+
+    func run() throws(SystemError) -> ExitCode {
+        try loop.add(timer.descriptor, .readable, token: Token.timer)
+        try loop.add(signals.descriptor, .readable, token: Token.signals)
+        try node.watch(loop)
+        try control.start()
+        manager.ready(node.status(at: .now()), at: .now())
+        var brake = SpinBrake()
+        while true {
+            let due = brake.wakeTime(for: timers.deadline, at: .now(), report: reportSpin)
+            try timer.arm(at: due)
+            let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
+            node.withdrawIfOver()
+            node.noteWake(due: due)
+            // The cluster comes first, so that no local program delays a heartbeat.
+            for one in ready where one.token < Token.listener { try take(one) }
+            control.beginTurn()
+            for one in ready where one.token >= Token.listener { control.handle(one) }
+            node.passTime(firing: timers)
+            node.finishTurn()
+            let now = Instant.now()
+            for remark in node.network.followInterfaces(at: now) { node.warn(remark) }
+            checkFiles(at: now)
+            manager.finishTurn(canStore: node.writer.isAlive, at: now)
+            if let exit = node.lifetime.exit {
+                node.close()
+                control.closeAll()
+                return exit
+            }
+        }
+    }
+
+    /// There is no timer for this, because heartbeats wake the loop often enough.
+    private func checkFiles(at now: Instant) {
+        for remark in files.takeWarnings() { node.warn(remark) }
+        if let job = files.poll(at: now) { node.writer.doAside(job) }
+    }
+
+    var wasToldToEnd: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }
+
+    /// Ends a debug build, so that every test with a real daemon finds such a bug.
+    private func reportSpin() {
+        let owner = timers.first { $0.isDue(at: .now()) }?.owner ?? "the event loop"
+        let text = "a deadline of \(owner) stays in the past: report this bug, and restart electd"
+        node.say(.error, text)
+        assertionFailure(text)
+    }
+
+    private func take(_ ready: Ready) throws(SystemError) {
+        switch ready.token {
+        case Token.timer:
+            timer.acknowledge()
+            manager.heardTimer()
+        case Token.signals: try takeSignals()
+        case Token.worker: node.takeCompletions()
+        case Token.resolver: node.takeAddresses()
+        case Token.companionFiles: node.takeFileChanges()
+        case Token.sockets:
+            let port = Int(ready.token - Token.sockets.lowerBound)
+            if ready.error { node.takeErrors(from: port) }
+            try node.takeDatagrams(from: port)
+        default: broken("unknown token \(ready.token)")
+        }
+    }
+
+    private func takeSignals() throws(SystemError) {
+        while let signal = try signals.next() {
+            switch signal {
+            case SIGHUP: manager.reload(reload, status: { node.status(at: .now()) })
+            case SIGUSR1:
+                manager.stopping(within: node.stopLimit)
+                node.restart()
+            default:
+                manager.stopping(within: node.stopLimit)
+                node.stop()
+            }
+        }
+    }
+}
+
+enum Token {
+    static let timer: UInt64 = 1
+    static let signals: UInt64 = 2
+    static let worker: UInt64 = 3
+    static let resolver: UInt64 = 4
+    static let companionFiles: UInt64 = 5
+    static let sockets: ClosedRange<UInt64> = 0x100...0xFFFE
+    /// Tokens from here on belong to local programs.
+    static let listener: UInt64 = 0xFFFF
+    /// Tokens are never reused.
+    static let firstConnection: UInt64 = 0x1_0000
+
+    static func socket(_ index: Int) -> UInt64 { sockets.lowerBound + UInt64(index) }
+}
+
+/// The owners of the descriptors share the poller.
+final class EventLoop {
+    private var poller: Poller
+
+    init() throws(SystemError) {
+        poller = try Poller()
+    }
+
+    func wait(timeout: Span?) throws(SystemError) -> [Ready] { try poller.wait(timeout: timeout) }
+
+    func add(
+        _ descriptor: FileDescriptor,
+        _ interest: Interest,
+        token: UInt64
+    ) throws(SystemError) {
+        try poller.add(descriptor, interest, token: token)
+    }
+
+    func modify(
+        _ descriptor: FileDescriptor,
+        _ interest: Interest,
+        token: UInt64
+    ) throws(SystemError) {
+        try poller.modify(descriptor, interest, token: token)
+    }
+
+    func remove(_ descriptor: FileDescriptor) throws(SystemError) {
+        try poller.remove(descriptor)
+    }
+}
+
+func earlier(_ a: Instant?, _ b: Instant?) -> Instant? {
+    guard let a, let b else { return a ?? b }
+    return min(a, b)
+}

@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Config
+internal import Control
+internal import Election
+internal import JobRules
+internal import Linux
+internal import Paxos
+internal import Session
+internal import Wire
+
+/// Measures the round trips between all members for `electctl doctor`, since the election measures
+/// only those of the leader. Each reply to a probe also contains what its sender measured.
+struct PeerMeasurements {
+    private struct ProbedPeer {
+        let node: NodeID
+        var shortest: Span
+        var first: Reading
+        var last: Reading
+        var release: String
+        var trips: [ProbeReply.Trip]
+        var slot: Slot?
+    }
+
+    /// The peer's clock, and our time halfway through the round trip.
+    private struct Reading {
+        var middle: Instant
+        var clock: Instant
+        var trip: Span
+
+        init(_ reply: ProbeReply, at now: Instant) {
+            trip = now - reply.sentAt
+            middle = reply.sentAt + trip / 2
+            clock = reply.clock
+        }
+    }
+
+    private var peers: [ProbedPeer] = []
+    private var nextRound = Instant.never
+    private var until = Instant.zero
+    /// Until when this host asks others to measure too. Only a local request extends it; otherwise
+    /// two hosts would keep each other measuring forever.
+    private var ownUntil = Instant.zero
+    /// The newest slot that a member had early in the measurement. All must have it at the end.
+    private var expectedSlot: Slot = 0
+    var addresses = AddressProbes()
+
+    static let interval = Span.milliseconds(250)
+    /// How long a local request measures. The other members need time to reply with their results.
+    static let ownSpan = Span.milliseconds(1500)
+    /// How long this host measures for another one.
+    static let promptedSpan = Span.milliseconds(600)
+
+    /// The time that a member has to get a decree.
+    static let decreeTimeout = Span.seconds(1)
+
+    /// Whether a local request is being measured.
+    func isAsked(at now: Instant) -> Bool { now < ownUntil }
+
+    mutating func expect(_ slot: Slot, at now: Instant) {
+        if now + Self.decreeTimeout <= ownUntil { expectedSlot = max(expectedSlot, slot) }
+    }
+
+    mutating func begin(own: Bool, at now: Instant) -> Instant {
+        if until <= now {
+            peers = []
+            nextRound = now
+        }
+        if own { (ownUntil, expectedSlot) = (now + Self.ownSpan, 0) }
+        until = max(until, ownUntil, now + Self.promptedSpan)
+        return until
+    }
+
+    var deadline: Instant? { nextRound == .never ? nil : nextRound }
+
+    mutating func dueProbe(at now: Instant) -> Probe? {
+        guard nextRound <= now else { return nil }
+        guard now < until else {
+            nextRound = .never
+            return nil
+        }
+        nextRound = now + Self.interval
+        // A measurement that other hosts began may have heard members that are down by now.
+        peers.removeAll { now - $0.last.middle > Self.ownSpan - Self.interval }
+        return Probe(sentAt: now, prompts: isAsked(at: now))
+    }
+
+    mutating func heard(_ reply: ProbeReply, from node: NodeID, at now: Instant) {
+        guard now < until, reply.sentAt <= now, now - reply.sentAt <= Self.ownSpan else { return }
+        let reading = Reading(reply, at: now)
+        expect(reply.durableSlot ?? 0, at: now)
+        guard let index = peers.firstIndex(where: { $0.node == node }) else {
+            let peer = ProbedPeer(
+                node: node,
+                shortest: reading.trip,
+                first: reading,
+                last: reading,
+                release: reply.release,
+                trips: reply.trips,
+                slot: reply.durableSlot
+            )
+            // A long measurement may hear more members than the cluster has at any time.
+            if peers.count < ClusterState.memberLimit { peers.append(peer) }
+            return
+        }
+        peers[index].shortest = min(peers[index].shortest, reading.trip)
+        peers[index].last = reading
+        peers[index].release = reply.release
+        peers[index].trips = reply.trips
+        peers[index].slot = reply.durableSlot
+    }
+
+    func reply(to probe: Probe, at now: Instant) -> ProbeReply {
+        ProbeReply(
+            sentAt: probe.sentAt,
+            clock: now,
+            release: Release.version,
+            trips: now < until
+                ? peers.map { ProbeReply.Trip(node: $0.node, span: $0.shortest) } : []
+        )
+    }
+
+    /// The slot that this member should have and lacks.
+    ///
+    /// - Parameter slot: its newest slot, if it is this host.
+    func slot(missedBy node: NodeID, own slot: Slot?) -> Slot? {
+        guard let slot = slot ?? peers.first(where: { $0.node == node })?.slot else { return nil }
+        return slot < expectedSlot ? expectedSlot : nil
+    }
+
+    func results(for members: [NodeID], me: NodeID) -> [MeasuredHost] {
+        func ways(_ trips: [ProbeReply.Trip]) -> [Way] {
+            trips.filter { members.contains($0.node) }.map { trip in
+                Way(to: trip.node.name, roundTrip: UInt64(trip.span))
+            }
+        }
+        return members.map { node in
+            if node == me {
+                let own = peers.map { ProbeReply.Trip(node: $0.node, span: $0.shortest) }
+                let release = Release.version
+                return MeasuredHost(
+                    name: node.name,
+                    answered: true,
+                    release: release,
+                    ways: ways(own)
+                )
+            }
+            guard let peer = peers.first(where: { $0.node == node }) else {
+                return MeasuredHost(name: node.name, answered: false)
+            }
+            let rate = Self.rate(peer.first, peer.last)
+            return MeasuredHost(
+                name: node.name,
+                answered: true,
+                release: peer.release,
+                clockPPM: rate?.ppm,
+                clockErrorPPM: rate?.error,
+                ways: ways(peer.trips)
+            )
+        }
+    }
+
+    /// The rate of a peer's clock relative to ours. Each reading is wrong by at most half its round
+    /// trip, so more time between the readings makes the result more exact.
+    private static func rate(_ first: Reading, _ last: Reading) -> (ppm: Int, error: Int)? {
+        let ours = (last.middle - first.middle).nanoseconds
+        guard ours >= Self.interval.nanoseconds / 2 else { return nil }
+        let theirs = (last.clock - first.clock).nanoseconds
+        let error = (first.trip + last.trip).nanoseconds / 2
+        func ppm(_ part: Int64) -> Int { Int((Double(part) * 1e6 / Double(ours)).rounded()) }
+        return (ppm(theirs - ours), ppm(error) + 1)
+    }
+}
+
+extension Node {
+    var probeTimer: Timer {
+        Timer("the probes") { [unowned self] in
+            measurements.deadline
+        } fire: { [unowned self] in
+            sendProbes(at: $0)
+        }
+    }
+
+    func sendProbes(at now: Instant) {
+        guard let probe = measurements.dueProbe(at: now) else { return }
+        if probe.prompts { network.own.send() }
+        for member in replica.view(at: now).decree?.state.members ?? [] where member.id != me {
+            // Read the clock for each probe, as late as possible.
+            let probe = Probe(sentAt: .now(), prompts: probe.prompts)
+            network.send(probe.encoded, to: member.id, at: now)
+        }
+        guard probe.prompts else { return }
+        for (bytes, node, address) in measurements.addresses.probes(at: .now()) {
+            network.send(bytes, to: node, only: address, at: now)
+        }
+    }
+
+    func answer(_ probe: Probe, of node: NodeID, at now: Instant) {
+        guard let decree = replica.answer(at: now).decree, decree.state.member(node) != nil else {
+            return
+        }
+        var reply = measurements.reply(to: probe, at: now)
+        reply.durableSlot = decree.slot
+        network.send(reply.encoded, to: node, at: now)
+        if probe.prompts { _ = measurements.begin(own: false, at: now) }
+    }
+
+    func heard(_ reply: ProbeReply, of node: NodeID, at now: Instant) {
+        guard replica.answer(at: now).decree?.state.member(node) != nil,
+            !measurements.addresses.take(reply, from: node)
+        else { return }
+        measurements.heard(reply, from: node, at: now)
+    }
+
+    func beginMeasuring(at now: Instant) -> Instant {
+        let decree = replica.answer(at: now).decree
+        // An earlier request that is still waiting needs the replies so far.
+        if !measurements.isAsked(at: now) {
+            let others = decree?.state.members.filter { $0.id != me } ?? []
+            let book = network.book
+            measurements.addresses.begin(others, resolving: book.addresses)
+        }
+        defer { measurements.expect(decree?.slot ?? 0, at: now) }
+        let addresses = decree?.state.member(me)?.allAddresses ?? []
+        network.own.begin(
+            addresses.compactMap { text in
+                guard let endpoint = try? Endpoint(text) else { return nil }
+                return SocketAddress(numericHost: endpoint.host, port: endpoint.port)
+                    .map { (text, $0) }
+            }
+        )
+        return measurements.begin(own: true, at: now)
+    }
+
+    func measured(at now: Instant) -> MeasureReply {
+        let decree = replica.answer(at: now).decree
+        let members = decree?.state.members ?? []
+        var hosts = measurements.results(for: members.map(\.id), me: me)
+        for (at, member) in members.enumerated() {
+            let isOwn = member.id == me
+            let slot = isOwn ? decree?.slot : nil
+            hosts[at].missingDecree = measurements.slot(missedBy: member.id, own: slot)
+            guard !isOwn else { continue }
+            hosts[at].addresses = measurements.addresses.results(for: member) {
+                network.sessions.hasAnswered(member.id.key, at: $0)
+            }
+        }
+        var setup = settings.setup
+        setup?.listen = network.listening
+        setup?.own = network.own.results
+        if let obstacle = obstacle(at: now), obstacle.kind == .otherKey {
+            setup?.otherKey = "\(obstacle.source)"
+        }
+        // Any client can report under any name, so only those that `Program=` accepts are advised.
+        let unlisted = jobs.readiness.unlistedPrograms.compactMap { try? OperatorValue.name($0) }
+        if !unlisted.isEmpty {
+            setup?.unlistedPrograms = Array(unlisted.prefix(ControlServer.unlistedLimit))
+        }
+        return MeasureReply(hosts: hosts, setup: setup)
+    }
+}
+
+/// Sends a datagram to each of this host's own addresses, as a peer would, to see whether the
+/// firewall drops it.
+struct OwnAddresses {
+    private struct Target {
+        var text: String
+        var address: SocketAddress
+        var datagram: [UInt8]
+        var isHeard = false
+    }
+
+    private var targets: [Target] = []
+
+    init() {}
+
+    /// An address that this host does not have is left out.
+    mutating func begin(_ addresses: [(text: String, address: SocketAddress)]) {
+        var random = SystemRandomNumberGenerator()
+        targets = addresses.filter(\.address.isOfThisHost).map { text, address in
+            let datagram = (0..<24).map { _ in UInt8.random(in: .min ... .max, using: &random) }
+            return Target(text: text, address: address, datagram: datagram)
+        }
+        send()
+    }
+
+    mutating func send() {
+        for (index, target) in targets.enumerated().reversed() where !target.isHeard {
+            let address = target.address
+            let source = SocketAddress(
+                high: address.high,
+                low: address.low,
+                port: 0,
+                scope: address.scope
+            )
+            guard var socket = try? UDPSocket(bind: source, receiveBufferBytes: 0) else {
+                targets.remove(at: index)
+                continue
+            }
+            _ = socket.send(target.datagram, to: address)
+        }
+    }
+
+    mutating func take(_ datagram: [UInt8]) -> Bool {
+        guard let index = targets.firstIndex(where: { $0.datagram == datagram }) else {
+            return false
+        }
+        targets[index].isHeard = true
+        return true
+    }
+
+    var results: [OwnAddress] { targets.map { OwnAddress(address: $0.text, heard: $0.isHeard) } }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Config
+internal import Control
+internal import Election
+internal import Glibc
+internal import JobRules
+internal import Linux
+internal import Paxos
+internal import Session
+internal import StateStore
+internal import RecordFormat
+
+struct Lifetime {
+    /// The exit code; nil while the process continues to run.
+    private(set) var exit: ExitCode?
+    /// When the process ends at the latest, after SIGTERM.
+    private(set) var stopBy: Instant?
+    /// Whether the process ends for a restart (SIGUSR1). Then the lease page stays as it is, for
+    /// the next run.
+    private(set) var isRestarting = false
+
+    var isStopping: Bool { stopBy != nil }
+
+    /// The first exit code counts, but a failure replaces any other.
+    mutating func end(with code: ExitCode) {
+        if exit == nil || code == .failure { exit = code }
+    }
+
+    mutating func stop(by limit: Instant) {
+        stopBy = limit
+        isRestarting = false
+    }
+
+    mutating func restart() { isRestarting = true }
+}
+
+extension Node {
+    /// Gives the replica its first input. The record has been written to disk again before, and
+    /// nothing has been sent yet.
+    func begin(_ recovered: Recovered) {
+        let decided = recovered.record.decided
+        reporter.longestGrant = recovered.record.maxLease
+        reporter.counters.begin(decided)
+        for remark in state.remarks + network.remarks { warn(remark) }
+        if let remark = reporter.history.remark { warn(remark) }
+        if let job = reporter.history.begin(decided) { writer.doAside(job) }
+        var recovered = recovered
+        recovered.versions = settings.versions
+        step(.started(recovered), at: .now())
+        if let longest = recovered.record.longestOwnLease {
+            let run = FormerRun(
+                leaseEnd: leads ? reporter.publisher.published.validUntil : nil,
+                promisedUntil: reporter.publisher.promisedUntil,
+                lostPageEndsBy: reporter.publisher.lostPageEndsBy,
+                addresses: reporter.publisher.addresses
+            )
+            jobs.follow(run, longestLease: longest, at: .now())
+        }
+        followJobs()
+        if let decided { checkClusterName(of: decided) }
+        connect(at: .now())
+        finishTurn()
+    }
+
+    var stopTimer: Timer {
+        Timer("the stop") { [unowned self] in
+            lifetime.stopBy
+        } fire: { [unowned self] _ in
+            warn("hand-over did not finish in time; stopping anyway")
+            lifetime.end(with: .success)
+        }
+    }
+
+    var stopLimit: Span {
+        lease * 2 + .seconds(1)
+            + (jobs.local.isHeld ? jobs.holdLimit + JobTimeout.killedUnits : .zero)
+    }
+
+    /// SIGTERM: hands over leadership, then ends.
+    func stop() {
+        guard !lifetime.isStopping else { return }
+        lifetime.stop(by: .now() + stopLimit)
+        jobs.stop()
+        followJobs()
+    }
+
+    /// SIGUSR1: ends for a restart, and keeps the lease. A leader first asks for a lease of
+    /// `restartGrace`.
+    func restart() {
+        guard !lifetime.isStopping else { return }
+        lifetime.restart()
+        step(.asked(.restart(grace: settings.restartGrace)), at: .now())
+    }
+
+    func reload(_ configuration: Configuration) {
+        settings.join = configuration.join.map(\.description)
+        jobs.holdLimit = configuration.holdLimit
+        settings.restartGrace = configuration.restartGrace
+        settings.stopGuard = configuration.stopGuard
+        settings.uncheckedFile = configuration
+        settings.moveAfter = configuration.moveAfter
+        configure(configuration.ready)
+        connect(at: .now())
+    }
+
+    func close() {
+        if network.sessions.drops.total > 0 {
+            say(.info, "datagrams dropped in this run: \(network.sessions.drops)")
+        }
+        let now = Instant.now()
+        // The next run may be of an older release, which would start the job under an inherited lease.
+        let keepsLease = replica.runsJobs || jobs.local.isHeld || !leads
+        if lifetime.isRestarting, keepsLease { return reporter.publisher.noteRestart(at: now) }
+        reporter.publisher.close(status(at: now), at: now)
+    }
+
+    /// Writes the tombstone and ends: this host is no longer a member, and a majority knows it
+    /// (R22, leaving), or a survivor was recovered without it (R25, recovery).
+    func leaveCluster(for survivor: NodeID? = nil) {
+        let tombstone = Tombstone(
+            of: me.name,
+            by: replica.view(at: .now()).decree,
+            survivor: survivor?.name,
+            time: timestamp(unixSeconds: time(nil))
+        )
+        do throws(SystemError) {
+            try tombstone.write(in: state.directory)
+            warn(tombstone.sentence(at: state.directory.path))
+        } catch {
+            say(.error, "\(error): remove the state directory before electd is started again")
+        }
+        lifetime.end(with: .removed)
+    }
+
+    /// Stores that this cluster has kept a leader beside a survivor (R25, recovery).
+    func storeOutlived() {
+        let survivors = replica.outlived
+        guard survivors != state.outlived,
+            let cluster = reporter.publisher.published.decree?.cluster
+        else { return }
+        state.outlived = survivors
+        let path = state.directory.path
+        writer.doAside { () throws(SystemError) in
+            try OutlivedSurvivors.write(survivors, of: cluster, in: Directory.open(path))
+        }
+    }
+
+    /// Stores that this host has asked for its own removal, so that a later run does not rejoin.
+    func storeLeaveRequest() {
+        let hasAsked = replica.hasAskedToLeave
+        guard hasAsked != state.hasAskedToLeave else { return }
+        state.hasAskedToLeave = hasAsked
+        let (path, me) = (state.directory.path, me)
+        writer.doAside { () throws(SystemError) in
+            try LeaveRequest.write(hasAsked, by: me, in: Directory.open(path))
+        }
+    }
+
+    /// Renames the files and ends: they are an older image of this host's disk (R23, copies and old
+    /// images). The next run gets a new identity.
+    func setAsideState() {
+        do throws(SystemError) {
+            let ending = try state.directory.setAside()
+            say(.error, "\(state.directory.path): its files now end in .\(ending)")
+        } catch {
+            say(.error, "\(error): remove the state directory before electd is started again")
+        }
+        lifetime.end(with: .failure)
+    }
+}

@@ -1,0 +1,442 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Config
+internal import Control
+internal import ElectTypes
+internal import Election
+internal import JobRules
+internal import Linux
+internal import Paxos
+internal import Session
+internal import StateStore
+internal import SystemPackage
+internal import Wire
+
+/// Runs one replica: passes input and the current time to it, and carries out the effects in their
+/// order. The replica decides everything.
+///
+///     input ──▶ step ──▶ withdraw ▶ write ▶ send ▶ publish ▶ tell
+///       ▲                             │
+///       └── stored ──── worker ◀──────┘
+final class Node {
+    let me: NodeID
+    var settings: NodeSettings
+    var replica: CachedReplica
+    var network: Network
+    var writer: RecordWriter
+    /// Holds the lock of the state directory.
+    var state: OpenedState
+    var reporter: Reporter
+    var mistakes = SetupMistakes()
+    var measurements = PeerMeasurements()
+    var missedHeartbeats = MissedHeartbeats()
+    var lifetime = Lifetime()
+    /// The SHA-256 of the cluster keys that were replaced.
+    var replacedKeys: [[UInt8]] = []
+    /// The members that were down at `electctl key rotate --force`.
+    var leftOut: [PublicKey] = []
+    /// Until then, another change of the cluster key needs `--force`.
+    var keyIsRecentUntil = Instant.zero
+    var jobs: JobControl { didSet { jobsDueAt = .zero } }
+    /// When `jobs` needs its next step. Any input for it or for the replica makes that step due.
+    var jobsDueAt = Instant.zero
+    var companion: CompanionFiles
+    var jobReporter = JobReporter()
+    var timerFile = TimerFile()
+    private var requestIDs: SplitMix64
+
+    var control: ControlServer?
+    var manager: ServiceManager?
+
+    private static let datagramsPerTurn = 64
+
+    init(
+        _ settings: NodeSettings,
+        network: consuming Network,
+        writer: consuming RecordWriter,
+        state: consuming OpenedState,
+        reporter: consuming Reporter,
+        seed: UInt64
+    ) {
+        me = state.record.node
+        self.settings = settings
+        companion = CompanionFiles(in: settings.switchDirectory)
+        jobs = JobControl(
+            host: state.record.node.name,
+            holdLimit: settings.holdLimit,
+            block: reporter.publisher.block
+        )
+        replica = CachedReplica(Replica(seed: seed))
+        requestIDs = SplitMix64(seed: ~seed)
+        self.network = network
+        self.writer = writer
+        self.state = state
+        self.reporter = reporter
+    }
+
+    func watch(_ loop: EventLoop) throws(SystemError) {
+        try network.start(loop)
+        try loop.add(writer.descriptor, .readable, token: Token.worker)
+        if let changes = companion.descriptor {
+            try loop.add(changes, .readable, token: Token.companionFiles)
+        }
+    }
+
+    func makeRequestID() -> RequestID { RequestID(requestIDs.next()) }
+
+    // MARK: Steps
+
+    func step(_ input: Input, at now: Instant) {
+        let effects = replica.step(input, at: now)
+        jobsDueAt = .zero
+        for effect in effects {
+            switch effect {
+            case .withdraw:
+                let cause = effects.cause?.description ?? effects.events.compactMap(\.cause).first
+                withdraw(because: cause)
+            case .write(let record):
+                reporter.longestGrant = record.maxLease
+                writer.write(record)
+            case .send(let envelope): send(envelope)
+            case .publish: publish()
+            case .tell(let event): tell(event)
+            }
+        }
+    }
+
+    private func send(_ envelope: Envelope) {
+        if reporter.publisher.failedToWithdraw { return }
+        let spoken = network.sessions.session(with: envelope.to.key)?.peer.versions.range
+        let version = ProtocolVersion.spoken(
+            agreed: clusterSettings.protocolVersion,
+            by: settings.versions,
+            and: spoken ?? settings.versions
+        )
+        if spoken != nil { reporter.counters.noteSent(envelope) }
+        network.send(envelope, envelope.encoded(in: version), at: .now())
+    }
+
+    // MARK: Input
+
+    /// Each datagram is a step of its own, with the time read after it was received (R8, voter
+    /// guard).
+    func takeDatagrams(from port: Int) throws(SystemError) {
+        for _ in 0..<Self.datagramsPerTurn {
+            guard let received = try network.receive(from: port) else { return }
+            handle(received.events, at: received.at)
+        }
+    }
+
+    func takeErrors(from port: Int) {
+        // The port of a leader is also closed while it restarts, and a reminder finds that.
+        for node in network.unreachable(on: port) where node != missedHeartbeats.reminded {
+            step(.unreachable(node), at: .now())
+        }
+    }
+
+    func takeFileChanges() {
+        companion.noteChange()
+        jobsDueAt = .zero
+    }
+
+    func takeAddresses() {
+        for failure in network.takeAnswers(at: .now()) { warn(failure) }
+        guard let bytes = network.book.takeFile() else { return }
+        let path = state.directory.path
+        // A sync would delay the next record, and a lost file costs only a lookup.
+        writer.doAside { () throws(SystemError) in
+            try Directory.open(path)
+                .replace(AddressBook.fileName, with: bytes, mode: 0o600, durable: false)
+        }
+    }
+
+    func takeCompletions() {
+        for outcome in writer.takeOutcomes() {
+            let now = Instant.now()
+            switch outcome {
+            case .stored(let id): step(.stored(id), at: now)
+            case .failed(let error):
+                say(
+                    .error,
+                    "\(error): cannot write the record, so this host gives up leadership and electd ends"
+                )
+                step(.storageFailed, at: now)
+                lifetime.end(with: .failure)
+            case .lost(let error) where error.subject.contains(StoredKeys.file):
+                warn(
+                    "\(error): cannot store the old cluster key; do not restart electd here until "
+                        + "'electctl status' names no host without the new one"
+                )
+            case .lost(let error) where error.subject.contains(AddressBook.fileName):
+                if network.book.loseFile(at: now) {
+                    warn(
+                        "\(error): cannot store the addresses of names; a restart needs a name server"
+                    )
+                }
+            case .lost(let error) where error.subject.contains(OutlivedSurvivors.file):
+                warn("\(error): if all hosts restart together, they give way to the recovered host")
+            case .lost(let error) where error.subject.contains(LeaveRequest.file):
+                warn("\(error): if electd restarts before it learns of its removal, it may rejoin")
+            case .lost(let error):
+                if reporter.history.lose() {
+                    warn("\(error): cannot write the history; everything else keeps running")
+                }
+            }
+        }
+    }
+
+    func handle(_ events: [SessionEvent], at now: Instant) {
+        for event in events {
+            switch event {
+            case .message(let bytes, let session, let source):
+                let node = NodeID(session.peer)
+                // Note the address first, because the reply to the message may go there.
+                noteAddress(of: node, source, at: now)
+                checkName(of: node, at: source, at: now)
+                receive(bytes, from: node, over: session, at: now)
+            case .established(let session, let source):
+                checkName(of: NodeID(session.peer), at: source, at: now)
+                connected(session.peer, at: now)
+            case .repeatHello(let session): connected(session.peer, at: now)
+            case .unexpectedPeer(let expected, let found, let endpoint):
+                say(
+                    .notice,
+                    "\(found.peer.name) at \(endpoint) has a new identity: its key is not that of the "
+                        + "member that was expected there (\(expected.shown))"
+                )
+            case .reachedOurselves(let endpoint):
+                noteOwnAddress(endpoint, at: now)
+                network.isDisplaced = true
+                connect(at: now)
+            case .undecryptable, .ended: break
+            }
+        }
+    }
+
+    private func connected(_ peer: PeerIdentity, at now: Instant) {
+        let node = NodeID(peer)
+        let warning = mistakes.noteVersions(peer.versions.range, of: node, ours: settings.versions)
+        if let warning { warn(warning) }
+        step(.connected(node), at: now)
+    }
+
+    private func receive(
+        _ bytes: [UInt8],
+        from node: NodeID,
+        over session: EstablishedSession,
+        at now: Instant
+    ) {
+        do throws(WireError) {
+            switch try Message.decode(
+                bytes,
+                spoken: settings.versions,
+                bases: replica.patchBases,
+                digest: SHA256Digest.self
+            ) {
+            case .message(let message):
+                reporter.counters.noteReceived(message, from: node, at: now)
+                step(.received(message, from: node, session: session.begun), at: now)
+                if case .heartbeat = message.body {
+                    missedHeartbeats.heard(node, interval: clusterSettings.heartbeat, at: now)
+                }
+            case .unusablePatch(let patch): step(.unusablePatch(patch, from: node), at: now)
+            case .probe(let probe): answer(probe, of: node, at: now)
+            case .probeReply(let reply): heard(reply, of: node, at: now)
+            case .unknownKind: reporter.counters.malformed += 1
+            }
+        } catch {
+            reporter.counters.malformed += 1
+            // Log the 1st, 2nd, 4th, 8th …, because a broken peer sends many.
+            if reporter.counters.malformed.nonzeroBitCount == 1 {
+                warn("cannot read a message from \(node): \(error)")
+            }
+        }
+    }
+
+    /// A source address that differs from the decree means that the member has moved.
+    private func noteAddress(of node: NodeID, _ source: SocketAddress, at now: Instant) {
+        switch network.news(source, of: node) {
+        case .elsewhere:
+            step(.located(node, address: source.description), at: now)
+        case .found: step(.located(node, address: nil), at: now)
+        case nil: break
+        }
+    }
+
+    func connect(at now: Instant) {
+        let isLed = reporter.publisher.published.standing != .unsure
+        if isLed { network.isDisplaced = false }
+        network.follow(lease: lease)
+        let wanted = Contact.all(
+            decree: replica.answer(at: now).decree,
+            isLed: isLed,
+            isDisplaced: network.isDisplaced,
+            needsAll: network.sessions.clusterKeys.count > 1,
+            origin: state.record.origin,
+            join: settings.join,
+            me: me
+        )
+        for objection in network.connect(to: wanted, at: now) { warn(objection) }
+        handle(network.takePending(), at: now)
+    }
+
+    /// Only the leader searches for observers, so that the load on the name server does not grow
+    /// with the square of the members.
+    private func searchForSilentMembers(at now: Instant) {
+        let (view, standing) = (replica.view(at: now), replica.answer(at: now).standing)
+        let silent = view.members.filter { member in
+            let isNeeded = standing == .leader || view.decree?.quorum.contains(member.id) ?? false
+            return isNeeded && (standing == .unsure || !member.isReachable)
+        }
+        network.search(for: silent.map(\.id), at: now)
+    }
+
+    // MARK: Time
+
+    /// In the order in which they fire.
+    private(set) lazy var timers =
+        [electionTimer] + networkTimers + diskTimers + [
+            probeTimer, reminderTimer, publisherTimer, jobTimer, stopTimer,
+        ]
+
+    /// - Parameter timers: those of the node, and of the parts around it.
+    func passTime(firing timers: [Timer]) {
+        let now = Instant.now()
+        timers.fireDue(at: now)
+        handle(network.takePending(), at: now)
+        finishKeyChange()
+    }
+
+    private var electionTimer: Timer {
+        Timer("the election") { [unowned self] in
+            replica.deadline
+        } fire: { [unowned self] in
+            step(.deadline, at: $0)
+        }
+    }
+
+    private var networkTimers: [Timer] {
+        [
+            Timer("the search for members") { [unowned self] in
+                network.searchAt
+            } fire: { [unowned self] in
+                searchForSilentMembers(at: $0)
+            },
+            Timer("the network") { [unowned self] in
+                network.deadline
+            } fire: { [unowned self] in
+                network.wake(at: $0)
+            },
+        ]
+    }
+
+    private var diskTimers: [Timer] {
+        [
+            Timer("the record") { [unowned self] in
+                writer.deadline
+            } fire: { [unowned self] in
+                writer.mirrorIfDue(at: $0)
+            },
+            Timer("the disk") { [unowned self] in
+                diskDeadline
+            } fire: { [unowned self] in
+                endForHungDisk(at: $0)
+            },
+        ]
+    }
+
+    /// The time at which the current write of a leader counts as failed.
+    ///
+    /// Heartbeats do not touch the disk. So a leader whose sync hangs would renew its lease
+    /// forever, could decide nothing, and would keep other hosts from being elected. A follower
+    /// just waits for its disk.
+    private var diskDeadline: Instant? {
+        guard lifetime.exit == nil, let since = writer.busySince, replica.heartbeats else {
+            return nil
+        }
+        return since + settings.diskTimeout
+    }
+
+    private func endForHungDisk(at now: Instant) {
+        say(
+            .error,
+            "a write to the state directory has hung for \(settings.diskTimeout.exactText): this host gives up "
+                + "leadership and electd ends; check the disk"
+        )
+        step(.storageFailed, at: now)
+        lifetime.end(with: .failure)
+    }
+}
+
+struct NodeSettings {
+    var join: [String]
+    /// At the start. `JobControl` has the present value.
+    let holdLimit: Span
+    var restartGrace = Span.zero
+    var switchDirectory = ""
+    /// electd-switch applies it. The daemon needs it for the silence that the job survives.
+    var stopGuard: Span?
+    var moveAfter = Span.zero
+    var versions: ClosedRange<UInt8> = WireVersion.supported
+    /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
+    /// that need ten are broken.
+    var diskTimeout = Span.seconds(10)
+    /// The files that the daemon uses, for `electctl doctor`; nil in tests.
+    var setup: Setup?
+    /// The configuration, until it has been compared with the decree.
+    var uncheckedFile: Configuration?
+}
+
+/// The replica and its current answer. The answer changes only in a step or when it expires, so it
+/// is computed once, even if programs ask 100,000 times a second.
+struct CachedReplica: ~Copyable {
+    private var replica: Replica<SHA256Digest>
+    private var known: Answer?
+
+    init(_ replica: consuming Replica<SHA256Digest>) { self.replica = replica }
+
+    mutating func step(_ input: Input, at now: Instant) -> Effects {
+        known = nil
+        return replica.step(input, at: now)
+    }
+
+    /// `now` must not go back between two calls.
+    mutating func answer(at now: Instant) -> Answer {
+        if let known, known.standing == .unsure || now < known.validUntil { return known }
+        let answer = replica.answer(at: now)
+        known = answer
+        return answer
+    }
+
+    var deadline: Instant? { replica.deadline }
+    var renewedAt: Instant { replica.renewedAt }
+    var patchBases: [PatchBase] { replica.patchBases }
+    var heartbeats: Bool { replica.heartbeats }
+    var runsJobs: Bool { replica.runsJobs }
+    var unreadyMembers: [NodeID] { replica.unreadyMembers }
+    var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
+    var unitDifferences: [UnitDifference] { replica.unitDifferences }
+    var heardTimerRuns: [Inventory.Item] { replica.heardItems(of: .timers) }
+    var outlived: [NodeID] { replica.outlived }
+    var hasAskedToLeave: Bool { replica.hasAskedToLeave }
+    func electionFacts(at now: Instant) -> ElectionFacts { replica.electionFacts(at: now) }
+    func jobState(at now: Instant) -> JobState? { replica.jobState(at: now) }
+    func view(at now: Instant) -> View { replica.view(at: now) }
+    func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }
+}
+
+extension NodeID {
+    /// The node that a session has authenticated (R2, identity).
+    fileprivate init(_ peer: PeerIdentity) {
+        self.init(name: peer.name, key: peer.key)
+    }
+}
+
+extension PublicKey {
+    /// Six bytes are enough for a person to tell two keys apart.
+    var shown: String { bytes.prefix(6).map(\.hex).joined() }
+}
+
+extension VersionRange {
+    fileprivate var range: ClosedRange<UInt8> { oldest...newest }
+}

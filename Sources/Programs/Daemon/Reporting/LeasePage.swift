@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The lease page (electd-status(5)) tells programs without a system call whether this host leads:
+//
+//      sequence: odd ── fields change ── even     a reader that saw an odd number, or two different
+//                                                 ones, reads again
+//
+// The page outlives the process. A daemon that restarts within its lease finds the lease there and
+// keeps it, so applications notice nothing.
+
+internal import Control
+internal import Election
+internal import JobRules
+internal import Linux
+internal import Paxos
+
+struct LeasePage: ~Copyable {
+    struct Identity: Hashable {
+        /// The kernel's 16 bytes for this boot.
+        var bootID: [UInt8]
+        /// The inode of the time namespace whose clock the deadlines use.
+        var timeNamespace: UInt64
+        var clockShift: Int64?
+        var name: String
+    }
+
+    private let mapping: SharedMapping
+    let identity: Identity
+    private var last: Answer?
+
+    static let fileName = "lease"
+
+    /// A valid page stays unchanged, because the lease of the last run may still be valid.
+    ///
+    /// - Parameters:
+    ///   - formerBootID: another ID for this boot, from an older release. A page with this ID keeps
+    ///     it, for the programs that have read it.
+    ///   - lostPageEndsBy: stored only in a new page, and before that page appears, so that no crash
+    ///     or failed start can lose it.
+    init(
+        in directory: borrowing Directory,
+        identity: Identity,
+        formerBootID: [UInt8]? = nil,
+        lostPageEndsBy: Instant = .zero
+    ) throws(SystemError) {
+        var identity = identity
+        if let found = try Self.takeOver(in: directory) {
+            mapping = found
+            let bootID = Self.fields(of: mapping).bootID
+            if bootID == formerBootID { identity.bootID = bootID }
+        } else {
+            mapping = try Self.make(in: directory, identity, lostPageEndsBy)
+        }
+        self.identity = identity
+    }
+
+    private static func takeOver(
+        in directory: borrowing Directory
+    ) throws(SystemError) -> SharedMapping? {
+        guard try directory.contains(fileName) else { return nil }
+        let file = try directory.open(fileName, .readWrite)
+        guard try file.size() == LeasePageLayout.size else { return nil }
+        let mapping = try SharedMapping(file, count: LeasePageLayout.size, writable: true)
+        guard mapping.load64(at: LeasePageLayout.magicOffset, .relaxed) == LeasePageLayout.magic
+        else { return nil }
+        return consume mapping
+    }
+
+    private static func make(
+        in directory: borrowing Directory,
+        _ identity: Identity,
+        _ lostPageEndsBy: Instant
+    ) throws(SystemError) -> SharedMapping {
+        let fields = fields(.unsure, as: .unsure, of: identity, at: .zero)
+        let file = try directory.createAside(fileName, mode: 0o644)
+        try file.write(fields.page(sequence: 0), at: 0)
+        let mapping = try SharedMapping(file, count: LeasePageLayout.size, writable: true)
+        mapping.store64(UInt64(lostPageEndsBy), at: LeasePageLayout.lostPageEndOffset, .relaxed)
+        // After a downgrade, release 0.3.0 reads only this field.
+        mapping.store64(UInt64(lostPageEndsBy), at: LeasePageLayout.promisedUntilOffset, .relaxed)
+        try directory.moveIn(fileName)
+        return mapping
+    }
+
+    /// The end of the last run's lease. Returns nil if it has expired, or if the page is
+    /// incomplete, has another boot or clock, or does not match `decided`.
+    func inherited(by node: NodeID, decided: Decree?, at now: Instant) -> Instant? {
+        let sequence = mapping.load32(at: LeasePageLayout.sequenceOffset, .acquire)
+        guard sequence & 1 == 0, let decided, decided.leader == node else { return nil }
+        let found = standing
+        let deadline = Instant(found.validUntil)
+        let answer = Answer(standing: .leader, decree: decided, validUntil: deadline)
+        var expected = Self.fields(answer, as: .leader, of: identity, at: Instant(found.writtenAt))
+        guard found.clock.agrees(with: expected.clock) else { return nil }
+        (expected.timeNamespace, expected.clockShift) = (found.timeNamespace, found.clockShift)
+        return found == expected && now < deadline ? deadline : nil
+    }
+
+    var writtenAt: Instant { Instant(standing.writtenAt) }
+
+    private var standing: LeaseFields { Self.fields(of: mapping) }
+
+    private static func fields(of mapping: borrowing SharedMapping) -> LeaseFields {
+        let words = (0..<LeasePageLayout.wordCount).map { index in
+            mapping.load64(at: LeasePageLayout.wordsOffset + 8 * index, .relaxed)
+        }
+        return LeaseFields(
+            answer: mapping.load32(at: LeasePageLayout.answerOffset, .relaxed),
+            words: words
+        )
+    }
+
+    mutating func write(_ answer: Answer, at now: Instant) {
+        if let last, last.standing == answer.standing, last.decree === answer.decree {
+            renew(until: answer.validUntil, at: now)
+        } else {
+            store(Self.fields(answer, as: answer.standing.onPage, of: identity, at: now))
+        }
+        last = answer
+    }
+
+    /// This happens ten times a second, so only two fields are written.
+    private func renew(until end: Instant, at now: Instant) {
+        let odd = beginWriting()
+        mapping.store64(UInt64(end), at: LeasePageLayout.validUntilOffset, .relaxed)
+        mapping.store64(UInt64(now), at: LeasePageLayout.writtenAtOffset, .relaxed)
+        mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)
+    }
+
+    /// After this no reader on any processor sees the old answer (R12, chosen; R14, who leads; R18,
+    /// release).
+    mutating func withdraw(to answer: Answer, at now: Instant) {
+        write(answer, at: now)
+        SharedMapping.fence(.sequentiallyConsistent)
+    }
+
+    /// It is on the page so that it outlasts a crash.
+    var promisedUntil: Instant {
+        get { Instant(mapping.load64(at: LeasePageLayout.promisedUntilOffset, .relaxed)) }
+        set { mapping.store64(UInt64(newValue), at: LeasePageLayout.promisedUntilOffset, .relaxed) }
+    }
+
+    var addresses: AddressNote {
+        get {
+            AddressNote(
+                endsBy: Instant(mapping.load64(at: LeasePageLayout.addressEndOffset, .relaxed)),
+                digest: mapping.load64(at: LeasePageLayout.addressDigestOffset, .relaxed)
+            )
+        }
+        set {
+            mapping.store64(UInt64(newValue.endsBy), at: LeasePageLayout.addressEndOffset, .relaxed)
+            mapping.store64(newValue.digest, at: LeasePageLayout.addressDigestOffset, .relaxed)
+        }
+    }
+
+    /// See `FormerRun.lostPageEndsBy`.
+    var lostPageEndsBy: Instant {
+        Instant(mapping.load64(at: LeasePageLayout.lostPageEndOffset, .relaxed))
+    }
+
+    /// The lease stays. A program that loses its connection can tell this from a crash.
+    func noteRestart(at now: Instant) {
+        let odd = beginWriting()
+        mapping.store64(UInt64(now), at: LeasePageLayout.restartedAtOffset, .relaxed)
+        mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)
+    }
+
+    /// The daemon stops, and readers must open the file again.
+    mutating func close(after answer: Answer, at now: Instant) {
+        var over = answer
+        over.standing = .unsure
+        over.validUntil = .zero
+        store(Self.fields(over, as: .closed, of: identity, at: now))
+        last = nil
+        SharedMapping.fence(.sequentiallyConsistent)
+    }
+
+    private static func fields(
+        _ answer: Answer,
+        as word: LeaseAnswer,
+        of identity: Identity,
+        at now: Instant
+    ) -> LeaseFields {
+        let decree = answer.decree
+        var fields = LeaseFields(
+            answer: word,
+            bootID: identity.bootID,
+            epoch: decree?.epoch ?? 0,
+            decree: decree?.slot ?? 0,
+            validUntil: UInt64(answer.validUntil),
+            writtenAt: UInt64(now),
+            leader: answer.standing == .unsure ? "" : decree?.leader.name ?? "",
+            selfName: identity.name,
+            clusterID: (decree?.cluster ?? .none).bytes,
+            timeNamespace: identity.timeNamespace
+        )
+        fields.clockShift = identity.clockShift
+        return fields
+    }
+
+    private func store(_ fields: LeaseFields) {
+        let odd = beginWriting()
+        mapping.store32(fields.answer.rawValue, at: LeasePageLayout.answerOffset, .relaxed)
+        for (index, word) in fields.words.enumerated() {
+            mapping.store64(word, at: LeasePageLayout.wordsOffset + 8 * index, .relaxed)
+        }
+        mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)
+    }
+
+    /// After a crash during a write the sequence is already odd.
+    private func beginWriting() -> UInt32 {
+        let odd = mapping.load32(at: LeasePageLayout.sequenceOffset, .relaxed) | 1
+        mapping.store32(odd, at: LeasePageLayout.sequenceOffset, .relaxed)
+        SharedMapping.fence(.release)
+        return odd
+    }
+}
+
+extension Standing {
+    fileprivate var onPage: LeaseAnswer {
+        switch self {
+        case .unsure: .unsure
+        case .follower: .follower
+        case .leader: .leader
+        }
+    }
+}

@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Election
+internal import Glibc
+internal import JobRules
+internal import Linux
+internal import Paxos
+
+struct Reporter: ~Copyable {
+    var publisher: Publisher
+    var status: StatusReport
+    var journal: JournalLines
+    var history: History
+    var counters = Counters()
+    var readiness = ReportedReadiness()
+    var lateness = Measurements()
+    var renewals = RenewalDelays()
+    /// The longest lease that this host ever granted (R7, hold-off after a start).
+    var longestGrant = Span.zero
+    var sequence: UInt64 = 0
+    /// Whether the answer has changed or was renewed in this turn.
+    var hasNewAnswer = false
+    /// The end of the last answer that named a leader.
+    var sureUntil = Instant.zero
+    /// When a planned hand-over counts as the loss of the leader; nil if there is none.
+    var successorDue: Instant?
+    private var known: KnownReply?
+
+    init(
+        publisher: consuming Publisher,
+        status: StatusReport,
+        journal: consuming JournalLines,
+        history: consuming History
+    ) {
+        self.publisher = publisher
+        self.status = status
+        self.journal = journal
+        self.history = history
+    }
+
+    /// The reply of GetLeader, made and encoded once for each answer.
+    mutating func leader(_ answer: Answer) -> KnownReply {
+        if let known, known.answer == answer { return known }
+        let new = KnownReply(answer, status.leader(answer))
+        known = new
+        return new
+    }
+}
+
+/// A class, because a copy of all these fields costs a tenth of a call.
+final class KnownReply {
+    let answer: Answer
+    let reply: LeaderReply
+    let bytes: [UInt8]
+
+    init(_ answer: Answer, _ reply: LeaderReply) {
+        (self.answer, self.reply, bytes) = (answer, reply, reply.reply())
+    }
+}
+
+extension Node {
+    // MARK: Publishing
+
+    /// An answer must be withdrawn when it expires. Heartbeats wake the loop often enough to refresh
+    /// the status files, and without them this timer does.
+    var publisherTimer: Timer {
+        Timer("the published answer") { [unowned self] in
+            let published = reporter.publisher.published
+            let refresh = reporter.publisher.refreshAt(lease) + lease / 4
+            return published.standing == .unsure ? refresh : min(refresh, published.validUntil)
+        }
+    }
+
+    /// This comes first whenever the process may have slept.
+    func withdrawIfOver() {
+        let now = Instant.now()
+        if reporter.publisher.isOver(at: now) { withdraw(because: nil, at: now) }
+    }
+
+    /// Replaces the published answer by the current one, which says less.
+    func withdraw(because cause: String?, at now: Instant = .now()) {
+        let answer = replica.answer(at: now)
+        reporter.publisher.withdraw(to: answer, at: now)
+        if answer.standing != .leader { jobs.withdraw() }
+        writeFiles(at: now)
+        control?.answerChanged()
+        let text = "withdrawn: this host now says \(answer.standing)"
+        tell(kind: "withdrawn", cause: cause ?? "expired", text: text)
+    }
+
+    func publish() {
+        let now = Instant.now()
+        let before = reporter.publisher.published
+        let (answer, renewedAt) = (replica.answer(at: now), replica.renewedAt)
+        if answer.standing != .unsure {
+            (reporter.sureUntil, reporter.successorDue) = (answer.validUntil, nil)
+        }
+        reporter.renewals.note(answer, renewedAt: renewedAt, at: now)
+        guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {
+            if reporter.publisher.published != before { reporter.hasNewAnswer = true }
+            return
+        }
+        writeFiles(at: now)
+        reporter.hasNewAnswer = true
+        connect(at: now)
+    }
+
+    func writeFiles(at now: Instant) {
+        reporter.counters.noteAnswer(reporter.publisher.published.standing, at: now)
+        let status = status(at: now)
+        manager?.note(status)
+        if let error = reporter.publisher.write(status, at: now) {
+            warn("cannot write the status files: \(error)")
+        }
+    }
+
+    func finishTurn() {
+        followJobsIfDue(at: .now())
+        reportIgnoredLines()
+        storeOutlived()
+        storeLeaveRequest()
+        let now = Instant.now()
+        if reporter.publisher.refreshAt(lease) <= now { writeFiles(at: now) }
+        for notice in network.dueNotices(at: now) { warn(notice) }
+        if let due = reporter.successorDue, due <= now {
+            reporter.successorDue = nil
+            say(Event.unsure.priority, Event.unsure.sentence(on: me), Event.unsure.fields)
+        }
+        if let notice = joinNotice(at: now) { warn(notice) }
+        if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
+        guard reporter.hasNewAnswer else { return }
+        reporter.hasNewAnswer = false
+        control?.answerChanged()
+    }
+
+    var lease: Span { clusterSettings.lease }
+
+    var clusterSettings: Settings {
+        reporter.publisher.published.decree?.state.settings ?? Settings()
+    }
+
+    // MARK: Events
+
+    func tell(_ event: Event) {
+        var change = ""
+        if case .decided(let decree) = event {
+            writer.doAside(reporter.history.note(decree, at: time(nil)))
+            change = ": \(reporter.history.lastChange)"
+        }
+        if case .unsure = event, Instant.now() < reporter.sureUntil {
+            // The leader has given up a lease that had not ended.
+            reporter.successorDue = .now() + max(lease, .seconds(2))
+            say(.info, "\(me.name) waits for the next leader", event.fields)
+        } else {
+            say(event.priority, event.sentence(on: me) + change, event.fields)
+        }
+        tell(kind: event.kind, cause: event.cause, text: event.description + change)
+        switch event {
+        case .answered(let id, let outcome): control?.answered(id, outcome)
+        case .decided(let decree):
+            reporter.counters.noteDecided(decree)
+            checkClusterName(of: decree)
+            connect(at: .now())
+        case .stopped: lifetime.end(with: .success)
+        case .removed: leaveCluster()
+        case .superseded(let survivor): leaveCluster(for: survivor)
+        case .storageFailed: lifetime.end(with: .failure)
+        // This run never votes again. The other members count the next run if the other copy is
+        // gone.
+        case .copied(me): lifetime.end(with: .failure)
+        case .olderImage: setAsideState()
+        default: break
+        }
+    }
+
+    func tell(kind: String, cause: String?, text: String) {
+        reporter.sequence += 1
+        guard let control, control.hasWatchers else { return }
+        let status = status(at: .now())
+        let reply = WatchReply(
+            sequence: reporter.sequence,
+            kind: kind,
+            cause: cause ?? status.cause,
+            text: text,
+            status: status
+        )
+        control.tell(reply.reply(continues: true))
+    }
+
+    func say(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
+        let cluster =
+            reporter.publisher.published.decree?.state.name ?? reporter.status.clusterName
+        let field = JournalField("ELECTD_CLUSTER", cluster)
+        reporter.journal.say(priority, text, fields + [field])
+    }
+
+    /// - Parameter due: the latest time at which the loop had to wake up.
+    func noteWake(due: Instant) {
+        let now = Instant.now()
+        if now >= due { reporter.lateness.note(now - due) }
+    }
+}

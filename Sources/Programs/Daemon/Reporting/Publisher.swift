@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Election
+internal import JobRules
+internal import Linux
+
+/// Publishes the answer of this host in the lease page and the status files (electd-status(5)). A
+/// withdrawal changes the page first, because programs may read it at any moment.
+struct Publisher: ~Copyable {
+    private let directory: Directory
+    private var page: LeasePage
+    private var files = StatusFile()
+    private(set) var published: Answer
+    private(set) var writtenAt = Instant.zero
+    private var renewedAt = Instant.zero
+    private var filesWrittenAt = Instant.zero
+    private(set) var trouble: SystemError?
+    /// Whether the files could be neither written nor removed.
+    private var hasOutdatedFiles = false
+    /// The latest end of a lease that was withdrawn.
+    private var withdrawnEnd = Instant.zero
+
+    static let refreshMin = Span.milliseconds(100)
+
+    /// - Parameters:
+    ///   - decided: the decree on disk. No older one is ever published.
+    ///   - inherited: the end of the last run's lease, if the page still has it. With nil, the
+    ///     first answer is `unsure`.
+    init(
+        directory: consuming Directory,
+        page: consuming LeasePage,
+        decided: Decree?,
+        inherited: Instant?,
+        at now: Instant
+    ) {
+        self.directory = directory
+        self.page = page
+        if let inherited {
+            published = Answer(standing: .leader, decree: decided, validUntil: inherited)
+            writtenAt = self.page.writtenAt
+        } else {
+            published = Answer(standing: .unsure, decree: decided, validUntil: .zero)
+            self.page.withdraw(to: published, at: now)
+        }
+    }
+
+    var lostPageEndsBy: Instant { page.lostPageEndsBy }
+
+    /// The file `blocked` as it is now.
+    var block: JobBlock? {
+        let text = try? directory.contents(JobBlock.fileName, limit: 64)
+        return text.map { JobBlock(text: String(decoding: $0, as: UTF8.self)) }
+    }
+
+    /// Returns false after a failure. The status files report the trouble with the directory.
+    func write(_ block: JobBlock?, _ request: StopRequest?) -> Bool {
+        // On a full file system, an empty file still forbids the jobs.
+        var isDone =
+            set(JobBlock.fileName, to: block?.text)
+            || (block != nil && set(JobBlock.fileName, to: ""))
+        for name in StopRequest.allFileNames {
+            let exists = request?.fileNames.contains(name) ?? false
+            if !set(name, to: exists ? "" : nil) { isDone = false }
+        }
+        return isDone
+    }
+
+    /// The file `timers` as it is now.
+    var timerRuns: TimerRuns {
+        let text = try? directory.contents(TimerRuns.fileName, limit: 1 << 16)
+        return TimerRuns(text: String(decoding: text ?? [], as: UTF8.self))
+    }
+
+    /// Returns false after a failure.
+    func write(_ runs: TimerRuns) -> Bool {
+        set(TimerRuns.fileName, to: runs.times.isEmpty ? nil : runs.text)
+    }
+
+    /// Removes the file if `text` is nil. Returns false after a failure.
+    private func set(_ name: String, to text: String?) -> Bool {
+        guard let text else { return (try? directory.removeIfPresent(name)) != nil }
+        let bytes = Array(text.utf8)
+        return (try? directory.replace(name, with: bytes, mode: 0o644, durable: false)) != nil
+    }
+
+    /// An answer that has expired must be withdrawn before anything else.
+    func isOver(at now: Instant) -> Bool {
+        published.standing != .unsure && published.validUntil <= now
+    }
+
+    /// Whether the files may still claim a lease that was withdrawn. Any message could then help
+    /// another host to lead too early (R18, release).
+    var failedToWithdraw: Bool { hasOutdatedFiles && Instant.now() < withdrawnEnd }
+
+    mutating func withdraw(to answer: Answer, at now: Instant) {
+        if published.standing == .leader { withdrawnEnd = max(withdrawnEnd, published.validUntil) }
+        page.withdraw(to: answer, at: now)
+        published = answer
+    }
+
+    /// Returns whether the answer is new, and not only its end.
+    ///
+    /// After a restart, or after the lease was shortened, an earlier grant may last longer than any
+    /// renewal. Then renewals do not move the end, but the page is still written again: readers stop
+    /// before the end, by a fraction of the time between writing and end.
+    mutating func announce(_ answer: Answer, renewedAt: Instant, at now: Instant) -> Bool {
+        let isOld =
+            renewedAt > self.renewedAt
+            && (answer.validUntil - writtenAt) / 8 <= now - writtenAt
+        guard answer != published || answer.standing == .leader && isOld else { return false }
+        page.write(answer, at: now)
+        (writtenAt, self.renewedAt) = (now, renewedAt)
+        defer { published = answer }
+        return AnswerKey(answer) != AnswerKey(published)
+    }
+
+    /// When to write the files again even if only times have changed. With the default lease, a
+    /// reader finds about a third of it left, or more.
+    func refreshAt(_ lease: Span) -> Instant { filesWrittenAt + max(lease / 4, Self.refreshMin) }
+
+    /// Returns an error only if the write before this one succeeded.
+    mutating func write(_ status: Status, at now: Instant) -> SystemError? {
+        filesWrittenAt = now
+        do throws(SystemError) {
+            try files.write(status, in: directory)
+            (trouble, hasOutdatedFiles) = (nil, false)
+            return nil
+        } catch {
+            // The old answer must not stay. Removing it needs no space, and may free enough.
+            hasOutdatedFiles = false
+            for name in [StatusFile.names.json, StatusFile.names.environment] {
+                do { try directory.removeIfPresent(name) } catch { hasOutdatedFiles = true }
+            }
+            try? files.write(status, in: directory)
+            defer { trouble = error }
+            return trouble == nil ? error : nil
+        }
+    }
+
+    var promisedUntil: Instant {
+        get { page.promisedUntil }
+        set { page.promisedUntil = newValue }
+    }
+
+    var addresses: AddressNote {
+        get { page.addresses }
+        set { page.addresses = newValue }
+    }
+
+    func noteRestart(at now: Instant) { page.noteRestart(at: now) }
+
+    mutating func close(_ status: Status, at now: Instant) {
+        page.close(after: published, at: now)
+        published = .unsure
+        _ = write(status, at: now)
+    }
+}
+
+/// Each file is replaced by a rename, so a reader never sees half a file. There is no sync, because
+/// the files are in memory.
+struct StatusFile {
+    private struct Written {
+        var status: Status
+        var json: MovingText
+        var environment: MovingText
+        let members: [UInt8]
+
+        init(_ status: Status) {
+            self.status = status
+            json = status.movingJSON
+            environment = status.movingEnvironment
+            members = MemberList(status).text
+        }
+
+        /// Returns false if more than the times has changed.
+        mutating func move(to other: Status) -> Bool {
+            guard status.differsOnlyInMoments(from: other) else { return false }
+            status = other
+            return json.move(to: other.moments)
+                && environment.move(to: [other.answer.validUntil])
+        }
+    }
+
+    /// The contents of the status files; nil if a write may have failed.
+    private var written: Written?
+    /// The contents of the file `members`; nil before they were read.
+    private var members: [UInt8]?
+
+    static let names = (json: "status.json", environment: "status.env", members: "members")
+
+    init() {}
+
+    mutating func write(
+        _ status: Status,
+        in directory: borrowing Directory
+    ) throws(SystemError) {
+        if let written, written.status == status { return }
+        var new = written.take() ?? Written(status)
+        if new.status != status, !new.move(to: status) { new = Written(status) }
+        let texts = [
+            (Self.names.json, new.json), (Self.names.environment, new.environment),
+        ]
+        for (name, text) in texts {
+            try directory.replace(name, with: text.bytes, mode: 0o644, durable: false)
+        }
+        // A hook that the file starts would get an old list, and would not be started again.
+        if status.membersUntil ?? 0 > UInt64(.now()) {
+            try write(members: new.members, in: directory)
+        }
+        written = new
+    }
+
+    /// Each write starts a hook, so the same text is not written again, even after a restart.
+    private mutating func write(
+        members new: [UInt8],
+        in directory: borrowing Directory
+    ) throws(SystemError) {
+        if members == nil { members = try? directory.contents(Self.names.members, limit: 1 << 20) }
+        guard new != members else { return }
+        try directory.replace(Self.names.members, with: new, mode: 0o644, durable: false)
+        members = new
+    }
+}

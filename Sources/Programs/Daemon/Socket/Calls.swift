@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Config
+internal import Control
+internal import ElectTypes
+internal import Election
+internal import JobRules
+internal import Linux
+internal import Paxos
+
+extension ControlServer {
+    private static let keyTrial = Span.seconds(1)
+
+    func begin(_ call: Call, of connection: Connection) {
+        let now = Instant.now()
+        connection.isOneway = call.oneway
+        switch call.request {
+        case .getLeader:
+            say(host.leaderBytes(at: now), to: connection)
+        case .getStatus:
+            say(StatusReply(status: host.status(at: now)).reply(), to: connection)
+        case .waitLeader(let wait):
+            let until = timeLimit(wait.timeoutMilliseconds, from: now)
+            if let reply = reply(to: wait, at: now) {
+                say(reply, to: connection)
+            } else {
+                connection.waitsFor = .leader(wait, until: until)
+            }
+        case .watch:
+            connection.waitsFor = .events
+            say(snapshot(at: now), to: connection)
+        case .hold:
+            connection.waitsFor = .hold
+            host.jobs.hold(connection.token)
+        case .transfer(let asked):
+            guard allows(connection, unless: asked.to.flatMap(HostName.objection)) else { return }
+            begin(.transfer(to: asked.to), timeout: asked.timeoutMilliseconds, of: connection)
+        case .change(let asked):
+            let objection = asked.change.objection(among: host.status(at: now).members)
+            guard allows(connection, unless: objection) else { return }
+            let command = asked.change.command(here: host.name)
+            begin(command, force: asked.force, timeout: asked.timeoutMilliseconds, of: connection)
+        case .getHistory(let limit):
+            say(host.historyBytes(limit: Int(clamping: limit ?? .max)), to: connection)
+        case .listMembers:
+            say(host.members(at: now).reply(), to: connection)
+        case .getTiming:
+            say(host.timing(at: now).reply(), to: connection)
+        case .getMetrics:
+            say(MetricsReply(text: host.metrics(at: now)).reply(), to: connection)
+        case .measure:
+            connection.waitsFor = .findings(until: host.beginMeasuring(at: now)) { [unowned host] in
+                host.measured(at: .now()).reply()
+            }
+        case .rotateKey(let asked):
+            guard allows(connection) else { return }
+            do throws(ControlError) {
+                let reply = try host.rotateKey(asked)
+                if reply.without.isEmpty { return say(reply.reply(), to: connection) }
+                // Meanwhile, handshakes show which members have the key already.
+                connection.waitsFor = .findings(until: now + Self.keyTrial) { [unowned host] in
+                    let without = host.status(at: .now()).withoutNewKey
+                    return RotateKeyReply(isChange: reply.isChange, without: without).reply()
+                }
+            } catch {
+                say(error.reply(), to: connection)
+            }
+        case .getInfo:
+            say(ServiceInfo(version: version).reply(), to: connection)
+        case .getInterfaceDescription(let name):
+            let reply =
+                Interface(rawValue: name).map { InterfaceDescription($0).reply() }
+                ?? ControlError.interfaceNotFound(name).reply()
+            say(reply, to: connection)
+        }
+    }
+
+    private func snapshot(at now: Instant) -> [UInt8] {
+        let status = host.status(at: now)
+        let reply = WatchReply(
+            sequence: host.sequence,
+            kind: WatchReply.snapshot,
+            cause: status.cause,
+            text: status.text,
+            status: status
+        )
+        return reply.reply(continues: true)
+    }
+
+    /// Returns whether the program may make a change. Otherwise it gets the refusal.
+    func allows(_ connection: Connection, unless objection: String? = nil) -> Bool {
+        let denied = ControlError.permissionDenied(
+            "only root and members of the group \(AdminRights.groupName) may change anything: "
+                + "use sudo, or have yourself added to that group"
+        )
+        let error = mayChange(connection.stream) ? objection.map { .refused($0) } : denied
+        if let error { say(error.reply(), to: connection) }
+        return error == nil
+    }
+
+    func answerChanged() {
+        for connection in connections {
+            followCommand(of: connection)
+            guard case .leader(let wait, _) = connection.waitsFor else { continue }
+            if let reply = reply(to: wait, at: .now()) { finish(connection, reply) }
+        }
+    }
+
+    /// A call without a timeout, or with 0, waits forever.
+    func timeLimit(_ milliseconds: UInt64?, from now: Instant) -> Instant? {
+        milliseconds.flatMap { $0 > 0 ? now + .milliseconds($0) : nil }
+    }
+}
+
+extension Change {
+    /// - Parameter here: this host's name, the default of some commands.
+    func command(here: String) -> Command {
+        switch self {
+        case .addMember(let name, let role): .admit(name: name, role: role.ofMember)
+        case .removeMember(let name): .remove(name: name)
+        case .replaceMember(let name, let other): .replace(name: name, by: other)
+        case .setMember(let name, let settings): .set(name: name, settings.change)
+        case .drain(let name): .drain(name: name ?? here)
+        case .undrain(let name): .undrain(name: name ?? here)
+        case .pause(let milliseconds): .pause(milliseconds: milliseconds)
+        case .resume: .resume
+        case .set(let settings): .settings(settings.values)
+        }
+    }
+}
+
+extension MemberSettings {
+    fileprivate var change: MemberChange {
+        MemberChange(
+            role: role?.ofMember,
+            priority: priority,
+            addresses: addresses,
+            labels: labels?.pairs.map { Election.Label(key: $0.key, value: $0.value) },
+            labelKeys: labelKeys ?? []
+        )
+    }
+}
+
+extension MemberRole {
+    fileprivate var ofMember: Election.Role {
+        switch self {
+        case .voter: .voter
+        case .observer: .observer
+        case .witness: .witness
+        }
+    }
+}
+
+// Values in commands follow the rules of electd.conf. The replica checks their number and length.
+
+extension Change {
+    func objection(among members: [Control.Member]) -> String? {
+        switch self {
+        case .addMember(let name, _), .removeMember(let name): HostName.objection(to: name)
+        case .replaceMember(let name, let other):
+            HostName.objection(to: name) ?? HostName.objection(to: other)
+        case .setMember(let name, let settings):
+            HostName.objection(to: name) ?? settings.objection(for: name, among: members)
+        case .drain(let name), .undrain(let name): name.flatMap(HostName.objection(to:))
+        case .pause, .resume, .set: nil
+        }
+    }
+}
+
+extension MemberSettings {
+    fileprivate func objection(for name: String, among members: [Control.Member]) -> String? {
+        for text in addresses ?? [] {
+            let address: Endpoint
+            do { address = try Endpoint(text) } catch { return error.description }
+            if let objection = address.objection { return objection }
+            for other in members where other.name != name {
+                if other.addresses.contains(where: {
+                    (try? Endpoint($0))?.isSame(as: address) ?? false
+                }) {
+                    return "\(other.name) has \(address) already; name an address of \(name)"
+                }
+            }
+        }
+        for label in labels?.pairs ?? [] {
+            let objection = Configuration.Label(key: label.key, value: label.value).objection
+            if let objection { return objection }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,412 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Election
+internal import JobRules
+internal import Linux
+internal import Paxos
+
+/// Serves local programs. None of them can delay the loop; electd(8) has the limits.
+final class ControlServer {
+    let listener: UnixListener
+    let mayChange: (borrowing UnixStream) -> Bool
+    let userOf: (borrowing UnixStream) -> UInt32?
+    unowned let host: any ControlHost
+    let version: String
+    let loop: EventLoop
+
+    var connections: [Connection] = []
+    var nextToken = Token.firstConnection
+    private var buffer = [UInt8](repeating: 0, count: 16 << 10)
+    private var unfinished: [UInt64] = []
+    private var unsent: [UInt64] = []
+    /// The commands whose connection is closed, and when to give them up.
+    private var orphans: [(id: RequestID, until: Instant)] = []
+    private var callsLeft = callsPerTurn.all
+    private var turnEnds = Instant.never
+    /// When to accept connections again, if none is closed before; nil if they are accepted now.
+    var acceptAgainAt: Instant?
+    /// When the warning about a lack of descriptors may be repeated.
+    var quietUntil = Instant.zero
+    /// The programs whose missing `Program=` the journal has already reported.
+    var unlistedPrograms: Set<String> = []
+
+    /// How long a command is still delivered after its one-way caller has left.
+    static let onewayTime = Span.seconds(5)
+    static let callsPerTurn = (each: 16, all: 64)
+    /// After this time no call is started in a turn, because heartbeats wait. A status with many
+    /// members costs as much as a hundred small replies.
+    static let turn = Span.milliseconds(2)
+
+    /// - Parameter host: must outlive the server.
+    init(
+        listener: consuming UnixListener,
+        mayChange: @escaping (borrowing UnixStream) -> Bool,
+        userOf: @escaping (borrowing UnixStream) -> UInt32? = {
+            (try? $0.peerCredentials())?.user
+        },
+        host: any ControlHost,
+        version: String,
+        loop: EventLoop
+    ) {
+        self.listener = listener
+        self.mayChange = mayChange
+        self.userOf = userOf
+        self.host = host
+        self.version = version
+        self.loop = loop
+    }
+
+    func start() throws(SystemError) {
+        try loop.add(listener.descriptor, .readable, token: Token.listener)
+        do throws(SystemError) {
+            try allowFiles(SocketLimit.openFiles)
+        } catch {
+            host.warn("\(error): fewer than \(SocketLimit.connections) programs can connect")
+        }
+    }
+
+    var count: Int { connections.count }
+
+    var hasUnfinishedCalls: Bool { !unfinished.isEmpty || !unsent.isEmpty }
+
+    var hasWatchers: Bool {
+        connections.contains { if case .events = $0.waitsFor { true } else { false } }
+    }
+
+    var timer: Timer { Timer("the socket", deadline: { self.deadline }, fire: expire) }
+
+    var deadline: Instant? {
+        let own = orphans.reduce(acceptAgainAt) { earlier($0, $1.until) }
+        return connections.reduce(own) { earlier($0, $1.deadline) }
+    }
+
+    func handle(_ ready: Ready) {
+        if ready.token == Token.listener { return accept() }
+        guard let connection = connection(ready.token) else { return }
+        let now = Instant.now()
+        if ready.writable, !connection.flush(at: now) { return close(connection) }
+        // A program that has closed its end may have left calls that want no reply.
+        var hasCalls = unfinished.contains(connection.token)
+        if ready.readable {
+            switch connection.receive(with: &buffer) {
+            case .bytes: hasCalls = true
+            case .wouldBlock: break
+            case .closed: connection.inputHasEnded = true
+            }
+        }
+        if ready.error || ready.hangup && !hasCalls { return close(connection) }
+        serve(connection)
+    }
+
+    func beginTurn() {
+        callsLeft = Self.callsPerTurn.all
+        turnEnds = .now() + Self.turn
+        sendRest()
+        let tokens = unfinished
+        unfinished = []
+        for (index, token) in tokens.enumerated() {
+            guard turnGoesOn(at: .now()) else {
+                // Put the rest before the calls that were postponed in this turn.
+                unfinished.insert(contentsOf: tokens[index...], at: 0)
+                return
+            }
+            if let connection = connection(token) { serve(connection) }
+        }
+    }
+
+    private func turnGoesOn(at now: Instant) -> Bool { callsLeft > 0 && now < turnEnds }
+
+    private func sendRest() {
+        var sent = 0
+        for token in unsent {
+            let now = Instant.now()
+            guard now < turnEnds else { break }
+            sent += 1
+            guard let connection = connection(token) else { continue }
+            guard connection.flush(at: now) else {
+                close(connection)
+                continue
+            }
+            // The next calls have waited until this reply was sent.
+            if connection.hasMore { postpone(connection) }
+            updateInterest(connection)
+        }
+        unsent.removeFirst(sent)
+    }
+
+    func expire(at now: Instant) {
+        if let acceptAgainAt, acceptAgainAt <= now { resumeAccepting() }
+        while let at = orphans.firstIndex(where: { $0.until <= now }) {
+            host.ask(.abandon(orphans.remove(at: at).id))
+        }
+        for connection in connections {
+            guard let deadline = connection.deadline, deadline <= now else { continue }
+            if let unread = connection.unreadSince, unread + Connection.timeout <= now {
+                close(connection)
+                continue
+            }
+            switch connection.waitsFor {
+            case .none:
+                // The previous call may have been oneway, and then nothing would close the connection.
+                (connection.isEnding, connection.isOneway) = (true, false)
+                say(connection.incompleteCall.reply(), to: connection)
+            case .findings(_, let reply): finish(connection, reply())
+            case .command(let command): checkCommand(command, of: connection, at: now)
+            default: finish(connection, ControlError.timedOut(Self.timedOutText).reply())
+            }
+        }
+    }
+
+    static let timedOutText = """
+        timed out: see 'electctl status', or use a longer timeout
+        """
+
+    func tell(_ reply: [UInt8]) {
+        for connection in connections {
+            guard case .events = connection.waitsFor else { continue }
+            say(reply, to: connection)
+        }
+    }
+
+    func closeAll() {
+        for connection in connections {
+            _ = connection.flush(at: .now())
+            close(connection)
+        }
+        try? loop.remove(listener.descriptor)
+    }
+
+    func connection(_ token: UInt64) -> Connection? {
+        var places = 0..<connections.count
+        while !places.isEmpty {
+            let middle = places.lowerBound + places.count / 2
+            let found = connections[middle].token
+            if found == token { return connections[middle] }
+            places = found < token ? middle + 1..<places.upperBound : places.lowerBound..<middle
+        }
+        return nil
+    }
+
+    private func close(_ connection: Connection) {
+        guard !connection.isClosed else { return }
+        connection.isClosed = true
+        host.jobs.close(connection.token)
+        if case .command(let command) = connection.waitsFor {
+            let end = Instant.now() + (connection.isOneway ? Self.onewayTime : .zero)
+            orphans.append((command.id, min(end, command.until ?? .never)))
+        }
+        try? loop.remove(connection.stream.descriptor)
+        connections.removeAll { $0 === connection }
+        unfinished.removeAll { $0 == connection.token }
+        resumeAccepting()
+    }
+
+    private func serve(_ connection: Connection) {
+        var served = 0
+        while connection.isIdle {
+            let now = Instant.now()
+            guard served < Self.callsPerTurn.each, turnGoesOn(at: now) else {
+                postpone(connection)
+                break
+            }
+            switch connection.next(at: now) {
+            case .nothing:
+                return updateInterest(connection)
+            case .call(.setReady(let call, let isOneway)):
+                connection.isOneway = isOneway
+                setReady(call, of: connection)
+            case .call(.keepHold(let isOneway)):
+                connection.isOneway = isOneway
+                connection.waitsFor = .holdNews
+                host.jobs.keepHold(connection.token, at: now)
+            case .call(.holdAddress(let call, let isOneway)):
+                connection.isOneway = isOneway
+                host.jobs.holdAddress(call.address, on: connection.token)
+                say(HoldAddress.reply, to: connection)
+            case .call(.request(let call)):
+                begin(call, of: connection)
+            case .fault(let error, let isOneway):
+                if case .malformed = error { connection.isEnding = true }
+                connection.isOneway = isOneway
+                say(error.reply(), to: connection)
+            }
+            served += 1
+            callsLeft -= 1
+        }
+        updateInterest(connection)
+    }
+
+    private func postpone(_ connection: Connection) {
+        guard !unfinished.contains(connection.token) else { return }
+        unfinished.append(connection.token)
+    }
+
+    private func updateInterest(_ connection: Connection) {
+        guard !connection.isClosed else { return }
+        if connection.isFinished { return close(connection) }
+        var interest: Interest = connection.hasOutput ? .writable : []
+        if !connection.inputHasEnded, connection.mayReceive { interest.insert(.readable) }
+        guard interest != connection.interest else { return }
+        connection.interest = interest
+        try? loop.modify(connection.stream.descriptor, interest, token: connection.token)
+    }
+
+    func say(
+        _ bytes: [UInt8],
+        to connection: Connection
+    ) {
+        if connection.isOneway { return }
+        let now = Instant.now()
+        // Many programs may wait for one event, so let heartbeats pass in between.
+        if now >= turnEnds, !connection.hasOutput {
+            _ = connection.queue(bytes, upTo: .max)
+            return unsent.append(connection.token)
+        }
+        // Share the limit, so that many programs together cannot use more memory.
+        let share = Self.outputMax / max(1, connections.count)
+        let most = max(1 << 16, min(Connection.outputMax, share))
+        guard connection.say(bytes, upTo: most, at: now) else { return close(connection) }
+        updateInterest(connection)
+    }
+
+    /// Sends the last reply to the current call. The next calls follow in the next turn.
+    func finish(
+        _ connection: Connection,
+        _ bytes: [UInt8]
+    ) {
+        connection.waitsFor = .none
+        if connection.hasMore { postpone(connection) }
+        say(bytes, to: connection)
+    }
+}
+
+/// The part of the daemon that the control socket needs. Tests replace it.
+protocol ControlHost: AnyObject {
+    func leader(at now: Instant) -> LeaderReply
+
+    /// A complete Varlink reply, which the daemon caches.
+    func leaderBytes(at now: Instant) -> [UInt8]
+
+    func status(at now: Instant) -> Status
+
+    var name: String { get }
+
+    func historyBytes(limit: Int) -> [UInt8]
+
+    func members(at now: Instant) -> MembersReply
+
+    func timing(at now: Instant) -> TimingReply
+
+    func metrics(at now: Instant) -> String
+
+    /// Returns the time when the measurement is done.
+    func beginMeasuring(at now: Instant) -> Instant
+
+    func measured(at now: Instant) -> MeasureReply
+
+    func rotateKey(_ asked: RotateKey) throws(ControlError) -> RotateKeyReply
+
+    var sequence: UInt64 { get }
+
+    /// Takes the holds and the statements about readiness.
+    var jobs: JobControl { get set }
+
+    func warn(_ text: String)
+
+    func makeRequestID() -> RequestID
+
+    /// The result of a command arrives later, or before this returns.
+    func ask(_ request: Election.Request)
+}
+
+extension ControlServer {
+    /// The most connections of a user who may change nothing: a monitor that leaks connections must
+    /// not lock out electd-switch, which starts the job of the leader.
+    static let connectionsOfUser = 2048
+    /// About how many bytes may wait for all programs together.
+    static let outputMax = 64 << 20
+    /// Additional connections for users who may change something.
+    static let reserve = 16
+    static let acceptsPerTurn = 64
+    static let acceptBackoff = Span.milliseconds(250)
+    static let quiet = Span.seconds(60)
+
+    /// Programs beyond `acceptsPerTurn` follow in the next turn, because the poller is
+    /// level-triggered.
+    func accept() {
+        do throws(SystemError) {
+            for _ in 0..<Self.acceptsPerTurn {
+                guard let stream = try listener.accept() else { return }
+                let user = userOf(stream)
+                let connection = Connection(token: nextToken, user: user, stream: stream)
+                nextToken += 1
+                if let objection = objection(to: connection) {
+                    _ = connection.say(ControlError.busy(objection).reply(), at: .now())
+                    continue
+                }
+                try loop.add(connection.stream.descriptor, .readable, token: connection.token)
+                connections.append(connection)
+            }
+        } catch {
+            pauseAccepting(error, at: .now())
+        }
+    }
+
+    private func objection(to connection: Connection) -> String? {
+        let (count, most) = (connections.count, SocketLimit.connections)
+        let ofUser = connections.count { $0.user == connection.user }
+        if count < most, ofUser < Self.connectionsOfUser { return nil }
+        if count < most + Self.reserve, mayChange(connection.stream) { return nil }
+        if ofUser >= Self.connectionsOfUser {
+            return """
+                this user has \(ofUser) connections already: close those that are not used
+                """
+        }
+        return "\(count) programs are connected already; try again"
+    }
+
+    /// Accepts no connection for a while: no descriptor is free, and the listener would stay
+    /// readable.
+    private func pauseAccepting(_ error: SystemError, at now: Instant) {
+        try? loop.modify(listener.descriptor, [], token: Token.listener)
+        acceptAgainAt = now + Self.acceptBackoff
+        guard quietUntil <= now else { return }
+        quietUntil = now + Self.quiet
+        host.warn(
+            "\(error): cannot accept new connections on the socket; everything else keeps running"
+        )
+    }
+
+    func resumeAccepting() {
+        guard acceptAgainAt != nil else { return }
+        acceptAgainAt = nil
+        try? loop.modify(listener.descriptor, .readable, token: Token.listener)
+    }
+}
+
+/// Root, the group `electd-admin` and the daemon's own user may change something. All others may
+/// only read.
+struct AdminRights: Sendable {
+    static let groupName = "electd-admin"
+
+    private let ownUser: UInt32
+    private let group: UInt32?
+
+    /// - Parameter group: the ID of `electd-admin`; nil if this host does not have that group.
+    init(ownUser: UInt32, group: UInt32?) {
+        self.ownUser = ownUser
+        self.group = group
+    }
+
+    func allow(_ peer: PeerCredentials, groups: [UInt32]) -> Bool {
+        if peer.user == 0 || peer.user == ownUser { return true }
+        guard let group else { return false }
+        return peer.group == group || groups.contains(group)
+    }
+
+    func allow(_ stream: borrowing UnixStream) -> Bool {
+        guard let peer = try? stream.peerCredentials() else { return false }
+        return allow(peer, groups: (try? stream.peerGroups()) ?? [])
+    }
+}

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// `electctl init` prepares a host to create a cluster (R20, who may found).
+//
+// Running it again with the same list changes nothing. A directory that holds more than an unused
+// record is never touched, because the command was probably meant for another host.
+
+public import Election
+public import Linux
+public import Paxos
+internal import Session
+public import RecordFormat
+
+public enum FoundingError: Error, Equatable, Sendable, CustomStringConvertible {
+    /// The host belongs to a cluster of these members.
+    case isMember(path: String, cluster: ClusterID, members: [String])
+    /// Prepared with another name or list. `members` have their addresses if only the addresses
+    /// differ.
+    case isPrepared(path: String, asName: String, members: [String])
+    /// A running daemon created the directory, and waits to join a cluster.
+    case isJoining(path: String)
+    /// The host was removed from its cluster; a message with what to do.
+    case wasRemoved(String)
+    case unusable(path: String, reason: String)
+    case inUse(String)
+    /// The state directory belongs on a disk that is not mounted.
+    case notMounted(path: String, point: String)
+    case system(SystemError)
+
+    public var description: String {
+        switch self {
+        case .notMounted(let path, let point):
+            "\(path): the file system at \(point) is not mounted; mount it first, or remove its mount "
+                + "unit or line in /etc/fstab"
+        case .isMember(let path, let cluster, let members):
+            "\(path): this host already belongs to a cluster (\(cluster)) of other members: "
+                + "\(members.joined(separator: ", ")); nothing was changed; use 'electctl join', "
+                + "'replace' or 'remove' to change the members"
+        case .isPrepared(let path, let name, let members):
+            "\(path) was prepared before, for \(name) among \(members.joined(separator: ", ")); to "
+                + "prepare it again, stop electd and remove the directory first"
+        case .isJoining(let path):
+            "\(path): electd was started before init, and waits to join a cluster; to create one "
+                + "instead, stop electd, run init again, and start electd"
+        case .wasRemoved(let sentence): sentence
+        case .unusable(let path, let reason): "\(path): \(reason)"
+        case .inUse(let sentence): sentence
+        case .system(let error): "\(error)"
+        }
+    }
+}
+
+public enum Founding: Hashable, Sendable {
+    case prepared(NodeID)
+    /// The directory was already prepared with the same list.
+    case alreadyPrepared(NodeID)
+}
+
+/// Creates the state directory of a founder. Its parent must exist.
+public func prepareToFound(
+    at path: String,
+    name: String,
+    list: InitialList
+) throws(FoundingError) -> Founding {
+    if let point = MountPoint.missing(above: path), (try? FileIdentity("\(path)/record")) == nil {
+        throw .notMounted(path: path, point: point)
+    }
+    let directory: Directory
+    do throws(SystemError) {
+        directory = try Directory.create(path, mode: 0o700)
+    } catch {
+        throw .system(error)
+    }
+    // R1, one process for each state directory. If electd runs, its record can still be compared
+    // with the list.
+    var inUse: LockError?
+    do throws(LockError) {
+        try directory.lock()
+    } catch {
+        inUse = error
+    }
+    let memory: Memory<SHA256Digest>
+    let tombstone: Tombstone?
+    do throws(SystemError) {
+        tombstone = try Tombstone(in: directory)
+        memory = try directory.recall(SHA256Digest.self)
+    } catch {
+        throw .system(error)
+    }
+    if let tombstone { throw .wasRemoved(tombstone.sentence(at: path)) }
+    if case .whole(_, let record, _) = memory, !record.isUnused {
+        let founders = try? directory.contents(InitialList.file, limit: 1 << 20)
+        if record.node.name == name, founders == list.lines { return .alreadyPrepared(record.node) }
+        let found = try compare(record, path, name, list)
+        // Release 0.1.0 kept no list. A full disk must not prevent the start that follows.
+        if founders == nil { try? list.write(in: directory) }
+        return found
+    }
+    if let inUse {
+        guard case .whole = memory else { throw .inUse(inUse.description) }
+        throw .isJoining(path: path)
+    }
+    switch memory {
+    case .none, .whole: break
+    case .lost(let lost):
+        throw .unusable(path: path, reason: "\(lost.reason); move this directory away first")
+    case .unreadable(let reason): throw .unusable(path: path, reason: reason.description)
+    }
+    do throws(SystemError) {
+        // A failed join, or a daemon that was started before `init`, has left these files.
+        for name in ["record", "identity", wantedClusterName] {
+            try directory.removeIfPresent(name)
+        }
+        try list.write(in: directory)
+        let (_, record, _) = try directory.makeIdentity(name: name, origin: .bootstrap(list))
+        return .prepared(record.node)
+    } catch {
+        throw .system(error)
+    }
+}
+
+extension Record {
+    fileprivate var isUnused: Bool {
+        origin == .join && decided == nil && accepted == nil && promised == .zero
+            && maxLease == .zero
+    }
+}
+
+/// Returns `alreadyPrepared` if name and list are the same. Otherwise throws the difference.
+private func compare(
+    _ record: Record,
+    _ path: String,
+    _ name: String,
+    _ list: InitialList
+) throws(FoundingError) -> Founding {
+    let isNamedSo = record.node.name == name
+    if case .bootstrap(let prepared) = record.origin, isNamedSo, prepared == list {
+        return .alreadyPrepared(record.node)
+    }
+    if let decided = record.decided {
+        // The members may have changed since `init`.
+        if isNamedSo, list.isOfMembers(decided.state) { return .alreadyPrepared(record.node) }
+        let members = decided.state.members.map { member in
+            InitialList.Entry(name: member.id.name, addresses: member.allAddresses).text
+        }
+        throw .isMember(path: path, cluster: decided.cluster, members: members)
+    }
+    guard case .bootstrap(let prepared) = record.origin else { throw .isJoining(path: path) }
+    let members =
+        isNamedSo && prepared.names == list.names ? prepared.entries.map(\.text) : prepared.names
+    throw .isPrepared(path: path, asName: record.node.name, members: members)
+}
+
+extension InitialList {
+    /// The record drops the list with the first decree, but a container runs `init` at each start.
+    fileprivate static let file = "founders"
+
+    fileprivate var lines: [UInt8] { entries.flatMap { Array("\($0.text)\n".utf8) } }
+
+    fileprivate func write(in directory: borrowing Directory) throws(SystemError) {
+        try directory.replace(Self.file, with: lines, mode: 0o600, durable: true)
+    }
+
+    /// Whether the list names the members of a cluster, with addresses that they have.
+    fileprivate func isOfMembers(_ state: ClusterState) -> Bool {
+        names == state.members.map(\.id.name).sorted()
+            && entries.allSatisfy { entry in
+                let known = state.member(named: entry.name)?.allAddresses ?? []
+                return entry.addresses.allSatisfy { known.contains($0) }
+            }
+    }
+}
+
+extension InitialList.Entry {
+    /// As in `--member`: `db1=10.0.0.1:7377`.
+    fileprivate var text: String { "\(name)=\(addresses.joined(separator: ","))" }
+}
+
+extension Directory {
+    /// Both files are durable, or neither exists.
+    public func makeIdentity(
+        name: String,
+        origin: Origin
+    ) throws(SystemError) -> (Identity, Record, RecordSlots<SHA256Digest>) {
+        var random = SystemRandomNumberGenerator()
+        let key = StaticKey(using: &random)
+        let node = NodeID(name: name, key: key.publicKey)
+        let identity = Identity(privateKey: key.secretBytes, publicKey: key.publicKey)
+        let record = Record(node: node, origin: origin)
+        do throws(SystemError) {
+            return (identity, record, try create(identity, record, SHA256Digest.self))
+        } catch {
+            // No other host knows this identity, so remove it. One file without the other would
+            // look like a damaged state.
+            for name in ["record", "identity"] { try? removeIfPresent(name) }
+            throw error
+        }
+    }
+}

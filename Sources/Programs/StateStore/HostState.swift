@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Election
+public import Linux
+internal import Paxos
+internal import RecordFormat
+
+/// A host and its cluster, by the state directory. It can be read while electd runs.
+public struct HostState: Sendable {
+    private let record: Record
+
+    /// Returns nil if there is no record that electd would continue with.
+    ///
+    /// - Parameter evenIfRemoved: whether to read the record beside a tombstone, instead of throwing.
+    public init?(at path: String, evenIfRemoved: Bool = false) throws(FoundingError) {
+        if (try? FileIdentity("\(path)/record")) == nil, let point = MountPoint.missing(above: path)
+        {
+            throw .notMounted(path: path, point: point)
+        }
+        let memory: Memory<SHA256Digest>
+        let tombstone: Tombstone?
+        do throws(SystemError) {
+            guard try FileIdentity(path) != nil else { return nil }
+            let directory = try Directory.open(path)
+            tombstone = try Tombstone(in: directory)
+            memory = try directory.recall(SHA256Digest.self)
+        } catch {
+            throw .system(error)
+        }
+        if let tombstone, !evenIfRemoved { throw .wasRemoved(tombstone.sentence(at: path)) }
+        switch memory {
+        case .whole(_, let record, _): self.record = record
+        case .none, .lost: return nil
+        case .unreadable(let reason): throw .unusable(path: path, reason: reason.description)
+        }
+    }
+
+    public var name: String { record.node.name }
+
+    /// The newest decree; nil before this host has founded a cluster or heard of one.
+    public var cluster: ClusterState? { record.decided?.state }
+
+    /// The entry of this identity. An earlier identity with the same name does not count.
+    public var member: Member? { cluster?.member(record.node) }
+
+    public var clusterID: ClusterID? { record.decided?.cluster }
+
+    /// Whether a decree has removed this host. It may still be needed (R22, leaving).
+    public var isRemoved: Bool { record.isRemoved }
+
+    /// Whether no cluster counts on this identity.
+    public var isNewcomer: Bool { member == nil && !isRemoved && founders == nil }
+
+    public var isOnlyVoter: Bool { record.isWholeCluster }
+
+    /// The hosts with which this one is about to found a cluster; nil if it is not.
+    public var founders: InitialList? {
+        if cluster == nil, case .bootstrap(let list) = record.origin { list } else { nil }
+    }
+
+    /// The addresses of the members or founders, those of voters first.
+    public var addresses: [String] {
+        guard let all = cluster?.members else {
+            return founders?.entries.flatMap(\.addresses) ?? []
+        }
+        return (all.filter(\.role.votes) + all.filter { !$0.role.votes }).flatMap(\.allAddresses)
+    }
+
+    /// Sets an identity without a record aside. A process that is killed between the two files
+    /// leaves one.
+    public static func setAsideUnfinished(at path: String) throws(SystemError) {
+        guard try FileIdentity("\(path)/identity") != nil else { return }
+        let directory = try Directory.open(path)
+        if try !directory.contains("record") { _ = try directory.setAside() }
+    }
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// `electctl recover` restores a cluster after a majority of its voters is lost for good. electd
+// must not run.
+
+public import Election
+internal import Glibc
+public import Linux
+internal import Paxos
+internal import RecordFormat
+
+public enum RecoveringError: Error, Equatable, Sendable, CustomStringConvertible {
+    case nothing(path: String, reason: String)
+    case root(RootError)
+    case inUse(String)
+    case system(SystemError)
+
+    public var description: String {
+        switch self {
+        case .nothing(let path, let reason): "\(path): \(reason)"
+        case .root(let error): error.description
+        case .inUse(let sentence): sentence
+        case .system(let error): "\(error)"
+        }
+    }
+}
+
+/// Reads the record without a lock.
+public func inspect(_ path: String) throws(RecoveringError) -> Record {
+    let directory: Directory
+    do throws(SystemError) {
+        directory = try Directory.open(path)
+    } catch {
+        throw .system(error)
+    }
+    return try remembered(directory).record
+}
+
+/// Starts a new cluster from this host's record, with this host as the only voter. Returns the new
+/// cluster's first decree.
+///
+/// - Parameters:
+///   - kept: the names of other members to keep.
+///   - above: an epoch that the new one must exceed.
+public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
+    throws(RecoveringError) -> Decree
+{
+    let directory = try locked(path)
+    var (record, slots) = try remembered(directory)
+    guard let decided = record.decided else {
+        throw .nothing(
+            path: path,
+            reason: "this host never belonged to a cluster; there is nothing to recover"
+        )
+    }
+    let state: ClusterState
+    do throws(RootError) {
+        let now = wallClockMilliseconds()
+        state = try record.root(keeping: kept, after: decided, above: above, wallClock: now)
+    } catch {
+        throw .root(error)
+    }
+    let root = Decree(state, digest: SHA256Digest.self)
+    do throws(SystemError) {
+        let file = try directory.open("record", .readWrite)
+        _ = try file.renew(record.recovered(by: root), &slots)
+    } catch {
+        throw .system(error)
+    }
+    return root
+}
+
+/// Renames the files of a lost cluster, so that the next start creates a new identity, which joins.
+/// Returns their new suffix, or nil if there were none. Throws if this host is the only voter of
+/// its cluster.
+public func followRecovery(at path: String) throws(RecoveringError) -> String? {
+    let directory = try locked(path)
+    let memory: Memory<SHA256Digest>
+    do throws(SystemError) {
+        memory = try directory.recall(SHA256Digest.self)
+    } catch {
+        throw .system(error)
+    }
+    if let reason = memory.reasonToStay { throw .nothing(path: path, reason: reason) }
+    do throws(SystemError) {
+        let ending = memory.isOfACluster ? try directory.setAside() : nil
+        try directory.removeIfPresent(Tombstone.name)
+        return ending
+    } catch {
+        throw .system(error)
+    }
+}
+
+extension Memory {
+    /// The reason why the files must not be renamed; nil if they may.
+    fileprivate var reasonToStay: String? {
+        switch self {
+        case .unreadable:
+            "another release of electd wrote it; install that one, nothing was changed"
+        case .whole(_, let record, _) where record.isWholeCluster:
+            "this host is the only voter of its cluster, as after 'recover --keep': the others "
+                + "follow it. To follow another host, run 'electctl leave --force' and 'electctl "
+                + "join'; nothing was changed"
+        case .none, .whole, .lost: nil
+        }
+    }
+
+    /// Whether the files belong to a cluster. Otherwise they need not be renamed: an identity that
+    /// waits to join can be used.
+    fileprivate var isOfACluster: Bool {
+        switch self {
+        case .none, .unreadable: false
+        case .whole(_, let record, _): record.decided != nil || record.origin != .join
+        case .lost: true
+        }
+    }
+}
+
+extension Record {
+    var isWholeCluster: Bool { decided?.state.voters == [node] }
+}
+
+private func wallClockMilliseconds() -> UInt64 {
+    var now = timespec()
+    unsafe clock_gettime(CLOCK_REALTIME, &now)
+    return UInt64(clamping: now.tv_sec) * 1000 + UInt64(now.tv_nsec) / 1_000_000
+}
+
+private func locked(_ path: String) throws(RecoveringError) -> Directory {
+    let directory: Directory
+    do throws(SystemError) {
+        directory = try Directory.open(path)
+    } catch {
+        throw .system(error)
+    }
+    // R1, one process for each state directory.
+    do throws(LockError) {
+        try directory.lock()
+    } catch {
+        throw .inUse(error.description)
+    }
+    return directory
+}
+
+private func remembered(
+    _ directory: borrowing Directory
+) throws(RecoveringError) -> (record: Record, slots: RecordSlots<SHA256Digest>) {
+    let memory: Memory<SHA256Digest>
+    let tombstone: Tombstone?
+    do throws(SystemError) {
+        tombstone = try Tombstone(in: directory)
+        memory = try directory.recall(SHA256Digest.self)
+    } catch {
+        throw .system(error)
+    }
+    if let tombstone {
+        throw .nothing(path: directory.path, reason: tombstone.sentence(at: directory.path))
+    }
+    switch memory {
+    case .whole(_, let record, let slots): return (record, slots)
+    case .none:
+        throw .nothing(
+            path: directory.path,
+            reason: "there is no state of electd in it; name the state directory of a member"
+        )
+    case .lost(let lost):
+        throw .nothing(
+            path: directory.path,
+            reason: "\(lost.reason), so the state of this host is unknown; recover on another one"
+        )
+    case .unreadable(let reason):
+        throw .nothing(path: directory.path, reason: reason.description)
+    }
+}

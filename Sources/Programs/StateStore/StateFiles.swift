@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Crypto
+public import Election
+public import Linux
+public import Paxos
+public import RecordFormat
+
+extension File: Disk {}
+
+extension Directory: StateDirectory {
+    /// Reads from the disk, not from the page cache.
+    public func read(_ name: String, at offset: Int, count: Int) throws(SystemError) -> [UInt8] {
+        let file = try open(name)
+        try file.dropCache()
+        return try file.read(at: offset, count: count)
+    }
+}
+
+/// SHA-256 (FIPS 180-4), for decrees and the files of the state directory.
+public struct SHA256Digest: DigestFunction, Checksum {
+    public init() {}
+
+    /// The first half of the SHA-256.
+    public static func digest(_ bytes: [UInt8]) -> Election.Digest {
+        guard let digest = Election.Digest(checksum(bytes)) else {
+            broken("SHA-256 gave fewer than \(Election.Digest.length) bytes")
+        }
+        return digest
+    }
+
+    public static func checksum(_ bytes: [UInt8]) -> [UInt8] {
+        Array(SHA256.hash(data: bytes))
+    }
+}
+
+/// A host writes this file before it ends for good: it was removed (R22, leaving), or gives way to
+/// a survivor (R25, recovery). So a later start does not vote or join with the old identity.
+public struct Tombstone: Hashable, Sendable {
+    /// Which host has left which cluster, why and when.
+    public let text: String
+    /// The voter that was recovered without this host. It is the second line, which older releases
+    /// do not read.
+    public let survivor: String?
+
+    public static let name = "tombstone"
+    private static let limit = 4096
+
+    /// - Parameter decree: the newest decree of this host.
+    public init(of name: String, by decree: Decree?, survivor: String? = nil, time: String) {
+        let cluster = decree.map { "\($0.state.name) (\($0.cluster))" } ?? "unknown"
+        self.survivor = survivor
+        text =
+            survivor.map {
+                "\(name) learned at \(time) that the cluster \(cluster) "
+                    + "was recovered on \($0) without it"
+            }
+            ?? "\(name) was removed from the cluster \(cluster), as it learned by decree "
+            + "\(decree?.slot ?? 0) at \(time)"
+    }
+
+    public init?(in directory: borrowing Directory) throws(SystemError) {
+        guard try directory.contains(Self.name) else { return nil }
+        let bytes = try directory.contents(Self.name, limit: Self.limit)
+        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
+        (text, survivor) = (lines.first ?? "", lines.dropFirst().first)
+    }
+
+    public func write(in directory: borrowing Directory) throws(SystemError) {
+        let bytes = Array((text + "\n" + (survivor.map { $0 + "\n" } ?? "")).utf8)
+        try directory.replace(Self.name, with: bytes, mode: 0o600, durable: true)
+    }
+
+    /// The text, and what to do.
+    public func sentence(at path: String) -> String {
+        guard let survivor else {
+            return
+                "\(text): it no longer votes; to have it join again, as a new host, run 'electctl "
+                + "token' on a member and 'electctl join' here"
+        }
+        return "\(text): it no longer votes; to follow, run 'electctl token' on \(survivor) and "
+            + "'electctl join' here; if the recovery was a mistake, stop electd on \(survivor), "
+            + "delete \(path)/tombstone, and start electd here"
+    }
+}
+
+/// The cluster that a new identity must join. Hosts that a recovery has left behind still send to
+/// the address of a former member, and its new identity would take the first decree that arrives.
+public enum WantedCluster {
+    public static func read(in directory: borrowing Directory) -> ClusterID? {
+        (try? directory.contents(wantedClusterName, limit: 64)).flatMap { ClusterID($0) }
+    }
+
+    /// Does nothing on a host that had no earlier identity. So a token from before a recovery still
+    /// admits new hosts.
+    public static func write(_ cluster: ClusterID?, at path: String) throws(SystemError) {
+        let earlier = ["identity.lost.1", "identity.left.1"]
+        guard earlier.contains(where: { (try? FileIdentity("\(path)/\($0)")) != nil }) else {
+            return
+        }
+        let directory = try Directory.open(path)
+        guard let cluster else { return try directory.removeIfPresent(wantedClusterName) }
+        try directory.replace(wantedClusterName, with: cluster.bytes, mode: 0o600, durable: true)
+    }
+}
+
+/// The voters that were recovered by mistake (R25, recovery). An older release refuses a record
+/// with an unknown field, so they have a file of their own.
+///
+///     cluster id │ public key │ public key │ …
+public enum OutlivedSurvivors {
+    public static let file = "outlived"
+
+    /// A survivor keeps its key, so the file does not count after this host has followed it.
+    public static func read(in directory: borrowing Directory, for decree: Decree?) -> [NodeID] {
+        guard let decree, let bytes = try? directory.contents(file, limit: 1 << 16),
+            bytes.starts(with: decree.cluster.bytes)
+        else { return [] }
+        let keys = stride(from: Election.Digest.length, to: bytes.count, by: PublicKey.length)
+            .map { PublicKey(bytes[$0...].prefix(PublicKey.length)) }
+        return decree.state.voters.filter { keys.contains($0.key) }
+    }
+
+    public static func write(
+        _ survivors: [NodeID],
+        of cluster: ClusterID,
+        in directory: borrowing Directory
+    ) throws(SystemError) {
+        let bytes = cluster.bytes + survivors.flatMap(\.key.bytes)
+        try directory.replace(file, with: bytes, mode: 0o600, durable: true)
+    }
+}
+
+/// The file `leaving`: this host has asked for its own removal. An ephemeral member that finds itself
+/// removed would otherwise assume that it was forgotten during an absence, and join again.
+public enum LeaveRequest {
+    public static let file = "leaving"
+
+    /// The file holds the host's public key, so it does not count for a later identity.
+    public static func exists(by node: NodeID, in directory: borrowing Directory) -> Bool {
+        (try? directory.contents(file, limit: PublicKey.length)) == node.key.bytes
+    }
+
+    public static func write(
+        _ exists: Bool,
+        by node: NodeID,
+        in directory: borrowing Directory
+    ) throws(SystemError) {
+        try directory.replace(file, with: exists ? node.key.bytes : [], mode: 0o600, durable: true)
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Linux
+import VirtualIP
+
+/// A process that must end a job in time, and has not locked its memory.
+struct UnlockedProcess: Finding, Equatable {
+    var name: String
+    var process: Int32
+
+    var word: String { "memory-not-locked" }
+    var isFault: Bool { false }
+
+    var sentence: String {
+        "\(name) (process \(process)) has not locked its memory, so it can freeze if the "
+            + "root disk hangs; the job may then still run when another host takes over"
+    }
+
+    var step: String {
+        "start it with LimitMEMLOCK=infinity in its unit, or after 'ulimit -l unlimited'; a container "
+            + "needs that limit too"
+    }
+}
+
+struct MemoryFigures {
+    /// `status` is the text of /proc/PID/status.
+    var processes: [(name: String, process: Int32, status: String)]
+
+    /// Returns nil if there is no such process.
+    func examined() -> Examination? {
+        guard !processes.isEmpty else { return nil }
+        let unlocked = processes.filter {
+            HostProbe.value("VmLck", in: $0.status)?.split(separator: " ").first == "0"
+        }
+        let subject = processes.count == 1 ? "\(processes[0].name) is" : "electd's processes are"
+        return Examination(
+            "memory",
+            saw: unlocked.isEmpty
+                ? "\(subject) locked in RAM, in case the disk hangs"
+                : "not locked in RAM: \(unlocked.map(\.name).joined(separator: ", "))",
+            unlocked.map { UnlockedProcess(name: $0.name, process: $0.process) }
+        )
+    }
+
+    /// - Parameter isMainUnit: whether the daemon is that of electd.service. Nothing shows to which
+    ///   daemon a guard belongs, so all count for that one.
+    static func here(daemon: Int32?, isMainUnit: Bool) -> MemoryFigures {
+        var named = daemon.map { [("electd", $0)] } ?? []
+        if isMainUnit {
+            named +=
+                HostProbe.mainProcess(of: "electd-guard.service").map { [("electd-guard", $0)] }
+                ?? []
+            named += ProcessStatus.all().filter { $0.name == AddressGuard.processName }
+                .map { ("electctl run", $0.process) }
+        }
+        return MemoryFigures(
+            processes: named.compactMap { name, process in
+                HostProbe.file("/proc/\(process)/status").map { (name, process, $0) }
+            }
+        )
+    }
+}

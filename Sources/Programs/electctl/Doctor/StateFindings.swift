@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import Election
+import Glibc
+import Linux
+import StateStore
+import SystemPackage
+
+enum StateFinding: Finding, Equatable {
+    case unreachable(String)
+    case forbidden(String)
+    /// An older release replies with an error to a method that it does not have.
+    case unable(String)
+    case held(path: String, by: Int32)
+    case removed(String)
+    case copied(String)
+    case unreadable(String)
+    case unwritable(String)
+    case gone(path: String)
+    case open(path: String, mode: UInt32)
+
+    var word: String {
+        switch self {
+        case .unreachable: "daemon-unreachable"
+        case .forbidden: "daemon-forbidden"
+        case .unable: "daemon-unable"
+        case .held: "state-held"
+        case .removed: "removed"
+        case .copied: "state-copied"
+        case .unreadable: "state-unreadable"
+        case .unwritable: "state-unwritable"
+        case .gone: "state-gone"
+        case .open: "state-open"
+        }
+    }
+
+    var isFault: Bool { true }
+
+    var sentence: String {
+        switch self {
+        case .unreachable(let sentence), .forbidden(let sentence), .unable(let sentence): sentence
+        case .held(let path, let holder):
+            "process \(holder) uses \(path), but does not answer"
+        case .removed(let sentence), .unreadable(let sentence), .unwritable(let sentence): sentence
+        case .copied(let sentence): sentence
+        case .gone(let path): "\(path) was removed while electd runs"
+        case .open(let path, let mode):
+            "the mode of \(path) is 0\(String(mode, radix: 8)), so others can read this host's private key"
+        }
+    }
+
+    var step: String {
+        switch self {
+        case .unreachable:
+            "run 'systemctl start electd'; if it stops again, run 'journalctl -u electd'"
+        case .forbidden: "run 'electctl doctor' as root, or as a member of the group of the socket"
+        case .unable:
+            "if electd is of an older release, run 'systemctl restart electd'; otherwise run "
+                + "'journalctl -u electd'"
+        case .held: "wait until it has started, or run 'journalctl -u electd'"
+        case .copied: "follow the advice above: electd does not start until then"
+        case .removed: "keep electd stopped, or follow the advice above"
+        case .unreadable:
+            "run 'electctl doctor' as root; if the files are lost, see 'A disk is lost' in "
+                + "electd-troubleshooting(7)"
+        case .unwritable: "check the disk, its mount, and the owner of the directory"
+        case .gone: "run 'journalctl -u electd' before you restart electd: it says what is lost"
+        case .open(let path, _):
+            "run 'chmod 700 \(path)'; if another user may have read the key, see 'A key has "
+                + "leaked' in electd-troubleshooting(7)"
+        }
+    }
+}
+
+struct StateFigures {
+    var path: String
+    var daemon: ClientError
+    var holder: Int32?
+    var tombstone: String?
+    var copy: String?
+    var trouble: String?
+    var writing: String?
+    var mode: UInt32?
+    var isHidden = false
+    var record: String?
+    var name: String?
+
+    func examined() -> Examination {
+        let sentence = daemon.description
+        let isSilent = daemon.exitCode == .unreachable
+        var findings: [StateFinding] =
+            switch daemon.exitCode {
+            case .unreachable: [.unreachable(sentence)]
+            case .refused: [.forbidden(sentence)]
+            default: [.unable(sentence)]
+            }
+        // A removed host or a copy must not be told to start electd.
+        if let end = tombstone.map(StateFinding.removed) ?? copy.map(StateFinding.copied) {
+            findings = isSilent ? [end] : findings + [end]
+        }
+        if let holder, isSilent { findings.append(.held(path: path, by: holder)) }
+        if let trouble { findings.append(.unreadable(trouble)) }
+        if let writing { findings.append(.unwritable(writing)) }
+        if let mode, mode & 0o077 != 0 { findings.append(.open(path: path, mode: mode)) }
+        return Examination("daemon", saw: record ?? "no state in \(path)", findings)
+    }
+}
+
+/// The files that a running electd has open and others may have removed.
+func examine(filesOf setup: Setup) -> Examination {
+    let paths = ["\(setup.stateDirectory)/record", "\(setup.runtimeDirectory)/lease"]
+    let gone = paths.filter { unsafe access($0, F_OK) != 0 && errno == ENOENT }
+    var findings = gone.map { StateFinding.gone(path: $0) }
+    // The machine id may have changed since the start.
+    if let directory = try? Directory.open(setup.stateDirectory),
+        let objection = HomeMachine.objection(to: directory)
+    {
+        findings.append(.copied(objection))
+    }
+    return Examination(
+        "files",
+        saw: gone.isEmpty ? "the state file and the lease page are in place" : "removed",
+        findings
+    )
+}
+
+extension StateFigures {
+    /// Returns how long syncs in the state directory took.
+    mutating func measure() -> Measured? {
+        let directory: Directory
+        do throws(SystemError) {
+            directory = try Directory.open(path)
+        } catch {
+            // Only root and the user of electd may open it.
+            isHidden = error.errno == .permissionDenied
+            if isHidden {
+                record = "this user cannot read \(path)"
+            } else if error.errno != .noSuchFileOrDirectory {
+                trouble = "\(error)"
+            }
+            return nil
+        }
+        mode = try? directory.mode()
+        tombstone = (try? Tombstone(in: directory))?.sentence(at: path)
+        copy = HomeMachine.objection(to: directory)
+        holder = directory.lockHolder()
+        if let holder {
+            record = "process \(holder) uses \(path)"
+            return nil
+        }
+        // A host that has never been started has no record yet, and a removed one needs none.
+        if tombstone != nil {
+            record = "stopped, and removed from its cluster"
+        } else if (try? directory.contains("identity")) ?? false {
+            do throws(RecoveringError) {
+                let found = try inspect(path)
+                name = "\(found.node)"
+                let decree = found.decided.map { "decree \($0.slot)" } ?? "no decree yet"
+                record = "stopped; the state of \(found.node), \(decree)"
+            } catch {
+                trouble = error.description
+            }
+        }
+        do throws(SystemError) {
+            return try TimingFigures.syncs(in: directory)
+        } catch {
+            writing = "\(error)"
+            return nil
+        }
+    }
+}
+
+enum HostProbe {
+    /// Whether systemd manages this host, as in sd_booted(3).
+    static var hasSystemd: Bool { unsafe access("/run/systemd/system", F_OK) == 0 }
+
+    static func file(_ path: String) -> String? {
+        guard let bytes = try? File.contents(path, limit: 1 << 16) else { return nil }
+        let text = String(decoding: bytes, as: UTF8.self)
+        return text.hasSuffix("\n") ? String(text.dropLast()) : text
+    }
+
+    /// Returns nil if the program fails or takes more than five seconds.
+    static func program(_ words: String...) -> String? { program(words) }
+
+    static func program(_ words: [String]) -> String? {
+        // The PATH of users may lack the programs of administrators.
+        let script = "PATH=$PATH:/usr/sbin:/sbin exec timeout 5 \"$@\""
+        var launch = Launch(["sh", "-c", script, "sh"] + words)
+        launch.streams = (nil, nil, nil)
+        guard let (child, output) = try? launch.startWithPipe() else { return nil }
+        defer { close(output) }
+        let bytes = readAll(output)
+        var status: Int32 = 0
+        while unsafe waitpid(child, &status, 0) < 0, errno == EINTR {}
+        return status == 0 ? String(decoding: bytes, as: UTF8.self) : nil
+    }
+
+    private static func readAll(_ descriptor: Int32) -> [UInt8] {
+        var bytes: [UInt8] = []
+        var chunk = [UInt8](repeating: 0, count: 4096)
+        while true {
+            let count = unsafe read(descriptor, &chunk, chunk.count)
+            if count < 0, errno == EINTR { continue }
+            guard count > 0 else { return bytes }
+            bytes += chunk[..<count]
+        }
+    }
+
+    static func mainProcess(of unit: String) -> Int32? {
+        let text = program("systemctl", "show", "-P", "MainPID", unit) ?? ""
+        return Int32(text.filter(\.isNumber)).flatMap { $0 > 0 ? $0 : nil }
+    }
+
+    /// This program is static, and the NSS modules that getpwnam(3) loads would crash it. So it
+    /// uses getent(1).
+    static func user(named name: String) -> UInt32? {
+        let fields = program("getent", "passwd", name)?.split(
+            separator: ":",
+            omittingEmptySubsequences: false
+        )
+        return fields.flatMap { $0.count > 2 ? UInt32($0[2]) : nil }
+    }
+
+    /// Finds `Key: value` or `Key=value`, as /proc and systemctl print them.
+    static func value(_ key: String, in text: String, _ separator: Character = ":") -> String? {
+        for line in text.split(separator: "\n") where line.hasPrefix("\(key)\(separator)") {
+            let rest = line.dropFirst(key.count + 1)
+            return String(rest.drop { $0 == " " || $0 == "\t" })
+        }
+        return nil
+    }
+}

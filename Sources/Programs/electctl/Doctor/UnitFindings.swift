@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectTypes
+import Glibc
+import JobRules
+import Linux
+
+/// A line of the companion's report, in words.
+struct ReportedUnit: Finding {
+    private let kind: UnitReport.Kind
+    private let unit: String
+    private let detail: String
+    private let statement: UnitReport.Statement
+
+    /// Returns nil if there is nothing to say about the line.
+    init?(_ line: UnitReport.Line) {
+        if [.target, .member, .running, .idle, .failing].contains(line.kind) { return nil }
+        (kind, unit, detail, statement) = (line.kind, line.unit, line.detail, line.statement)
+    }
+
+    var word: String {
+        switch kind {
+        case .target, .member, .failing, .running, .idle, .starting: "unit-starting"
+        case .missing: "unit-not-running"
+        case .stray, .inherited: "unit-stray"
+        case .stopping: "unit-stopping"
+        case .stuck: "unit-stuck"
+        case .undemoted: "unit-not-demoted"
+        case .vital, .link: "unit-vital"
+        case .ungated: "unit-no-gate"
+        case .escapes: "unit-escapes"
+        case .bothTargets: "unit-both-targets"
+        case .badFence, .idleFence: "unit-bad-fence"
+        case .unordered: "unit-mount-order"
+        case .trigger: "unit-trigger"
+        case .outside: "unit-outside"
+        case .repeats: "unit-timer-repeats"
+        case .neverFires: "unit-timer-idle"
+        case .unfenced: "unit-no-fence"
+        case .mount: "unit-mount"
+        case .failedRun: "unit-run-failed"
+        case .unwatched: "unit-no-main-process"
+        case .linkOnly: "unit-link-only"
+        case .alsoEnabled: "unit-also-enabled"
+        case .notEnabled: "unit-not-enabled"
+        }
+    }
+
+    var isFault: Bool {
+        switch kind {
+        case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
+            .badFence, .idleFence, .unordered, .link, .trigger, .stuck, .failedRun, .neverFires:
+            true
+        case .target, .member, .failing, .running, .idle, .starting, .stopping, .outside, .repeats,
+            .unfenced, .mount,
+            .alsoEnabled, .notEnabled, .unwatched, .linkOnly:
+            false
+        }
+    }
+
+    var sentence: String {
+        switch kind {
+        case .target, .member, .failing, .running, .idle, .starting: "\(unit) is \(kind.rawValue)"
+        case .missing: absence
+        case .failedRun:
+            "the last run of \(unit) has failed (\(detail)), and is not repeated before its timer fires again"
+        case .unwatched:
+            "the main process of \(unit) is unknown, so its death goes unnoticed while one of its children lives"
+        case .linkOnly:
+            "only a link puts \(unit) into \(detail); if a package's upgrade removes the link, the unit runs on every host"
+        case .stray: "\(unit) must not run on this host, and has not stopped (\(detail))"
+        case .inherited:
+            "\(unit) belongs to the leader (\(detail)), and has run here since before the upgrade"
+        case .stuck: "\(unit) cannot end, because \(detail)"
+        case .stopping: "the hand-over waits for \(unit), which \(detail)"
+        case .undemoted:
+            "the stop command of \(unit) has not succeeded, so this host may still act as the primary"
+        case .vital: "this host needs \(unit), so electd does not keep it to one host (\(detail))"
+        case .link:
+            "\(unit) may carry the network of this host, so it runs on every host (\(detail))"
+        case .trigger:
+            "\(unit) is active on every host, and fails where \(words.first ?? "") may not start"
+        case .ungated:
+            "\(unit) lacks the start condition that electd adds to leader units, so it can "
+                + "start on any host"
+        case .escapes:
+            EscapingCommand.warning(unit, way: detail)
+        case .bothTargets: "\(unit) belongs to the leader and to the followers, so it never starts"
+        case .badFence: "Fence= has no effect on \(unit), which \(detail)"
+        case .idleFence:
+            "Fence= never kills \(unit), because it applies only after a failed demotion, and "
+                + "no leader unit promotes a service"
+        case .unordered:
+            "\(words.joined(separator: ", ")) can start without \(unit), and may then write to "
+                + "the local disk under the mount point"
+        case .outside:
+            "\(detail) needs \(unit), which is not a leader unit and can be active on every "
+                + "host"
+        case .repeats: "\(unit) has \(detail), so each new leader can repeat its last run"
+        case .neverFires:
+            "\(unit) counts from the last run on the same host, so it never fires on a new leader"
+        case .unfenced:
+            "only its stop command undoes \(unit); if that command fails or is late in a "
+                + "failover, two hosts can act as the primary"
+        case .mount:
+            "if \(unit) is a shared disk, it can be corrupted: after a lost lease this host may still write "
+                + "to it while the next leader has mounted it"
+        case .alsoEnabled:
+            "\(unit) is also enabled in \(words.first ?? ""), so without electd it starts on every host"
+        case .notEnabled: "\(unit) is not enabled on this host, so electd does not start it here"
+        }
+    }
+
+    var step: String {
+        switch kind {
+        case .target, .member, .failing, .running, .idle, .starting, .missing, .stopping, .stray:
+            "run 'systemctl status \(unit)'"
+        case .stuck: JobState.stuckAdvice
+        case .inherited: "run 'systemctl stop \(unit)', or remove that dependency"
+        case .undemoted:
+            "demote the service by hand, run 'rm \(SwitchFile.undo.path())/\(unit).*', and set Fence="
+        case .vital where unit.hasSuffix(".mount"):
+            "if only the leader needs it, add noauto in /etc/fstab and run 'systemctl daemon-reload'"
+        case .vital:
+            "remove one of these dependencies; to take the unit out of the target, run "
+                + "'rm /etc/systemd/system/\(words.first ?? "").wants/\(words.dropFirst(2).first ?? unit)' "
+                + "and 'systemctl daemon-reload'"
+        case .link:
+            "if only one host needs it, \(addition(to: words.first)); otherwise remove one of these dependencies"
+        case .ungated: "run 'systemctl daemon-reload', and see 'journalctl -u electd-switch'"
+        case .escapes:
+            "run 'systemctl edit \(unit)'; \(EscapingCommand.advice)"
+        case .bothTargets:
+            "run 'systemctl list-dependencies --reverse \(unit)', and remove it from one target"
+        case .badFence:
+            "in Fence=, name the service that runs the primary's processes, then run "
+                + "'systemctl restart electd-switch'"
+        case .idleFence:
+            "give the unit that promotes it Type=oneshot, RemainAfterExit=yes and ExecStop="
+        case .unordered:
+            "run 'systemctl edit' for each, and add RequiresMountsFor= with the mount point to [Unit]; "
+                + "a service that provides the disk gets Before=\(unit) instead"
+        case .outside:
+            "if only the leader needs it, \(addition(to: Side.leader.target))"
+        case .repeats:
+            "make the job safe to repeat; see Timers in electd-switch(8) and SCHEDULED JOBS in "
+                + "electd-limits(7)"
+        case .neverFires: "run 'systemctl edit \(unit)', and add OnActiveSec= to [Timer]"
+        case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
+        case .mount: "use storage that can lock the old leader out; see DATA in electd-limits(7)"
+        case .alsoEnabled:
+            "remove \(words.first ?? "") from its WantedBy=, and run 'systemctl reenable \(unit)'"
+        case .linkOnly, .trigger: addition(to: words.last)
+        case .failedRun:
+            "read 'journalctl -u \(unit)', then repeat the run with 'systemctl start \(unit)'"
+        case .unwatched:
+            "run 'systemctl edit \(unit)', and add PIDFile=, RemainAfterExit=no and KillMode=control-group to [Service]"
+        case .notEnabled: "run 'systemctl enable \(unit)'"
+        }
+    }
+
+    private var absence: String {
+        switch statement {
+        case .stoppedWith(let other):
+            "\(unit) is down until \(other), which was stopped, runs again"
+        case .unobserved:
+            "\(unit) ended while electd-switch was away, perhaps on purpose, so it was not restarted"
+        case .frozen: "\(unit) is frozen"
+        default: "\(unit) is \(words.joined(separator: ": "))"
+        }
+    }
+
+    private func addition(to target: String?) -> String {
+        "run 'systemctl edit \(target ?? "")' and add Wants=\(unit) to [Unit]"
+    }
+
+    private var words: [String] { detail.split(separator: " ").map(String.init) }
+}
+
+extension UnitReport {
+    /// Empty if no companion runs for the daemon of that directory.
+    init(runtime: String) {
+        let companion = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap {
+            CompanionProcess(text: $0).id
+        }
+        let isAlive = companion.map { kill($0, 0) == 0 || errno == EPERM } ?? false
+        let bytes = try? File.contents(SwitchFile.report.path(runtime: runtime), limit: 1 << 20)
+        self.init(text: isAlive ? String(decoding: bytes ?? [], as: UTF8.self) : "")
+    }
+
+    init(besideSocket socket: String) {
+        self.init(runtime: String(socket[..<(socket.lastIndex(of: "/") ?? socket.endIndex)]))
+    }
+
+    /// The lines of `electctl status`.
+    func page(_ paint: Paint) -> [String] {
+        let running = all(.running).map(\.unit).joined(separator: " ")
+        let others = all(
+            .starting,
+            .missing,
+            .stopping,
+            .stray,
+            .inherited,
+            .undemoted,
+            .stuck,
+            .failedRun
+        )
+        return (running.isEmpty ? [] : ["Units    \(running)"])
+            + others.compactMap { line in
+                ReportedUnit(line).map {
+                    "Job      \($0.isFault ? paint.bad($0.sentence) : $0.sentence); see 'journalctl -u \(line.unit)'"
+                }
+            }
+    }
+}
+
+enum UnitFinding: Finding, Equatable {
+    case noCompanion(state: String)
+    /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
+    case slowToStop(unit: String, timeout: String, stopGuard: Span)
+
+    var word: String {
+        switch self {
+        case .noCompanion: "unit-companion"
+        case .slowToStop: "unit-slow-to-stop"
+        }
+    }
+
+    var isFault: Bool { true }
+
+    var sentence: String {
+        switch self {
+        case .noCompanion(let state):
+            "electd-switch.service is \(state), so leader units cannot start on this host"
+        case .slowToStop(let unit, let timeout, let stopGuard):
+            "electd-guard.service does not run, so \(unit) may still run when another host leads: it may "
+                + "take \(timeout) to stop, but the lease ends \(stopGuard.exactText) after that begins"
+        }
+    }
+
+    var step: String {
+        switch self {
+        case .noCompanion: "run 'systemctl enable --now electd-switch'"
+        case .slowToStop: "run 'systemctl start electd-guard'"
+        }
+    }
+}
+
+struct UnitFigures {
+    var units: [String]
+    var report: UnitReport
+    var companion: String
+    /// `Id=` and `TimeoutStopUSec=` of units without a guard, as systemctl(1) prints them.
+    var unguarded = ""
+    var stopGuard: Span
+
+    func examined() -> Examination {
+        var findings: [UnitFinding] = []
+        if companion != "active", !units.isEmpty {
+            findings.append(.noCompanion(state: companion))
+        }
+        for part in unguarded.split(separator: "\n\n").map(String.init) {
+            guard let unit = HostProbe.value("Id", in: part, "="),
+                let timeout = HostProbe.value("TimeoutStopUSec", in: part, "=")
+            else { continue }
+            // `infinity` is not a time span.
+            if (try? Span(timeSpan: timeout)).map({ $0 > stopGuard }) ?? true {
+                findings.append(.slowToStop(unit: unit, timeout: timeout, stopGuard: stopGuard))
+            }
+        }
+        let reported: [any Finding] = report.lines.compactMap { ReportedUnit($0) }
+        let saw = units.isEmpty ? "this host has no leader units" : units.joined(separator: " ")
+        return Examination("units", saw: saw, reported + findings)
+    }
+
+    /// Returns nil if there is no systemctl(1), or no such target.
+    static func here(runtime: String, stopGuard: Span) -> UnitFigures? {
+        guard let members = show("ConsistsOf", of: "electd-leader.target"),
+            let companion = show("ActiveState", of: "electd-switch.service")?.first
+        else { return nil }
+        let report = UnitReport(runtime: runtime)
+        let running = report.all(.running).map(\.unit)
+
+        let units = Set(members + running).sorted()
+        var figures = UnitFigures(
+            units: units,
+            report: report,
+            companion: companion,
+            stopGuard: stopGuard
+        )
+        if companion == "active", !units.isEmpty,
+            show("ActiveState", of: "electd-guard.service")?.first != "active"
+        {
+            // The daemon names the directory of the report, so a name may look like an option.
+            let question = ["systemctl", "show", "-p", "Id", "-p", "TimeoutStopUSec", "--"]
+            figures.unguarded = HostProbe.program(question + units) ?? ""
+        }
+        return figures
+    }
+
+    private static func show(_ property: String, of unit: String) -> [String]? {
+        HostProbe.program("systemctl", "show", "-P", property, unit)?
+            .split(whereSeparator: \.isWhitespace).map(String.init)
+    }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import JobRules
+
+/// The answer to a question about maintenance, with its reason.
+enum Verdict: Equatable {
+    case yes(String)
+    case no(String)
+    case unknown(String)
+
+    var reason: String {
+        switch self {
+        case .yes(let reason), .no(let reason), .unknown(let reason): reason.printable
+        }
+    }
+}
+
+/// What decides whether a host may be stopped, and whether it is back: the status, and a fresh probe
+/// of all members. The status alone would not do, because it shows a dead host as reachable for two
+/// more leases, and does not say whether the followers can reach each other.
+struct Survey {
+    var status: Status
+    var probes: [MeasuredHost]
+    /// Whether this host has leader units or a `Program=` line. Only then would a standby
+    /// without the job stand out, because hosts do not tell each other which programs are waiting.
+    var isJobDeclared = true
+
+    /// Whether the cluster keeps its quorum and its job without this member.
+    func mayStop(_ name: String) -> Verdict {
+        guard let leader else { return .unknown("this host knows no leader: \(status.text)") }
+        if status.awaitsReadmission { return .unknown(readmission) }
+        let others = status.members.filter { $0.role != .observer && $0.name != name }
+        let voters = others.filter(answers)
+        guard voters.count >= status.quorum.needed else {
+            let silent = others.filter { !answers($0) }.map(\.name).joined(separator: ", ")
+            let remedy = silent.isEmpty ? "add more voters" : "bring back \(silent)"
+            return .no(
+                "\(counted(voters.count, "voter")) would be left, and a quorum needs "
+                    + "\(status.quorum.needed); \(remedy) first"
+            )
+        }
+
+        var obstacles: [String] = []
+        if leader.name != name {
+            guard answers(leader) else {
+                return .no("the leader \(leader.name) does not answer; wait for the failover")
+            }
+            guard reachesQuorum(leader, among: voters) else {
+                return .no(
+                    "the leader \(leader.name) reaches too few of the other voters; run "
+                        + "'electctl doctor' there"
+                )
+            }
+            guard let problem = jobProblem(on: leader) else {
+                return .yes("a quorum remains, and \(work(of: leader))")
+            }
+            obstacles.append(problem)
+        }
+        // A standby that electd would choose, although it could not run the whole job.
+        var badChoice: String?
+        for standby in succession where standby.name != name {
+            if let reason = reasonToSkip(standby) {
+                obstacles.append("\(standby.name) \(reason)")
+            } else if let defect = defect(of: standby, succeeding: leader, among: voters) {
+                obstacles.append("\(standby.name) \(defect)")
+                badChoice = badChoice ?? "\(standby.name) would take over, but \(defect)"
+            } else if let badChoice, leader.name == name {
+                return .no("\(badChoice); run 'electctl transfer --to \(standby.name)' first")
+            } else if runsUndeclaredProgram {
+                return .unknown(Self.undeclaredProgram)
+            } else {
+                return .yes("a quorum remains, and \(standby.name) is ready to take over")
+            }
+        }
+        if obstacles.isEmpty { return .no("no other host may lead") }
+        return .no("no other host is ready for the job: \(obstacles.joined(separator: "; "))")
+    }
+
+    /// Whether the cluster can count on this host again, and the job runs.
+    func isBack() -> Verdict {
+        guard let leader else { return .unknown("this host knows no leader: \(status.text)") }
+        if status.awaitsReadmission { return .no(readmission) }
+        let name = status.selfName
+        guard let own = status.members.first(where: { $0.name == name }) else {
+            return .no("\(name) is not a member yet")
+        }
+        guard own.up, answers(own), reaches(leader, own) else {
+            return .no("the leader does not count \(name) as up yet")
+        }
+        if own.role == .voter, own.priority > 0, status.unready.contains(name) {
+            return .no("\(name) is not ready: \(status.unreadyReasons.joined(separator: "; "))")
+        }
+        if let problem = jobProblem(on: leader) { return .no(problem) }
+        // Both may be intended, and `mayStop` relies on no such host.
+        let caveat =
+            own.drained
+            ? " but drained" : status.withoutJob.contains(name) ? " but lacks the job" : ""
+        return .yes("\(name) is up\(caveat), and \(work(of: leader))")
+    }
+
+    private var leader: Member? { status.members.first { $0.name == status.answer.leader } }
+
+    private var runsUndeclaredProgram: Bool {
+        status.answer.role == .leader && status.job?.kind == .running && !isJobDeclared
+    }
+
+    private static let undeclaredProgram = """
+        the job is a program that electd.conf does not list, and the standbys may lack it; add \
+        Program= to [Ready] on each host, or first run 'electctl transfer && electctl job --wait'
+        """
+
+    private var readmission: String {
+        let finding = ClusterFinding.notAdmitted(status.selfName)
+        return "\(finding.sentence); \(finding.step)"
+    }
+
+    private func probe(of member: Member) -> MeasuredHost? {
+        probes.first { $0.name == member.name && $0.answered }
+    }
+
+    /// A member that cannot store the newest decree cannot vote on the next one.
+    private func answers(_ member: Member) -> Bool {
+        guard let probe = probe(of: member) else { return false }
+        return member.reachable && probe.missingDecree == nil
+    }
+
+    private func reaches(_ member: Member, _ other: Member) -> Bool {
+        guard let probe = probe(of: member) else { return false }
+        return member.name == other.name || probe.ways.contains { $0.to == other.name }
+    }
+
+    private func reachesQuorum(_ member: Member, among voters: [Member]) -> Bool {
+        voters.count { reaches(member, $0) } >= status.quorum.needed
+    }
+
+    /// Nil if the job runs, or if none is meant to run and the leader is ready for one.
+    private func jobProblem(on leader: Member) -> String? {
+        guard let job = status.job else { return "this electd is too old to know the job" }
+        switch job.kind {
+        case .running: return nil
+        case .none, .off:
+            return status.unready.contains(leader.name) ? "\(leader.name) is not ready" : nil
+        case .starting, .stopping, .failed, .absent, .stopped, .unknown: return job.text
+        }
+    }
+
+    private func work(of leader: Member) -> String {
+        status.job?.kind == .running ? "the job runs on \(leader.name)" : "\(leader.name) leads"
+    }
+
+    /// The standbys in the order of `Succession`, in which a priority outweighs a missing unit.
+    private var succession: [Member] {
+        func rank(_ member: Member) -> (Int, Int) {
+            (-Int(member.priority), status.missingUnits.count { $0.hosts.contains(member.name) })
+        }
+        return status.members
+            .filter { $0.role == .voter && $0.name != status.answer.leader }
+            .sorted { rank($0) < rank($1) }
+    }
+
+    /// Why electd would prefer any healthy standby to this one; nil if it would not.
+    private func reasonToSkip(_ standby: Member) -> String? {
+        if !standby.up || !answers(standby) { return "is down" }
+        if !standby.mayLead { return standby.drained ? "is drained" : "has priority 0" }
+        if status.withoutJob.contains(standby.name) { return "lacks the job" }
+        return status.unready.contains(standby.name) ? "is not ready" : nil
+    }
+
+    /// Why a standby that looks healthy to electd cannot take the job; nil if it can.
+    private func defect(
+        of standby: Member,
+        succeeding leader: Member,
+        among voters: [Member]
+    ) -> String? {
+        if !reachesQuorum(standby, among: voters) { return "reaches too few of the other voters" }
+        // If each host has a unit of its own, the difference is presumably intended.
+        let missing = units(of: leader, missingOn: standby)
+        if missing.isEmpty || !units(of: standby, missingOn: leader).isEmpty { return nil }
+        return "lacks \(missing.joined(separator: ", "))"
+    }
+
+    private func units(of member: Member, missingOn other: Member) -> [String] {
+        status.missingUnits
+            .filter { $0.hosts.contains(other.name) && !$0.hosts.contains(member.name) }
+            .map(\.unit)
+    }
+}
+
+extension Survey {
+    /// Takes 1.5 s. The status comes last, so that it is no older than the probes.
+    init(socket: String) throws(ClientError) {
+        var electd = try Electd(socket: socket)
+        let measured = try electd.measure()
+        probes = measured.hosts
+        status = try electd.status()
+        isJobDeclared = measured.setup.map(Self.declaresJob) ?? false
+    }
+
+    private static func declaresJob(_ setup: Setup) -> Bool {
+        if UnitReport(runtime: setup.runtimeDirectory).target != nil { return true }
+        guard let file = try? Configuration(readingFrom: setup.configuration) else { return false }
+        return !file.ready.values(of: .program).isEmpty
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Config
+import Control
+import ElectTypes
+import Glibc
+import Linux
+import HealthChecks
+
+struct CheckCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "check",
+        abstract: "Run the checks of [Ready] in electd.conf, and report the results to electd.",
+        discussion: """
+            Runs until SIGTERM or SIGINT, or exits at once if there is nothing to check. With systemd, \
+            electd.service starts this command. To see why a check fails, add --once.
+            """
+    )
+
+    @Flag(help: "Run each check once, and show its user, time, status and output. Report nothing.")
+    var once = false
+    @OptionGroup var file: ConfigurationOption
+
+    /// A variable that marks the run which `runWithDropIns` has started.
+    private static let mark = "ELECTCTL_IN_SERVICE"
+
+    func run() throws {
+        guard once else { return try Checker(log: standardError).run(read: file.read) }
+        let configuration = try file.read()
+        if configuration.ready.checks.isEmpty { return standardError(Checker.nothingToCheck) }
+        let ownUser = HostProbe.program("id", "-un")?.split(separator: "\n").first ?? "\(geteuid())"
+        if unsafe getenv(Self.mark) != nil {
+            unsafe unsetenv(Self.mark)
+        } else if effectiveUser() == 0, HostProbe.hasSystemd {
+            if let hasPassed = runWithDropIns() {
+                if hasPassed { return }
+                throw Failure(.no)
+            }
+            try takeEnvironmentOfServices()
+        } else if file.belongsToService {
+            throw Failure(.refused, "only root can run the checks as electd-check.service does")
+        }
+        var hasPassed = true
+        try SingleCheck.runAll(of: configuration) { check in
+            hasPassed = hasPassed && check.failure == nil
+            standardOutput(lines: check.lines(configuration.ready, ownUser: String(ownUser)))
+        }
+        if !hasPassed { throw Failure(.no) }
+    }
+
+    /// Has systemd run this command in a transient service, with the drop-ins of the checker. Returns
+    /// whether the checks have passed; nil if there are no drop-ins, or they cannot be applied.
+    private func runWithDropIns() -> Bool? {
+        let shown = HostProbe.program(
+            "systemctl",
+            "show",
+            "-P",
+            "DropInPaths",
+            "electd-check.service"
+        )
+        // The drop-ins of all services apply to a transient one anyway.
+        let paths = (shown ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
+            .filter { $0.contains("/electd-") }
+        if paths.isEmpty { return nil }
+        let settings = paths.flatMap { Self.settings(in: HostProbe.file($0) ?? "") }
+        let path = file.config ?? Configuration.defaultPath
+        // The service starts in the root directory. A link must stay, because it names the drop-ins.
+        let absolute = path.hasPrefix("/") ? path : "\(SymbolicLink.resolve("."))/\(path)"
+        let words =
+            ["systemd-run", "--quiet", "--pipe", "--collect"]
+            + (settings + ["Environment=\(Self.mark)=1"]).map { "--property=\($0)" }
+            + [SymbolicLink.resolve("/proc/self/exe"), "check", "--once", "--config", absolute]
+        var status: Int32 = -1
+        if let child = try? Launch(words).start() { _ = unsafe waitpid(child, &status, 0) }
+        if status == 0 || status == Control.ExitCode.no.rawValue << 8 { return status == 0 }
+        standardError("warning: this run lacks the lines of \(paths.joined(separator: ", "))")
+        return nil
+    }
+
+    /// The lines of `[Service]` that shape its processes, and not its life cycle.
+    private static func settings(in dropIn: String) -> [String] {
+        let lifeCycle = [
+            "Exec", "Type", "Notify", "Restart", "Remain", "Watchdog", "Timeout", "Standard",
+        ]
+        var section = ""
+        return dropIn.replacing("\\\n", with: " ").split(separator: "\n").compactMap { line in
+            let line = String(line.drop(while: \.isWhitespace))
+            if line.first == "[" { section = line }
+            guard section.hasPrefix("[Service]"), line.first?.isLetter == true,
+                !lifeCycle.contains(where: line.hasPrefix), let equals = line.firstIndex(of: "=")
+            else { return nil }
+            return line[...equals].filter { !$0.isWhitespace }
+                + line[equals...].dropFirst().drop(while: \.isWhitespace)
+        }
+    }
+
+    /// A check often fails only in the service, which lacks the PATH or the proxy of a terminal.
+    ///
+    /// The environment of the running service must not be copied: a check can name itself as the
+    /// main process, and root would then run programs from its PATH.
+    private func takeEnvironmentOfServices() throws(Failure) {
+        guard
+            let variables = HostProbe.program("systemctl", "show-environment")?.split(
+                separator: "\n"
+            )
+        else { throw Failure(.failure, "cannot ask systemd for the environment of its services") }
+        clearenv()
+        for parts in variables.map({ $0.split(separator: "=", maxSplits: 1) }) where !parts.isEmpty
+        {
+            unsafe setenv(String(parts[0]), parts.dropFirst().joined(), 1)
+        }
+        umask(0o022)
+    }
+}
+
+extension SingleCheck {
+    fileprivate func lines(_ settings: ReadySettings, ownUser: String) -> [String] {
+        let text = String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline)
+        return [
+            condition.name.printable,
+            "  user    \(user ?? ownUser)",
+            "  time    \(time.roundedText); the limit is \(settings.interval.exactText)",
+            "  status  \(failure.map { "failed: \($0)" } ?? "passed")",
+        ]
+            + text.enumerated().map {
+                ($0.offset == 0 ? "  output  " : "          ") + String($0.element).printable
+            }
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import VirtualIP
+
+struct HoldAddressCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "hold-address",
+        abstract: "Keep a virtual IP on a network interface while this host leads.",
+        discussion: """
+            Runs until SIGTERM or SIGINT. electd-address@.service runs this command; see \
+            electd-address(8).
+            """
+    )
+
+    @OptionGroup var socket: SocketOption
+    @Option(
+        help: ArgumentHelp(
+            "The network interface. Default: the one whose network contains the address.",
+            valueName: "name"
+        )
+    )
+    var interface = ""
+    @Flag(help: "Remove the address if an earlier run left it, and exit.") var remove = false
+    @Argument(
+        help: ArgumentHelp("The address and the length of its network prefix: 10.0.0.100/24."),
+        transform: { try FloatingAddress(parsing: $0) }
+    )
+    var address: FloatingAddress
+
+    func run() throws {
+        if remove { return try address.removeLeftover(on: interface) }
+        try address.hold(on: interface, socket: socket.path, log: standardError)
+    }
+}

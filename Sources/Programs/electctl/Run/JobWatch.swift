@@ -1,0 +1,345 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import Glibc
+import JobRules
+import Linux
+import VirtualIP
+import SystemPackage
+
+// Two processes watch the command. Each of them reads the lease page and the clock itself:
+//
+//      electctl ───▶ guard ───▶ command ───▶ whatever it starts
+//
+// The guard is a fork of electctl. It starts the command, and ends everything below itself in time.
+// If the guard is late, electctl kills it, inherits its children, and ends them itself. If electctl
+// is killed, the guard ends the command. So the command ends in time even if electd and one of the
+// two processes fail.
+
+/// The state of the command, in memory that both processes share.
+struct JobRecord: ~Copyable {
+    private let memory: SharedMapping
+
+    init() throws(SystemError) { memory = try SharedMapping(sharedWithForks: 4096) }
+
+    var process: Int32 {
+        get { Int32(bitPattern: memory.load32(at: 0, .acquire)) }
+        nonmutating set { memory.store32(UInt32(bitPattern: newValue), at: 0, .release) }
+    }
+
+    /// The process group that the command leads, if it leads one. It can outlast the command.
+    var group: Int32 {
+        get { Int32(bitPattern: memory.load32(at: 12, .acquire)) }
+        nonmutating set { memory.store32(UInt32(bitPattern: newValue), at: 12, .release) }
+    }
+
+    var status: Int32? {
+        get {
+            let word = memory.load32(at: 4, .acquire)
+            return word == 0 ? nil : Int32(word) - 1
+        }
+        nonmutating set { memory.store32(newValue.map { UInt32($0) + 1 } ?? 0, at: 4, .release) }
+    }
+
+    /// Why everything below the guard got SIGTERM; nil until then.
+    var cause: Tenure.EndReason? {
+        get { Tenure.EndReason(rawValue: memory.load32(at: 8, .acquire)) }
+        nonmutating set { memory.store32(newValue?.rawValue ?? 0, at: 8, .release) }
+    }
+
+    /// The signal that has told `run --forever` to exit; 0 until then.
+    var exitSignal: Int32 {
+        get { Int32(bitPattern: memory.load32(at: 16, .acquire)) }
+        nonmutating set { memory.store32(UInt32(bitPattern: newValue), at: 16, .release) }
+    }
+}
+
+struct JobWatch: ~Copyable {
+    private let command: [[CChar]]
+    private let socket: String
+    private let record: JobRecord
+    private let addresses: AddressGuard
+    private var tenure: Tenure
+    private var page: LeasePageReader
+    private var hold: Hold?
+    var readiness: ReadyReporter?
+    /// Signals that are not only forwarded, but also end electctl once the command has ended.
+    var exitSignals: [Int32] = []
+    /// When to claim leadership again after electd refused it.
+    private var claimAt = Instant.zero
+    private let signals: SignalSource
+    private var timer: BootTimer
+    /// The time until the next SIGKILL. It grows, because this process may lack the permission to
+    /// end a descendant.
+    private var killDelay = Backoff.repeatedKill.first
+
+    private let callerGroup = getpgrp()
+    /// With a terminal, the command stays in the process group of the caller, so that keys and job
+    /// control reach the whole pipeline, such as a pager after the command.
+    private let hasTerminal = Children.haveTerminal
+    private var groupSignals: GroupSignals?
+
+    /// How long the processes that a command leaves behind may finish their work before SIGTERM,
+    /// such as a filter that still writes the log.
+    private static let linger = Span.seconds(1)
+
+    /// Signals that stop a process are missing: they stop electctl itself, as a shell expects.
+    private static let passed =
+        [
+            SIGHUP, SIGINT, SIGQUIT, SIGUSR1, SIGUSR2, SIGPIPE, SIGALRM, SIGTERM, SIGCONT, SIGURG,
+            SIGXCPU, SIGXFSZ, SIGVTALRM, SIGPROF, SIGWINCH, SIGIO, SIGPWR,
+        ] + Array(34...64)
+
+    init(
+        _ command: [[CChar]],
+        socket: String,
+        _ tenure: Tenure,
+        _ page: consuming LeasePageReader,
+        _ hold: consuming Hold
+    ) throws(SystemError) {
+        let record = try JobRecord()
+        let addresses = try AddressGuard()
+        let signals = try SignalSource(Self.passed + [SIGCHLD])
+        let timer = try BootTimer()
+        (self.command, self.socket, self.tenure) = (command, socket, tenure)
+        self.page = page
+        self.hold = consume hold
+        self.record = record
+        self.addresses = addresses
+        self.signals = signals
+        self.timer = timer
+    }
+
+    /// Throws `lost` if the command was ended because of the lease.
+    mutating func run() throws(Failure) -> Int32 {
+        do throws(SystemError) {
+            try Children.adoptOrphans()
+            lockMemory()
+            let electctl = getpid()
+            let guardian = try Children.fork()
+            if guardian == 0 {
+                try standGuard(for: electctl)
+                exit(0)
+            }
+            let failure = try accompany(guardian)
+            do { try addresses.removeLeftovers() } catch {
+                standardError("electctl: a virtual IP may stay until it expires: \(error)")
+            }
+            hold?.letGo()
+            addresses.close()
+            groupSignals?.close()
+            while try nextSignal() != nil {}
+            if record.exitSignal != 0 { die(of: record.exitSignal) }
+            if let failure { return failure }
+        } catch {
+            throw Failure(.failure, error.description)
+        }
+        switch record.cause {
+        case nil, .leftBehind: return record.status ?? Control.ExitCode.failure.rawValue
+        case .notRenewed:
+            throw Failure(.lost, "the lease was not renewed, so the command was ended")
+        case .handOver:
+            let why = block(beside: socket) ?? "leadership is handed over"
+            throw Failure(.lost, "\(why), so the command was ended")
+        case .lost: throw Failure(.lost, "this host no longer leads, so the command was killed")
+        case .unguarded:
+            throw Failure(.failure, "the guard process was killed, so the command was ended")
+        }
+    }
+
+    private mutating func standGuard(for electctl: Int32) throws(SystemError) {
+        try Children.standGuard(name: AddressGuard.processName, signalAtParentEnd: SIGCHLD)
+        try Children.adoptOrphans()
+        lockMemory()
+        // The fork shares these with electctl.
+        timer = try BootTimer()
+        hold = nil
+        readiness = nil
+        exitSignals = []
+        // The lease may have ended since electctl saw it.
+        pollLease()
+        if case .end = tenure.decide(at: .now()) {
+            record.cause = tenure.cause
+            return
+        }
+        addresses.export()
+        var launch = Launch(bytes: command)
+        launch.group = hasTerminal ? .joined(callerGroup) : .new
+        launch.signalAtParentEnd = SIGTERM
+        record.process = try launch.start()
+        record.group = record.process
+        try endInTime(for: electctl)
+        try? addresses.removeLeftovers()
+        hold?.letGo()
+        if hasTerminal, getppid() == electctl { kill(electctl, SIGCONT) }
+    }
+
+    /// Returns when the guard has ended and nothing of the command is left. The result is the exit
+    /// status of the guard if it could not start the command.
+    private mutating func accompany(_ guardian: Int32) throws(SystemError) -> Int32? {
+        while true {
+            let hasStarted = record.process != 0 || record.status != nil
+            if hasStarted { try passSignals() }
+            // This wakes the guard, which limits the time that the command takes to react.
+            if record.exitSignal != 0 { kill(guardian, SIGCHLD) }
+            // In a container electctl may be process 1, which has other children as well.
+            while let news = try Children.next() {
+                if news.status != nil { groupSignals?.noteEnd(of: news.process) }
+                guard news.process == guardian, let status = news.status else { continue }
+                if status == 0 { return nil }
+                if status < 128 { return status }
+                if record.status == nil, record.cause == nil { try endAll(.unguarded) }
+                try endInTime(for: nil)
+                return nil
+            }
+            pollLease()
+            let now = Instant.now()
+            switch tenure.decide(at: now) {
+            case .run(let until):
+                try wait(until: hasStarted ? until : now + .milliseconds(1), hasStarted)
+            case .end(let killAt):
+                var due = killAt + tenure.tolerance
+                if record.cause == nil {
+                    // A hand-over can wait for a guard that is late; the end of a lease cannot.
+                    let tolerance = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
+                    due = min(due, tenure.endingSince + tolerance)
+                }
+                if now >= due { kill(guardian, SIGKILL) }
+                try wait(until: max(due, now + .milliseconds(5)), hasStarted)
+            }
+        }
+    }
+
+    /// Waits until no descendant is left, and ends them in time.
+    ///
+    /// - Parameter electctl: the process ID of electctl. If electctl has ended, the guard ends the
+    ///   command. Nil if electctl itself calls this.
+    private mutating func endInTime(for electctl: Int32?) throws(SystemError) {
+        var lingerUntil = Instant.never
+        while true {
+            // In the other order, the SIGCHLD of a process that ends in between would be lost.
+            while try nextSignal() != nil {}
+            guard try reap(electctl) else { return }
+            pollLease()
+            let now = Instant.now()
+            if let status = record.status {
+                // A signal that has ended a wrapper was meant for its children too.
+                lingerUntil = min(lingerUntil, status > 128 ? now : now + Self.linger)
+            }
+            if record.exitSignal != 0 {
+                lingerUntil = min(lingerUntil, now + (tenure.grace ?? Tenure.timeToStop))
+            }
+            if now >= lingerUntil { tenure.end(.leftBehind, at: now) }
+            if let electctl, getppid() != electctl { tenure.end(.unguarded, at: now) }
+            switch tenure.decide(at: now) {
+            case .run(let until): try wait(until: min(until, lingerUntil))
+            case .end(let killAt):
+                if record.cause == nil, let cause = tenure.cause { try endAll(cause) }
+                if now < killAt {
+                    try wait(until: killAt)
+                } else {
+                    if try !signalAll(SIGKILL) { Children.killHidden() }
+                    // A killed process can take long to end, for example if its disk hangs.
+                    try? addresses.removeLeftovers()
+                    try wait(until: now + killDelay)
+                    killDelay = Backoff.repeatedKill.delay(after: killDelay)
+                }
+            }
+        }
+    }
+
+    /// Sends SIGTERM to all descendants, and then SIGCONT, so that stopped processes handle it.
+    private mutating func endAll(_ cause: Tenure.EndReason) throws(SystemError) {
+        tenure.end(cause, at: .now())
+        record.cause = record.status == nil ? tenure.cause : .leftBehind
+        for signal in [SIGTERM, SIGCONT] { _ = try signalAll(signal) }
+    }
+
+    private func signalAll(_ signal: Int32) throws(SystemError) -> Bool {
+        try Children.signalAll(signal, group: record.group, shared: [getpgrp(), callerGroup])
+    }
+
+    /// Notes which descendants have ended or stopped. Returns whether any is left.
+    private func reap(_ electctl: Int32?) throws(SystemError) -> Bool {
+        do {
+            while let news = try Children.next() {
+                guard news.process == record.process else { continue }
+                if let status = news.status {
+                    (record.process, record.status) = (0, status)
+                } else if hasTerminal, let electctl {
+                    // The shell gets the terminal back when electctl stops too.
+                    kill(electctl, SIGSTOP)
+                }
+            }
+            return true
+        } catch  where error.errno == .noChildProcess {
+            return false
+        }
+    }
+
+    private func nextSignal() throws(SystemError) -> (signal: Int32, isFromKernel: Bool)? {
+        let next = try signals.nextWithSender()
+        if let signal = next?.signal, exitSignals.contains(signal) { record.exitSignal = signal }
+        return next
+    }
+
+    private mutating func passSignals() throws(SystemError) {
+        if hasTerminal, groupSignals == nil { groupSignals = GroupSignals() }
+        while let (signal, isFromKernel) = try nextSignal() {
+            // A key of the terminal reaches the command directly.
+            let isKey = isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(signal)
+            let process = record.process
+            guard signal != SIGCHLD, process != 0 else { continue }
+            let hasArrived = groupSignals?.take(signal) == true && getpgid(process) == callerGroup
+            if !isKey, !hasArrived { kill(process, signal) }
+        }
+    }
+
+    private mutating func pollLease() {
+        readiness?.renew()
+        let now = Instant.now()
+        if hold == nil, now >= claimAt {
+            claimAt = now + .seconds(1)
+            hold = try? Hold(socket: socket, timeout: .zero, loss: .atExpiry)
+        }
+        do throws(ClientError) {
+            while let notice = try hold?.next(timeout: .zero) {
+                switch notice {
+                case .letGo(let reply): tenure.letGoBy = reply.letGoBy.map { Instant($0) }
+                case .lost(let reply) where reply.epoch == tenure.epoch: tenure.lose(at: now)
+                case .held, .lost, .gap: break
+                }
+            }
+        } catch {
+            hold = nil
+        }
+        // This also opens a page that was created again.
+        _ = page.leads()
+        // If electd was stopped while it wrote, the previous reading stays valid.
+        if let fields = page.read() { tenure.see(fields, at: now) }
+    }
+
+    private mutating func wait(until instant: Instant, _ forSignals: Bool = true)
+        throws(SystemError)
+    {
+        let instant = min(instant, readiness?.due ?? .never)
+        // Without a connection only the page shows that a lease was given up.
+        let daemon = hold?.descriptor
+        let isBlind = daemon == nil
+        try timer.arm(at: isBlind ? min(instant, .now() + .milliseconds(20)) : instant)
+        let watched = [forSignals ? signals.descriptor : nil, timer.descriptor, daemon]
+        waitForInput(at: watched.map { $0?.rawValue })
+    }
+}
+
+extension Tenure {
+    mutating func see(_ page: LeaseFields, at now: Instant) {
+        see(
+            leads: page.answer == .leader ? page.epoch : nil,
+            writtenAt: Instant(page.writtenAt),
+            validUntil: Instant(page.validUntil),
+            at: now
+        )
+    }
+}

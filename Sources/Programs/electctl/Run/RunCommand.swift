@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import Glibc
+import JobRules
+import Linux
+
+struct RunCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run",
+        abstract: "Run a command while this host leads, and end it before another host may lead.",
+        discussion: """
+            The exit status is that of the command; 75 if the command was ended because leadership \
+            was lost, except with --forever; with --no-wait 3 if this host does not lead, and 4 if \
+            that is unknown.
+            """
+    )
+
+    @OptionGroup var socket: SocketOption
+    @Flag(help: "Start the command again each time that this host becomes the leader.")
+    var forever = false
+    @Flag(help: "Wait until this host leads. This is the default.") var wait = false
+    @Flag(help: "If another host leads, exit with status 3 and no message.") var noWait = false
+    @Option(
+        help: ArgumentHelp(
+            "The time from SIGTERM to SIGKILL, as far as the lease allows. Default: 10s. "
+                + "A hand-over waits up to HoldLimit= instead.",
+            valueName: "time"
+        ),
+        transform: timeSpan
+    )
+    var grace: Span?
+    @Option(
+        name: .customLong("as"),
+        help: ArgumentHelp("The name of this job for Program= in electd.conf.", valueName: "name")
+    )
+    var program = "run"
+    @Argument(parsing: .postTerminator, help: "The command and its arguments, after '--'.")
+    var command: [String]
+
+    func validate() throws {
+        if wait, noWait { throw ValidationError("--wait and --no-wait exclude each other") }
+        if forever, noWait { throw ValidationError("--forever and --no-wait exclude each other") }
+        do { _ = try OperatorValue.name(program) } catch {
+            throw ValidationError("--as: \(error)")
+        }
+    }
+
+    func run() throws {
+        // A process inherits blocked signals from its parent.
+        unblockSignals()
+        // It also inherits ignored ones. Without SIGCHLD, no exit status could be read.
+        signal(SIGCHLD, SIG_DFL)
+        ignoreReloads()
+        guard Children.canBeFound else {
+            throw Failure(
+                .failure,
+                "cannot watch the processes of a command: mount /proc for this PID namespace"
+            )
+        }
+        Glibc.exit(try runAsLeader())
+    }
+
+    /// A signal that reloads the job is sent on all hosts, and must not end a standby.
+    private func ignoreReloads() {
+        for number in [SIGUSR1, SIGUSR2] + (Children.haveTerminal ? [] : [SIGHUP]) {
+            // The command would inherit SIG_IGN, but not a handler. Keep that of nohup(1).
+            if let inherited = signal(number, { _ in }) { signal(number, inherited) }
+        }
+    }
+
+    /// Only a follower is silent: in every other case the command may run on no host.
+    private func demandLeadership() throws(Failure) {
+        do { try printRole(askingAt: socket.path, quiet: true) } catch {
+            guard error.status == .unknown, error.message.isEmpty else { throw error }
+            throw Failure(.unknown, "this host does not know who leads, so the command was not run")
+        }
+    }
+
+    private func runAsLeader() throws(Failure) -> Int32 {
+        let readiness = ReadyReporter(socket: socket.path)
+        // A standby reads its code from the disk now, and not at a failover.
+        if !noWait { lockMemory() }
+        // A command that does not wait must not attract leadership.
+        readiness.state(noWait ? [] : [SetReady(name: program, isReady: true)])
+        guard forever else { return try runOnce(readiness) }
+        readiness.warnIfUnlisted = { standardError("electctl: \($0)") }
+        while true {
+            do { return try runOnce(readiness) } catch {
+                guard error.status == .lost else { throw error }
+                unblockSignals()
+                standardError("electctl: \(error.message); waiting to run it again")
+            }
+        }
+    }
+
+    /// Waits for the leadership and runs the command. None of its processes is left afterwards.
+    private func runOnce(_ readiness: ReadyReporter) throws(Failure) -> Int32 {
+        var reported: String?
+        while true {
+            if noWait {
+                try demandLeadership()
+            } else {
+                try waitForLeadership(readiness)
+            }
+            // A lease that was too short to continue the command is still valid for a moment.
+            if forever, try openPage().isRenewalLate(grace.map { .grace($0) } ?? .standard) {
+                sleep(for: .milliseconds(100))
+                continue
+            }
+            var hold: Hold?
+            var epoch: UInt64?
+            do {
+                hold = try Hold(socket: socket.path, loss: .atExpiry)
+                // electd does not reply during a hand-over.
+                if case .held(let reply)? = try hold?.next(timeout: .seconds(1)) {
+                    epoch = reply.epoch
+                }
+            } catch {
+                if noWait { throw Failure(error) }
+            }
+            if let epoch, let hold = hold.take(), !areJobsBlocked(beside: socket.path) {
+                var page = try openPage()
+                if page.lease()?.epoch == epoch, let status = try readStatus() {
+                    return try run(epoch, status, page, hold, readiness)
+                }
+            }
+            let obstacle = block(beside: socket.path)
+            if noWait {
+                let why = obstacle ?? "this host is giving up leadership"
+                throw Failure(.no, "\(why), so the command was not run")
+            }
+            if let obstacle, obstacle != reported {
+                standardError("electctl: waiting, because \(obstacle)")
+            }
+            reported = obstacle
+            sleep(for: .milliseconds(100))
+        }
+    }
+
+    private func waitForLeadership(_ readiness: ReadyReporter) throws(Failure) {
+        var waited = Span.zero
+        while true {
+            readiness.renew()
+            do throws(ClientError) {
+                _ = try Electd.waitLeader(
+                    WaitLeader(.thisHost),
+                    socket: socket.path,
+                    timeout: .seconds(1)
+                )
+                return
+            } catch .answered(.timedOut) {
+                waited = waited + .seconds(1)
+                if waited == silence { reportWait(for: "this host to lead", at: socket.path) }
+            } catch {
+                throw Failure(error)
+            }
+        }
+    }
+
+    private func openPage() throws(Failure) -> LeasePageReader {
+        do { _ = try BootClock.bootID() } catch {
+            throw Failure(
+                .unreachable,
+                "cannot check the lease without the boot ID: \(error); "
+                    + "if the unit has ProcSubset=pid, remove that setting"
+            )
+        }
+        let page: LeasePageReader
+        do { page = try LeasePageReader(path: LeasePageReader.path(beside: socket.path)) } catch {
+            throw Failure(
+                .unreachable,
+                "cannot read the lease page, which is beside the socket of electd: \(error)"
+            )
+        }
+        if page.hasOtherClock {
+            throw Failure(
+                .failure,
+                "cannot tell when the lease ends, because the clock of electd has another offset; "
+                    + "run this command in a time namespace with the same offsets"
+            )
+        }
+        return page
+    }
+
+    /// Returns nil if electd has just gone away, and `--forever` must wait for it again.
+    private func readStatus() throws(Failure) -> Status? {
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket.path)
+            return try electd.status()
+        } catch {
+            if forever, error.exitCode == .unreachable { return nil }
+            throw Failure(error)
+        }
+    }
+
+    private func run(
+        _ epoch: UInt64,
+        _ status: Status,
+        _ page: consuming LeasePageReader,
+        _ hold: consuming Hold,
+        _ readiness: ReadyReporter
+    ) throws(Failure) -> Int32 {
+        unsafe setenv("ELECTD_EPOCH", "\(epoch)", 1)
+        unsafe setenv("ELECTD_LEADER", status.selfName, 1)
+        unsafe setenv("ELECTD_CLUSTER", status.cluster, 1)
+        let tenure = Tenure(epoch: epoch, grace: grace)
+        var watch: JobWatch
+        do { watch = try JobWatch(exactCommand(), socket: socket.path, tenure, page, hold) } catch {
+            throw Failure(.failure, error.description)
+        }
+        watch.readiness = readiness
+        if forever { watch.exitSignals = [SIGINT, SIGTERM].filter { !isIgnored(signal: $0) } }
+        return try watch.run()
+    }
+}
+
+/// Why jobs are forbidden on this host now; nil if they are not.
+func block(beside socket: String) -> String? {
+    guard areJobsBlocked(beside: socket) else { return nil }
+    var electd = try? Electd(socket: socket)
+    let isOff = (try? electd?.status())?.settings?.jobs == false
+    return isOff ? "the cluster has jobs=off" : "this host is not ready"
+}

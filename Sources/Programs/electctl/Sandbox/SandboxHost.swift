@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import Election
+import Glibc
+import Linux
+import StateStore
+import SystemPackage
+
+/// One daemon of a sandbox, with its files.
+struct SandboxHost {
+    let name: String
+    let address: String
+    let directory: String
+    private(set) var process: Int32 = 0
+    var isRunning = false
+
+    var socket: String { "\(directory)/electd.sock" }
+    var log: String { HostProbe.file("\(directory)/electd.log") ?? "" }
+
+    /// Nil if the daemon does not answer.
+    var status: Status? {
+        var electd = try? Electd(socket: socket)
+        return try? electd?.status()
+    }
+
+    func prepare(members: InitialList, keyFile: String, programs: [String]) throws {
+        let configuration = """
+            [Cluster]
+            Name=sandbox
+            Key=\(keyFile)
+            [Node]
+            Name=\(name)
+            Listen=\(address)
+            Address=\(address)
+            [Election]
+            Lease=\(CreateCommand.recommendedLease)
+            Heartbeat=\(CreateCommand.recommendedHeartbeat)
+            [Paths]
+            State=\(directory)/state
+            Runtime=\(directory)
+            [Ready]
+            \(programs.map { "Program=\($0)\n" }.joined())
+            """
+        let file = try Directory.create(directory, mode: 0o755).create("electd.conf", mode: 0o644)
+        try file.write(Array(configuration.utf8), at: 0)
+        do { _ = try prepareToFound(at: "\(directory)/state", name: name, list: members) } catch {
+            throw Failure(error)
+        }
+    }
+
+    mutating func start() throws(SystemError) {
+        let log = try Directory.open(directory).create("electd.log", mode: 0o644)
+        var launch = Launch([Self.daemon, "--config", "\(directory)/electd.conf"])
+        launch.streams = (nil, log.descriptor.rawValue, log.descriptor.rawValue)
+        // Ctrl-C must not reach the daemons, because the command may need them for its clean-up.
+        launch.group = .new
+        launch.signalAtParentEnd = SIGKILL
+        process = try launch.start()
+        isRunning = true
+    }
+
+    /// Prefers the electd that was built or installed with this electctl. An ordinary user often
+    /// has no sbin directory in $PATH.
+    private static var daemon: String {
+        let directory = FilePath(SymbolicLink.resolve("/proc/self/exe")).removingLastComponent()
+        let candidates = ["\(directory)/electd", "\(directory)/../sbin/electd"]
+        return candidates.first { unsafe access($0, X_OK) == 0 } ?? "electd"
+    }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import Election
+import Linux
+import StateStore
+
+extension HostSetup {
+    /// Starts the service if there is one, and waits until this host has its place in the cluster.
+    /// Returns the last line for the operator.
+    ///
+    /// - Parameter members: the addresses at which this host asks to join.
+    func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
+        if let service = Service(reading: options.file) {
+            try service.systemctl("enable")
+            // The companion reads its section only when it starts.
+            if state?.member == nil {
+                try service.systemctl("try-restart", "electd-switch.service")
+            }
+            // A daemon that has not found its cluster may still have the key of an earlier attempt.
+            try service.systemctl(state?.member == nil ? "restart" : "start")
+        } else if configuration.status() == nil {
+            let command = "electd" + (options.file.config.map { " --config \($0)" } ?? "")
+            return
+                "\(name) is prepared: start '\(command)', and repeat this command to see how many "
+                + "hosts may fail"
+        }
+        let (began, limit) = (Instant.now(), options.timeout ?? .seconds(30))
+        var reported = ""
+        while true {
+            let waited = Instant.now() - began
+            let isLate = limit != .zero && waited >= limit
+            let (status, state) = (configuration.status(), try configuration.hostState())
+            if let status, let state, status.answer.role != .unsure, state.member != nil,
+                isLate || status.isSettled(state)
+            {
+                for remark in status.remarks(state) { standardError(remark) }
+                return status.outcome
+            }
+            let reason = state?.namesake ?? Self.reason(status, members)
+            if isLate { throw Failure(.timedOut, "\(reason); electd keeps trying") }
+            // Do not repeat a reason in which only a time has changed.
+            let words: String = reason.filter { !$0.isNumber }
+            if waited >= silence, words != reported {
+                standardError("waiting: \(reason)")
+                reported = words
+            }
+            sleep(for: .milliseconds(100))
+        }
+    }
+
+    private static func reason(_ status: Status?, _ members: [Endpoint]) -> String {
+        guard let status else { return "electd does not answer; see 'systemctl status electd'" }
+        if status.answer.role != .unsure {
+            return "the cluster has not given this host its role yet"
+        }
+        // electd may also wait for something on this host, such as a disk.
+        guard status.clusterID.isEmpty, !members.isEmpty, status.prerequisite == nil else {
+            return status.text
+        }
+        // A member does not reply to a wrong key, so this host cannot tell the causes apart.
+        return """
+            no member answers at \(members.text): a firewall may block that UDP port, electd may be \
+            stopped there, or the token is out of date ('electctl token' on a member prints the \
+            current one)
+            """
+    }
+}
+
+extension HostState {
+    /// The advice if a member with another identity has the name of this host.
+    fileprivate var namesake: String? {
+        guard member == nil, let other = cluster?.member(named: name) else { return nil }
+        if other.isUp {
+            return "another \(name) still counts as up: wait if this host replaces it, otherwise "
+                + "join with another --name"
+        }
+        return "the earlier \(name) keeps its place: if its disk is lost, run 'electctl replace "
+            + "\(name) --by \(name)' on another member"
+    }
+}
+
+extension Status {
+    /// Whether the count of voters will stay as it is: no promotion is due, and each voter that is
+    /// up has been heard.
+    fileprivate func isSettled(_ state: HostState) -> Bool {
+        guard let cluster = state.cluster, cluster.slot == answer.decree else { return false }
+        return !cluster.expectsPromotion
+            && quorum.reachable >= members.count { $0.up && $0.role != .observer }
+    }
+
+    /// Why this host has no vote although it asked for one, and how to repair the cluster.
+    fileprivate func remarks(_ state: HostState) -> [String] {
+        let repairs = downVoters.map { "\($0.sentence): \($0.step)" }
+        guard let limit = state.cluster?.settings.maxVoters, quorum.voters >= Int(limit),
+            state.member?.wantsVote ?? false
+        else { return repairs }
+        return ["\(selfName) waits for a vote, because max-voters is \(limit)"] + repairs
+    }
+
+    /// The role of this host, and how many hosts may fail, whichever they are.
+    var outcome: String {
+        let role = members.first { $0.name == selfName }?.role ?? .observer
+        let place =
+            "\(selfName) is \(role == .observer ? "an" : "a") \(role.rawValue) of \(cluster)"
+        if spare > 0 { return "\(place): \(spare) of \(quorum.voters) hosts may fail" }
+        let step =
+            switch members.count {
+            case 1: "failover needs 2 more hosts"
+            case 2: "failover needs 1 more host"
+            default: "see 'electctl status'"
+            }
+        return "\(place): not fault-tolerant yet; \(step)"
+    }
+}

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import Election
+import Glibc
+import Linux
+import StateStore
+import SystemPackage
+
+/// The files of a host, as `create` and `join` find and complete them.
+///
+/// These commands only add what is missing, each file in one step, and refuse to contradict what is
+/// there. So a run can be interrupted anywhere, and repeated.
+struct HostSetup: ~Copyable {
+    let options: SetupOptions
+    let files: SetupFiles
+    let state: HostState?
+    let keys: [ClusterKey]?
+    var additions: [(key: ConfigurationKey, value: String)] = []
+    /// Whether the files of a failed `join` contradict this command, and must be set aside first.
+    private(set) var isOutdated = false
+    /// Whether such a contradiction is noted instead of refused.
+    private let mayStartOver: Bool
+    /// Locked, so that two runs at once do not write two keys.
+    private let lock: Directory?
+
+    /// The configuration before the additions.
+    var configuration: Configuration { files.configuration }
+
+    var name: String { state?.name ?? configuration.nodeName }
+
+    private var hasFile: Bool { (try? FileIdentity(files.mainFile)) != nil }
+
+    /// False in a container whose whole configuration is in the environment.
+    var usesFiles: Bool { hasFile || options.file.config != nil || Configuration.variables.isEmpty }
+
+    /// - Parameter correcting: whether a host that never was a member may get another name, key or
+    ///   cluster.
+    init(_ cluster: String, _ options: SetupOptions, correcting: Bool = false) throws(Failure) {
+        let files = try SetupFiles(path: options.file.path(), cluster: cluster, name: options.name)
+        if let objection = files.copyObjection { throw Failure(.refused, objection) }
+        let found = files.configuration
+        let directory = try Self.takeLock(beside: found.clusterKeyPath)
+        let (state, keys) = (try found.hostState(), try found.clusterKeys())
+        self.options = options
+        self.files = files
+        self.state = state
+        self.keys = keys
+        mayStartOver = correcting && (state?.isNewcomer ?? true)
+        lock = directory
+    }
+
+    /// Any user could lock the directory of the key, so the lock is a private directory in it.
+    /// Returns nil if that cannot be created, as beside a read-only key.
+    private static func takeLock(beside key: String) throws(Failure) -> Directory? {
+        let path: String
+        do { path = try SetupFiles.directory(of: key).path + "/.lock" } catch {
+            throw Failure(error)
+        }
+        guard let directory = try? Directory.create(path, mode: 0o700) else { return nil }
+        do { try directory.lock() } catch {
+            if case .locked(_, let holder) = error {
+                let process = holder.map { " as process \($0)" } ?? ""
+                throw Failure(
+                    .refused,
+                    "another 'electctl create' or 'join' runs\(process); wait for it"
+                )
+            }
+        }
+        return consume directory
+    }
+
+    /// Compares the host with the command, and notes what is missing.
+    mutating func plan(for cluster: String) throws(Failure) {
+        try checkState(for: cluster)
+        try want(.clusterName, cluster, has: configuration.clusterName)
+        try applyOptions()
+    }
+
+    /// Refuses with this sentence, unless the host may start over.
+    mutating func contradict(_ sentence: String) throws(Failure) {
+        guard mayStartOver else { throw Failure(.refused, sentence) }
+        isOutdated = true
+    }
+
+    /// Whether the key of this host is too old or foreign for these keys, the newest first.
+    func lacks(_ new: [ClusterKey]) -> Bool {
+        guard let keys else { return false }
+        // A member keeps its earlier keys in the state directory, and learns of a rotation.
+        let enough = state?.isNewcomer ?? true ? Array(new.prefix(1)) : new
+        return !keys.contains { enough.contains($0) }
+    }
+
+    private mutating func checkState(for cluster: String) throws(Failure) {
+        if let own = state?.cluster?.name, own != cluster {
+            try contradict("this host is in the cluster \(own); run 'electctl leave' first")
+        }
+        if state?.cluster != nil, keys == nil {
+            try contradict(
+                "this host is in a cluster, but has no key: copy \(configuration.clusterKeyPath) "
+                    + "from a member, or run 'electctl leave' first"
+            )
+        }
+        let wanted = options.name ?? (mayStartOver ? configuration.nodeName : name)
+        if wanted != name {
+            try contradict("this host is called \(name); to rename it, run 'electctl leave' first")
+        }
+        if state == nil, options.name == nil, !configuration.hasOwnName {
+            throw Failure(.usage, "this host is called \(name), like any other: add --name")
+        }
+    }
+
+    private mutating func applyOptions() throws(Failure) {
+        if let name = options.name { try want(.nodeName, name, has: configuration.nodeName) }
+        if let time = options.forgetAfter { try wantToPass(after: time) }
+        guard let addresses = options.address else { return }
+        if let member = state?.member {
+            if addresses.allSatisfy({ member.allAddresses.contains("\($0)") }) { return }
+            throw Failure(
+                .refused,
+                "\(name) is a member with another address; see 'electctl set --help'"
+            )
+        }
+        // `join` plans twice, and warns only the second time.
+        for address in addresses where !mayStartOver { try check(address) }
+        try want(.address, addresses.text, has: configuration.addresses.text)
+        let ports = Set(addresses.map(\.port)).sorted()
+        if configuration.places[.listen] == nil, ports != [Endpoint.defaultPort] {
+            additions += ports.map { (.listen, "0.0.0.0:\($0) [::]:\($0)") }
+        }
+    }
+
+    private mutating func wantToPass(after time: Span) throws(Failure) {
+        let label = "\(ForgetAfter.label)=\(time.timeSpan.filter { $0 != " " })"
+        if let member = state?.member, member.forgetAfter != time {
+            throw Failure(
+                .refused,
+                "\(name) is a member already; add Label=\(label) to its configuration, and run "
+                    + "'electctl set \(name) label=\(label)'"
+            )
+        }
+        guard let own = configuration.labels.first(where: { $0.key == ForgetAfter.label }) else {
+            return additions.append((.label, label))
+        }
+        if ForgetAfter.time(own.value) == time { return }
+        if mayStartOver, let place = configuration.places[.label], files.isOwn(place.file) {
+            isOutdated = true
+            return
+        }
+        throw Failure(
+            .refused,
+            "the configuration has Label=\(own.key)=\(own.value), not \(time.timeSpan); change or remove that first"
+        )
+    }
+
+    /// Lets a failing job leave a new host. The default stays off, because an upgrade must not begin
+    /// to move databases.
+    mutating func wantToMove() {
+        guard keys == nil, usesFiles, configuration.places[.moveAfter] == nil else { return }
+        additions.append((.moveAfter, "30s"))
+        standardError(
+            "configuring MoveAfter=30s: if a leader unit keeps failing that long, the job moves"
+        )
+    }
+
+    /// Adds a setting unless the configuration has it. Another value there is refused.
+    mutating func want(_ key: ConfigurationKey, _ value: String, has: String) throws(Failure) {
+        guard let place = configuration.places[key] else { return additions.append((key, value)) }
+        if has == value { return }
+        let difference = "\(place) has \(key.name)=\(has), not \(value)"
+        guard files.isOwn(place.file) else {
+            throw Failure(.refused, "\(difference); change or remove that first")
+        }
+        try contradict("\(difference); run 'electctl leave' first")
+    }
+
+    /// The addresses of this host that an option or the configuration names.
+    var statedAddresses: [Endpoint]? {
+        let listening = configuration.listen.filter { !$0.isWildcard }
+        return [options.address ?? [], configuration.addresses, listening].first { !$0.isEmpty }
+    }
+
+    /// The addresses of the interfaces on which electd will listen, except loopback, link-local and
+    /// the floating addresses of another cluster.
+    func localAddresses(where fits: (InterfaceAddress) -> Bool) -> [Endpoint] {
+        let listen = configuration.listen
+        return ((try? InterfaceAddress.all()) ?? []).filter(fits).compactMap { found in
+            var address = found.address
+            guard found.interface != "lo", !found.isLinkLocal, !found.isFloating,
+                let socket = listen.first(where: { ($0.kind == .ipv4) == found.address.isIPv4 })
+            else { return nil }
+            address.port = socket.port
+            return try? Endpoint("\(address)")
+        }
+    }
+
+    /// Writes the additions, and then these keys if the host has none. electd starts only with a
+    /// key, so it never runs with half of the configuration.
+    func write(keys new: [ClusterKey]) throws(Failure) {
+        try Service(reading: options.file)?.claim(configuration.stateDirectory)
+        do throws(SystemError) {
+            if !additions.isEmpty { try writeAdditions() }
+            guard keys == nil else { return }
+            let lines = new.map(\.base64Text)
+            try SetupFiles.write(lines, to: configuration.clusterKeyPath, mode: 0o600)
+        } catch {
+            throw Failure(error)
+        }
+    }
+
+    private func writeAdditions() throws(SystemError) {
+        guard usesFiles else {
+            for (key, value) in additions {
+                standardError("add this to the environment of electd: \(key.variable)='\(value)'")
+            }
+            return
+        }
+        let path = hasFile ? files.dropIn : files.mainFile
+        var lines = [HostProbe.file(path) ?? SetupFiles.header]
+        for section in ConfigurationKey.sections {
+            let own = additions.filter { $0.key.section == section }
+            if own.isEmpty { continue }
+            lines += ["", "[\(section)]"] + own.map { "\($0.key.name)=\($0.value)" }
+        }
+        try SetupFiles.write(lines, to: path, mode: 0o644)
+    }
+}
+
+extension Configuration {
+    func hostState(evenIfRemoved: Bool = false) throws(Failure) -> HostState? {
+        do { return try HostState(at: stateDirectory, evenIfRemoved: evenIfRemoved) } catch {
+            throw Failure(error)
+        }
+    }
+
+    /// The status of the electd that reads this configuration; nil if it does not answer.
+    func status() -> Status? {
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket)
+            return try electd.status()
+        } catch {
+            return nil
+        }
+    }
+
+    /// The keys that electd would read; nil if there is no key file.
+    func clusterKeys() throws(Failure) -> [ClusterKey]? {
+        let passed = unsafe getenv("CREDENTIALS_DIRECTORY").map { unsafe String(cString: $0) }
+        do { return try ClusterKey.all(path: keySource, credentialsDirectory: passed) } catch {
+            if (try? FileIdentity(error.problems[0].place.file)) == nil { return nil }
+            throw Failure(error)
+        }
+    }
+}
+
+extension [Endpoint] {
+    /// As in electd.conf.
+    var text: String { map(\.description).joined(separator: " ") }
+}
+
+extension Failure {
+    init(_ error: SystemError) { self.init("\(error)", errno: error.errno.rawValue) }
+
+    init(_ error: ConfigurationError) { self.init(.configuration, error.description) }
+}

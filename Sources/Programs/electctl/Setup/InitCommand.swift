@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Config
+import Control
+import ElectTypes
+import Election
+import Linux
+import StateStore
+import SystemPackage
+
+struct InitCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "init",
+        abstract: "Make this host one of the first members of a new cluster.",
+        discussion: """
+            Run it once on each of the first hosts, with the same list of members. It creates the state \
+            directory, and the cluster key if there is none. A host that joins later does not need it.
+            """
+    )
+
+    @Option(
+        name: .customLong("member"),
+        help: ArgumentHelp(
+            "A first member and its addresses. Repeat it for each, in the same order on all hosts.",
+            valueName: "name=address[,address]"
+        ),
+        transform: initialMember
+    )
+    var members: [InitialMember] = []
+    @OptionGroup var host: HostOptions
+    @Flag(help: "Print the result as JSON.") var json = false
+
+    func validate() throws {
+        if members.isEmpty { throw ValidationError("name each of the first members with --member") }
+        if let objection = InitialMember.objection(to: members) { throw ValidationError(objection) }
+    }
+
+    func run() throws {
+        let configuration = try host.configuration()
+        guard members.contains(where: { $0.name == configuration.nodeName }) else {
+            throw Failure(
+                .usage,
+                """
+                this host is \(configuration.nodeName), which is not among the members; name it with \
+                --member, or change Name= in [Node]
+                """
+            )
+        }
+        let path = configuration.stateDirectory
+        // Before the key: a host that is refused must not create another key.
+        let founding = try prepare(configuration)
+        if founding.isNew, host.stateDir == nil { try Service(reading: host.file)?.claim(path) }
+        let key = configuration.clusterKeyPath
+        let isKeyNew = try makeClusterKey(key)
+        let remarks = (founding.isNew ? DefaultFinding.all(in: configuration) : []).map {
+            "\($0.sentence); before you start electd, write \($0.recommendedLines) on each host"
+        }
+        if json {
+            var writer = JSONWriter()
+            writer.object {
+                $0.field("node", founding.node)
+                $0.field("state_dir", path)
+                $0.field("state_made", founding.isNew)
+                $0.field("key_file", key)
+                $0.field("key_made", isKeyNew)
+                $0.field("remarks", remarks)
+            }
+            return standardOutput(writer.bytes)
+        }
+        var lines: [String] = []
+        if isKeyNew {
+            lines.append(
+                "created the cluster key \(key): copy it to the other hosts before you run init there, and keep it secret"
+            )
+        }
+        if founding.isNew {
+            let hosts = members.count == 1 ? "here" : "on all \(members.count) hosts"
+            lines.append("created \(path) for \(founding.node): start electd \(hosts)")
+        } else {
+            lines.append("\(path) already exists with the same members; nothing was changed")
+        }
+        standardOutput(lines: lines)
+        for remark in remarks { standardError("remark: \(remark)") }
+    }
+
+    private func makeClusterKey(_ path: String) throws -> Bool {
+        do throws(SystemError) {
+            return try writeNewKey(to: path)
+        } catch {
+            throw Failure("cannot create the cluster key: \(error)", errno: error.errno.rawValue)
+        }
+    }
+
+    private func prepare(_ configuration: Configuration) throws -> Founding {
+        let list = InitialList(
+            members.map { .init(name: $0.name, addresses: $0.addresses.map(\.description)) }
+        )
+        do throws(FoundingError) {
+            return try prepareToFound(
+                at: configuration.stateDirectory,
+                name: configuration.nodeName,
+                list: list
+            )
+        } catch {
+            throw Failure(error)
+        }
+    }
+}
+
+private func writeNewKey(to path: String) throws(SystemError) -> Bool {
+    do throws(SystemError) {
+        try ClusterKey.make().write(to: FilePath(path))
+        return true
+    } catch {
+        if error.errno == .fileExists { return false }
+        throw error
+    }
+}
+
+extension Founding {
+    fileprivate var isNew: Bool { if case .prepared = self { true } else { false } }
+
+    fileprivate var node: String {
+        switch self {
+        case .prepared(let node), .alreadyPrepared(let node): "\(node)"
+        }
+    }
+}
+
+extension Failure {
+    init(_ error: FoundingError) {
+        self.init(error.description, isRefusal: error.isRefusal, errno: error.errno)
+    }
+}
+
+extension FoundingError {
+    fileprivate var isRefusal: Bool {
+        switch self {
+        case .isMember, .isPrepared, .isJoining, .wasRemoved, .inUse, .notMounted: true
+        case .unusable, .system: false
+        }
+    }
+
+    fileprivate var errno: Int32? {
+        if case .system(let error) = self { error.errno.rawValue } else { nil }
+    }
+}
+
+@Sendable private func initialMember(_ text: String) throws -> InitialMember {
+    do { return try InitialMember(text) } catch { throw ValidationError(error.description) }
+}

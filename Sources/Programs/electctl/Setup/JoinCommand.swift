@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Config
+import Control
+import ElectTypes
+import Election
+import Glibc
+import Linux
+import StateStore
+import SystemPackage
+
+struct JoinCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "join",
+        abstract: "Make this host a member of a cluster, with a token from standard input.",
+        discussion: """
+            It writes the configuration and the cluster key, starts electd, and waits until this host is \
+            a member. 'electctl token' prints the token on any member.
+            """
+    )
+
+    @Flag(help: "Vote, but never lead.") var witness = false
+    @Flag(help: "Never vote, and never lead.") var observer = false
+    @Option(
+        help: ArgumentHelp("Read the token from this file.", valueName: "file"),
+        completion: .file()
+    )
+    var tokenFile: String?
+    @Flag(help: "Do not ask before a former member gives up its identity.") var yes = false
+    @OptionGroup var options: SetupOptions
+
+    /// Call this before the arguments are parsed, because the parser repeats them in its errors.
+    static func refuseToken(among words: ArraySlice<String>) throws(Failure) {
+        guard words.first == "join", words.contains(where: { $0.contains(Token.prefix) }) else {
+            return
+        }
+        throw Failure(
+            .usage,
+            "the token is secret, and other users can read arguments: run 'electctl join' and paste it"
+        )
+    }
+
+    private var role: Election.Role? { witness ? .witness : observer ? .observer : nil }
+
+    func validate() throws {
+        if witness, observer { throw ValidationError("give --witness or --observer, not both") }
+    }
+
+    func run() throws {
+        let source = try tokenSource()
+        defer { Self.discardInput(of: source) }
+        let token = try readToken(from: source)
+        var command = self
+        try command.join(with: token)
+    }
+
+    private mutating func join(with token: Token) throws(Failure) {
+        var token = token
+        if let name = try giveUpIdentity(for: &token) { options.name = options.name ?? name }
+        if try plan(token, correcting: true).isOutdated { try startOver(for: token) }
+        var host = try plan(token, correcting: false)
+        host.wantToMove()
+        if host.state?.cluster == nil {
+            do {
+                try WantedCluster.write(token.clusterID, at: host.configuration.stateDirectory)
+            } catch {
+                throw Failure(error)
+            }
+        }
+        try host.write(keys: token.keys)
+        standardError(try host.startAndWait(asking: token.addresses))
+    }
+
+    /// Sets the files of a failed attempt aside. As in any repeated command, name, address and role
+    /// stay unless an option changes them.
+    private mutating func startOver(for token: Token) throws(Failure) {
+        let files = try SetupFiles(path: options.file.path())
+        let earlier = files.configuration
+        if earlier.clusterName == token.cluster {
+            if earlier.places[.nodeName] != nil { options.name = options.name ?? earlier.nodeName }
+            if !earlier.addresses.isEmpty { options.address = options.address ?? earlier.addresses }
+            if role == nil {
+                (witness, observer) = (earlier.role == .witness, earlier.role == .observer)
+            }
+        }
+        try files.stop(Service(reading: options.file))
+        try files.setAside()
+    }
+
+    private func plan(_ token: Token, correcting: Bool) throws(Failure) -> HostSetup {
+        var host = try HostSetup(token.cluster, options, correcting: correcting)
+        try host.plan(for: token.cluster)
+        try check(&host, against: token)
+        guard host.state?.member == nil else { return host }
+        let known = host.configuration.join
+        let new = token.addresses.filter { !known.contains(where: $0.isSame) }
+        if !new.isEmpty { host.additions.append((.join, new.text)) }
+        if let role { try host.want(.role, "\(role)", has: host.configuration.role.rawValue) }
+        // If no single address fits, the members record where the datagrams come from.
+        let peers = token.addresses.compactMap { SocketAddress(numericHost: $0.host, port: 0) }
+        let near = host.localAddresses { peers.contains(where: $0.isInNetwork) }
+        if host.statedAddresses == nil, near.count == 1, host.usesFiles {
+            host.additions.append((.address, near.text))
+        }
+        return host
+    }
+
+    private func check(_ host: inout HostSetup, against token: Token) throws(Failure) {
+        // R20, who may found: electd would found a cluster with the key of the token.
+        if host.state?.founders != nil {
+            throw Failure(
+                .refused,
+                "this host is prepared to create a cluster; to join one instead, run 'electctl leave' first"
+            )
+        }
+        let (own, wanted) = (host.state?.clusterID, token.clusterID)
+        if own != nil, own == wanted, host.lacks(token.keys) {
+            try host.contradict(
+                "this host has another key than the token of its cluster; if the token is current, "
+                    + "copy the key file of a member, and run 'electctl key rotate'"
+            )
+        } else if host.lacks(token.keys) || (own != nil && wanted != nil && own != wanted) {
+            try host.contradict(
+                "this host has another cluster key or id than the token; run 'electctl leave' here if "
+                    + "the token is right, or on its host if that has created a cluster by mistake"
+            )
+        }
+        if let role, let member = host.state?.member, member.asked ?? member.role != role {
+            throw Failure(
+                .refused,
+                "\(host.name) is a member already; run 'electctl set \(host.name) role=\(role)'"
+            )
+        }
+    }
+
+    /// Sets the identity of a former member aside, so that the host joins as a new one. The
+    /// configuration stays. Returns the name of that member if the configuration has another.
+    ///
+    /// A token from before the recovery of this host's cluster loses its id, and so changes nothing:
+    /// a playbook may have stored it.
+    private func giveUpIdentity(for token: inout Token) throws(Failure) -> String? {
+        let files = try SetupFiles(path: options.file.path(), cluster: token.cluster)
+        let configuration = files.configuration
+        let state = try configuration.hostState(evenIfRemoved: true)
+        if token.clusterID != nil, let cluster = state?.cluster, cluster.name == token.cluster {
+            if let survivor = files.tombstone?.survivor, token.generation <= cluster.generation {
+                throw Failure(
+                    .refused,
+                    "the token is from before the recovery: run 'electctl token' on \(survivor) again"
+                )
+            }
+            if token.generation < cluster.generation {
+                token.clusterID = nil
+                standardError(
+                    "the token is from before the recovery of this cluster; if that was a mistake, "
+                        + "run 'electctl leave --force' first"
+                )
+            }
+        }
+        guard files.copyObjection == nil, let reason = try reasonToFollow(token, files, state)
+        else {
+            return nil
+        }
+        let risk = """
+            \(reason). This host gives up that identity for good, and joins as a new one; its follower \
+            units may then replace its data by that of the leader
+            """
+        if !yes, isatty(STDIN_FILENO) != 1 { throw Failure(.refused, "\(risk): add --yes") }
+        if !yes {
+            Self.discardInput(of: .standardInput)
+            try ask("\(risk).", "join")
+        }
+        try files.stop(Service(reading: options.file))
+        do {
+            if let ending = try followRecovery(at: configuration.stateDirectory) {
+                standardError(
+                    "the old files in \(configuration.stateDirectory) now end in .\(ending)"
+                )
+            }
+        } catch {
+            throw Failure(error)
+        }
+        return state?.name == configuration.nodeName ? nil : state?.name
+    }
+
+    /// Returns nil unless this host was removed, or a recovery has parted it from the token's cluster.
+    private func reasonToFollow(_ token: Token, _ files: SetupFiles, _ state: HostState?)
+        throws(Failure) -> String?
+    {
+        if let tombstone = files.tombstone { return tombstone.text }
+        guard let state, state.member != nil, let cluster = state.cluster,
+            let own = state.clusterID,
+            cluster.name == token.cluster,
+            try files.configuration.clusterKeys()?.contains(where: token.keys.contains) ?? false
+        else { return nil }
+        guard let wanted = token.clusterID, wanted != own else { return nil }
+        let difference = "\(state.name) is in the cluster \(own), and the token is of \(wanted)"
+        guard state.isOnlyVoter else { return difference }
+        throw Failure(
+            .refused,
+            "\(difference); to give up the cluster of this host, run 'electctl leave --force' first"
+        )
+    }
+
+    private func tokenSource() throws(Failure) -> FileDescriptor {
+        guard let tokenFile, tokenFile != "-" else { return .standardInput }
+        do { return try .open(FilePath(tokenFile), .readOnly, options: .closeOnExec) } catch {
+            throw Failure(.failure, "cannot read \(tokenFile): \(error)")
+        }
+    }
+
+    /// The shell would run the text that was pasted after the token. A long paste arrives in
+    /// pieces, so this waits for a pause.
+    private static func discardInput(of source: FileDescriptor) {
+        var more = pollfd(fd: source.rawValue, events: Int16(POLLIN), revents: 0)
+        while tcflush(source.rawValue, TCIFLUSH) == 0, unsafe poll(&more, 1, 300) > 0 {}
+        // A line without its end does not wake poll(2).
+        tcflush(source.rawValue, TCIFLUSH)
+    }
+
+    /// Stops reading at the end of the token, so that a person need not end the input.
+    private func readToken(from source: FileDescriptor) throws -> Token {
+        var fault = Token.Fault.missing
+        do {
+            let isTerminal = isatty(source.rawValue) == 1
+            if isTerminal { standardError("paste the token, and press Enter:") }
+            var input: [UInt8] = []
+            var chunk = [UInt8](repeating: 0, count: 4096)
+            while fault != .damaged, input.count < 1 << 16 {
+                let count = try unsafe chunk.withUnsafeMutableBytes {
+                    try unsafe source.read(into: $0)
+                }
+                if count == 0 { break }
+                input += chunk[..<count]
+                do throws(Token.Fault) { return try Token(in: input) } catch { fault = error }
+                var more = pollfd(fd: source.rawValue, events: Int16(POLLIN), revents: 0)
+                if isTerminal, fault != .damaged, unsafe poll(&more, 1, 2000) == 0 {
+                    standardError("\(fault.rawValue): paste the rest and press Enter, or Ctrl-C")
+                }
+            }
+        } catch {
+            throw Failure(.failure, "cannot read \(tokenFile ?? "the token"): \(error)")
+        }
+        throw Failure(
+            .refused,
+            "\(fault.rawValue); copy it again from 'electctl token' on a member"
+        )
+    }
+}

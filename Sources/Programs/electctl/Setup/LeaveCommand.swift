@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import Election
+import Linux
+import StateStore
+
+struct LeaveCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "leave",
+        abstract: "Take this host out of its cluster: undo 'create' or 'join'.",
+        discussion: """
+            It removes this host from the members, stops electd, and renames the state, the cluster key \
+            and the configuration that those commands wrote. It deletes nothing.
+            """
+    )
+
+    @Flag(help: "Leave even if every other voter is needed, or no leader answers. Asks first.")
+    var force = false
+    @Flag(help: "Do not ask.") var yes = false
+    @OptionGroup var timeoutOption: TimeoutOption
+    @OptionGroup var file: ConfigurationOption
+
+    func run() throws {
+        let files = try SetupFiles(path: file.path())
+        // The member that a copy names is the original.
+        let isOut = files.tombstone != nil || files.copyObjection != nil
+        let state = isOut ? nil : try files.configuration.hostState()
+        var isRemoved = state?.isRemoved ?? false
+        // The survivor of a recovery may have kept this host.
+        var isCounted = files.tombstone?.survivor != nil && files.copyObjection == nil
+        // The others still count on an identity that is lost.
+        if !isOut, !isRemoved, state?.member == nil, files.hasLostRecord(beside: state) {
+            isCounted = true
+        }
+        let name =
+            (try? files.configuration.hostState(evenIfRemoved: true))?.name
+            ?? files.configuration.nodeName
+        let service = Service(reading: file)
+        if let state, state.member != nil, let cluster = state.cluster {
+            if cluster.members.count > 1 {
+                isRemoved = try remove(state, in: files.configuration)
+                isCounted = !isRemoved && !state.isOnlyVoter
+            } else if service != nil, files.isInUse, !yes {
+                try ask(
+                    "\(state.name) is the only member, so its cluster and its job end.",
+                    "leave"
+                )
+            }
+        }
+        var step = ""
+        if isCounted {
+            step = "; if the others still list it, run 'electctl remove \(name)' on a member"
+        }
+        if isRemoved { try waitForExit(files) }
+        try files.stop(service)
+        try service?.systemctl("disable")
+        // A removed host exits with a status that systemd lists as a failure.
+        if service != nil { _ = HostProbe.program("systemctl", "reset-failed", "electd.service") }
+        let hasChanged = try files.setAside()
+        standardError(
+            hasChanged
+                ? "this host is in no cluster now\(step)"
+                : "this host is in no cluster; no file was changed"
+        )
+    }
+
+    /// Returns false if the cluster could not be asked, which needs `--force`.
+    private func remove(_ state: HostState, in configuration: Configuration) throws(Failure) -> Bool
+    {
+        let socket = configuration.socket
+        let alone = "\(state.name) is the only voter, so its cluster ends without it"
+        if force, !yes {
+            let risk = state.isOnlyVoter ? "\(alone)." : riskOfVoters("Removing \(state.name)")
+            try ask(risk, "--force")
+        }
+        if state.isOnlyVoter {
+            if force { return false }
+            throw Failure(.refused, "\(alone): make another member a voter first, or use --force")
+        }
+        do throws(ClientError) {
+            var electd = try Electd(socket: socket)
+            electd.prepareForChange(at: socket)
+            let change = Control.Change.removeMember(name: state.name)
+            _ = try electd.make(change, force: force, timeout: timeoutOption.limit(at: socket))
+            return true
+        } catch {
+            // The daemon exits when it learns of its removal, perhaps before it has replied.
+            if (try? configuration.hostState(evenIfRemoved: true))?.isRemoved ?? false {
+                return true
+            }
+            let failure = Failure(changing: error)
+            // After a refusal, the others would lose their majority or the job if this host left.
+            guard [.unknown, .unreachable].contains(error.exitCode) else { throw failure }
+            if force { return false }
+            throw Failure(
+                error.exitCode,
+                "cannot remove \(state.name): \(failure.message); to leave without the cluster, use --force"
+            )
+        }
+    }
+
+    /// electd exits by itself when a majority of the remaining voters holds the decree (R22,
+    /// leaving).
+    private func waitForExit(_ files: SetupFiles) throws(Failure) {
+        let (began, limit) = (Instant.now(), timeoutOption.timeout ?? .seconds(30))
+        while files.isInUse {
+            if limit != .zero, Instant.now() - began >= limit {
+                throw Failure(
+                    .timedOut,
+                    "this host is removed, but too few voters know that yet: start them, or stop "
+                        + "electd here, and repeat this command"
+                )
+            }
+            sleep(for: .milliseconds(100))
+        }
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Glibc
+import Linux
+import StateStore
+
+/// `electd.service`, as the commands that set a host up start and stop it.
+struct Service {
+    /// Returns nil unless systemd runs here, and the service reads this configuration.
+    init?(reading file: ConfigurationOption) {
+        guard file.belongsToService else { return nil }
+    }
+
+    /// Ties the state directory to this machine. A container without systemd is left out, because
+    /// its machine id may change with its image.
+    func claim(_ stateDirectory: String) throws(Failure) {
+        do { try HomeMachine.claim(stateDirectory) } catch { throw Failure(error) }
+    }
+
+    func systemctl(_ verb: String, _ unit: String = "electd.service") throws(Failure) {
+        let words = ["systemctl", "--quiet", verb, unit]
+        let child: Int32
+        do {
+            var launch = Launch(words)
+            launch.signalAtParentEnd = SIGTERM
+            child = try launch.start()
+        } catch { throw Failure(error) }
+        var result: Int32 = 0
+        // If SIGCHLD is ignored there is no result, and the next step shows a failure.
+        _ = unsafe waitpid(child, &result, 0)
+        if result == 0 { return }
+        throw Failure(
+            .failure,
+            "cannot \(verb) \(unit); correct that, and repeat this command"
+        )
+    }
+}

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import Config
+import Control
+import ElectTypes
+import Election
+import Linux
+import StateStore
+
+struct SetupOptions: ParsableArguments {
+    @Option(help: "The name of this host in the cluster. Default: the host name.", transform: valid)
+    var name: String?
+    @Option(
+        help: "The address at which the others reach this host. Default: the only one that fits.",
+        transform: reachable
+    )
+    var address: [Endpoint]?
+    @Option(
+        help: ArgumentHelp(
+            "Make this host an ephemeral member, removed when it has been down this long.",
+            valueName: "time"
+        ),
+        transform: timeToForget
+    )
+    var forgetAfter: Span?
+    @Option(
+        help: ArgumentHelp(
+            "Stop waiting after this time, with status 124; 0 is never. Default: 30s.",
+            valueName: "time"
+        ),
+        transform: timeSpan
+    )
+    var timeout: Span?
+    @OptionGroup var file: ConfigurationOption
+}
+
+struct CreateCommand: ParsableCommand {
+    static let recommendedLease = "2s"
+    static let recommendedHeartbeat = "200ms"
+
+    static let configuration = CommandConfiguration(
+        commandName: "create",
+        abstract: "Create a cluster on this host, and print the join token for the others.",
+        discussion: """
+            It writes the configuration and the cluster key, starts electd, and waits until this host \
+            leads. Only the token goes to standard output. It contains the key: keep it secret.
+            """
+    )
+
+    @Argument(help: "The name of the cluster.", transform: valid) var cluster: String
+    @Flag(help: "Create the cluster even if members of another one contact this host.")
+    var force = false
+    @OptionGroup var options: SetupOptions
+
+    func run() throws {
+        var host = try HostSetup(cluster, options)
+        try host.plan(for: cluster)
+        if host.state?.cluster == nil { try prepare(&host) }
+        host.wantToMove()
+        // The key comes last, so a key without state is never left by an interrupted run.
+        try host.write(keys: [.make()])
+        let outcome = try host.startAndWait()
+        standardError("run 'electctl join' on each other host, and paste this secret token:")
+        standardOutput(try Token(of: host.configuration).text)
+        standardError(outcome)
+    }
+
+    private func prepare(_ host: inout HostSetup) throws {
+        let configuration = host.configuration
+        let founders = host.state?.founders
+        // R20, who may found: a member that has lost its state must not found a second cluster.
+        guard host.keys == nil || founders != nil else {
+            throw Failure(
+                .refused,
+                """
+                this host has the key of a cluster that may still run: to enter that one, run 'electctl \
+                join'; to create another, run 'electctl leave' first
+                """
+            )
+        }
+        if configuration.places[.lease] == nil, configuration.places[.heartbeat] == nil {
+            host.additions += [
+                (.lease, Self.recommendedLease), (.heartbeat, Self.recommendedHeartbeat),
+            ]
+        }
+        // Hosts that join later then cannot outvote the first three.
+        if configuration.places[.maxVoters] == nil { host.additions.append((.maxVoters, "5")) }
+        if let founders, founders.names == [host.name], options.address == nil { return }
+        let addresses = try host.statedAddresses ?? [onlyAddress(of: host)]
+        if founders == nil, !force { try refuseIfCalled(at: addresses, configuration) }
+        do { try HostState.setAsideUnfinished(at: configuration.stateDirectory) } catch {
+            throw Failure(error)
+        }
+        let list = InitialList([.init(name: host.name, addresses: addresses.map(\.description))])
+        do {
+            _ = try prepareToFound(at: configuration.stateDirectory, name: host.name, list: list)
+        } catch {
+            throw Failure(error)
+        }
+    }
+
+    /// A reinstalled host has no file that shows its cluster, but the members still send to it.
+    private func refuseIfCalled(at own: [Endpoint], _ configuration: Configuration) throws(Failure)
+    {
+        let wildcards = own.flatMap { ["0.0.0.0:\($0.port)", "[::]:\($0.port)"] }
+        let listen =
+            configuration.places[.listen] == nil
+            ? wildcards.compactMap { try? Endpoint($0) } : configuration.listen
+        guard let caller = Callers.listen(at: listen) else { return }
+        throw Failure(
+            .refused,
+            """
+            the electd at \(caller) sends to this host, so its cluster still runs: to enter it, run \
+            'electctl token' there and 'electctl join' here; to create a second cluster, use --force
+            """
+        )
+    }
+
+    private func onlyAddress(of host: borrowing HostSetup) throws(Failure) -> Endpoint {
+        let ipv4 = host.localAddresses { $0.address.isIPv4 }
+        let found = ipv4.isEmpty ? host.localAddresses { _ in true } : ipv4
+        if found.count == 1 { return found[0] }
+        let list = found.isEmpty ? "none" : found.map(\.description).joined(separator: ", ")
+        throw Failure(
+            .usage,
+            "cannot tell at which address the others reach this host (it has \(list)): add --address"
+        )
+    }
+}
+
+struct TokenCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "token",
+        abstract: "Print the secret token with which another host joins this cluster."
+    )
+
+    @OptionGroup var file: ConfigurationOption
+
+    func run() throws {
+        standardOutput(try Token(of: file.read()).text)
+    }
+}
+
+extension Token {
+    fileprivate init(of configuration: Configuration) throws(Failure) {
+        let state = try configuration.hostState()
+        let addresses = (state?.addresses ?? []).compactMap { try? Endpoint($0) }
+        guard !addresses.isEmpty, let keys = try configuration.clusterKeys() else {
+            throw Failure(
+                .refused,
+                "this host has no cluster, or not its key; run 'electctl token' on a member"
+            )
+        }
+        self.init(
+            cluster: state?.cluster?.name ?? configuration.clusterName,
+            addresses: Array(addresses.prefix(7)),
+            keys: keys,
+            clusterID: state?.clusterID,
+            generation: state?.cluster?.generation ?? 0
+        )
+    }
+}
+
+@Sendable private func valid(_ name: String) throws -> String {
+    do { return try OperatorValue.name(name) } catch { throw ValidationError(error.description) }
+}
+
+@Sendable private func timeToForget(_ text: String) throws -> Span {
+    let time = try timeSpan(text)
+    guard time > .zero else { throw ValidationError("write a time above 0, as in 10min") }
+    return time
+}
+
+@Sendable private func reachable(_ text: String) throws -> [Endpoint] {
+    let addresses: [Endpoint]
+    do { addresses = try OperatorValue.reachable(text) } catch {
+        throw ValidationError(error.description)
+    }
+    if addresses.isEmpty { throw ValidationError("write an address, as in 10.0.0.1") }
+    return addresses
+}

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import Linux
+import StateStore
+import SystemPackage
+
+/// The files that make a host part of a cluster.
+struct SetupFiles {
+    let configuration: Configuration
+    let mainFile: String
+
+    /// The first line of a configuration file that `create` or `join` has written.
+    static let header = "# See electd.conf(5)."
+
+    /// How the lines begin that these commands write. A person has added all others.
+    private static let ownLines = [
+        "Name=", "Join=", "Address=", "Listen=0.0.0.0:", "Role=", "Label=\(ForgetAfter.label)=",
+        "Lease=", "Heartbeat=", "MaxVoters=", "MoveAfter=30s",
+    ]
+
+    /// The tombstone comes after the identity, which must not run without it.
+    private static let stateFiles = [
+        "identity", "record", Tombstone.name, "founders", "joins", HomeMachine.file, "history",
+        "cluster.keys", "addresses", OutlivedSurvivors.file, LeaveRequest.file,
+    ]
+
+    /// - Parameter cluster: the name to assume if the configuration has none.
+    init(path: String?, cluster: String = "none", name: String? = nil) throws(Failure) {
+        do {
+            configuration = try Configuration(
+                readingFrom: path,
+                hostName: name,
+                clusterName: cluster
+            )
+        } catch {
+            throw Failure(error)
+        }
+        mainFile = path ?? Configuration.defaultPath
+    }
+
+    /// For the additions of these commands, if the main file belongs to a person or a playbook.
+    var dropIn: String { "\(mainFile).d/setup.conf" }
+
+    private var statePath: String { configuration.stateDirectory }
+
+    /// Whether `create` or `join` has written this configuration file.
+    func isOwn(_ path: String) -> Bool {
+        [mainFile, dropIn].contains(path) && HostProbe.file(path)?.hasPrefix(Self.header) ?? false
+    }
+
+    var tombstone: Tombstone? {
+        guard let directory = try? Directory.open(statePath) else { return nil }
+        return try? Tombstone(in: directory)
+    }
+
+    /// The advice if the state directory comes from another machine.
+    var copyObjection: String? {
+        guard let directory = try? Directory.open(statePath) else { return nil }
+        return HomeMachine.objection(to: directory)
+    }
+
+    /// Whether the record is damaged, or electd has set one aside and begun `state` instead.
+    func hasLostRecord(beside state: HostState?) -> Bool {
+        func has(_ name: String) -> Bool { (try? FileIdentity("\(statePath)/\(name)")) != nil }
+        // After a `leave`, the name of this host may be that of another member.
+        return state == nil ? has("record") : has("record.lost.1") && !has("identity.left.1")
+    }
+
+    /// Whether an electd has locked the state directory.
+    var isInUse: Bool {
+        guard let directory = try? Directory.open(statePath) else { return false }
+        do { try directory.lock() } catch { if case .locked = error { return true } }
+        return false
+    }
+
+    /// Why a start of electd would not help; nil if it may.
+    var reasonNotToStart: String? {
+        if let reason = tombstone?.sentence(at: statePath) ?? copyObjection { return reason }
+        guard Configuration.variables.isEmpty, configuration.places[.clusterName] == nil,
+            (try? FileIdentity("\(statePath)/record")) == nil
+        else {
+            return nil
+        }
+        return "this host is in no cluster: run 'electctl create' or 'electctl join'"
+    }
+
+    /// Stops the service. The operator must stop an electd that runs otherwise.
+    func stop(_ service: Service?) throws(Failure) {
+        try service?.systemctl("stop")
+        if isInUse {
+            throw Failure(.refused, "electd uses \(statePath): stop it, and repeat this command")
+        }
+    }
+
+    /// Renames the state, the key, and the configuration that these commands have written. Returns
+    /// whether there were any. electd must be stopped.
+    ///
+    /// The configuration comes last, because it names the others. So an interrupted run can be
+    /// repeated.
+    @discardableResult
+    func setAside() throws(Failure) -> Bool {
+        let own = [dropIn, mainFile].filter(isOwn)
+        let all = Self.stateFiles.map { "\(statePath)/\($0)" } + [configuration.clusterKeyPath]
+        do throws(SystemError) {
+            var (count, found) = (1, [String]())
+            while (all + own).contains(where: { (try? FileIdentity("\($0).left.\(count)")) != nil })
+            {
+                count += 1
+            }
+            for path in all where try FileIdentity(path) != nil { found.append(path) }
+            for path in found { try rename(path, "left.\(count)") }
+            var hasChanged = !found.isEmpty
+            for path in own where try takeOwnLines(from: path, "left.\(count)") {
+                hasChanged = true
+            }
+            return hasChanged
+        } catch {
+            throw Failure(error)
+        }
+    }
+
+    /// Lines that a person has added stay in force: a host without its `Fence=` would be unsafe.
+    private func takeOwnLines(from path: String, _ ending: String) throws(SystemError) -> Bool {
+        let lines = (HostProbe.file(path) ?? "").split(
+            separator: "\n",
+            omittingEmptySubsequences: false
+        )
+        .map(String.init)
+        let rest = lines.filter { line in !Self.ownLines.contains { line.hasPrefix($0) } }
+        guard rest.dropFirst().contains(where: { !$0.isEmpty && !$0.hasPrefix("[") }) else {
+            try rename(path, ending)
+            return true
+        }
+        if rest == lines { return false }
+        try Self.write(lines, to: "\(path).\(ending)", mode: 0o644)
+        try Self.write(rest, to: path, mode: 0o644)
+        standardError("took out: " + lines.filter { !rest.contains($0) }.joined(separator: ", "))
+        return true
+    }
+
+    private func rename(_ path: String, _ ending: String) throws(SystemError) {
+        let directory = try Self.directory(of: path)
+        let name = Self.name(of: path)
+        try directory.rename(name, to: "\(name).\(ending)")
+        try directory.sync()
+        standardError("renamed \(path) to \(name).\(ending)")
+    }
+
+    static func write(_ lines: [String], to path: String, mode: UInt32) throws(SystemError) {
+        let bytes = lines.flatMap { Array("\($0)\n".utf8) }
+        let directory = try directory(of: path)
+        try directory.replace(name(of: path), with: bytes, mode: mode, durable: true)
+        standardError("wrote \(path)")
+    }
+
+    static func directory(of path: String) throws(SystemError) -> Directory {
+        let parent = FilePath(path).removingLastComponent()
+        return try Directory.create(parent.isEmpty ? "." : parent.string, mode: 0o755)
+    }
+
+    private static func name(of path: String) -> String {
+        FilePath(path).lastComponent?.string ?? ""
+    }
+}
+
+extension Failure {
+    /// The advice to start electd would be wrong on a host that is new, removed or a copy.
+    init(_ error: ClientError, advising socket: SocketOption) {
+        guard error.exitCode == .unreachable, socket.path == Electd.defaultSocket,
+            let reason = (try? SetupFiles(path: nil))?.reasonNotToStart
+        else {
+            self.init(error)
+            return
+        }
+        self.init(.unreachable, "electd is not running here: \(reason)")
+    }
+}

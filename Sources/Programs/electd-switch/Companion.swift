@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectClient
+import Glibc
+import JobRules
+import Linux
+import Paxos
+import SystemPackage
+import Systemd
+
+/// The loop around the `Supervisor`: it observes, takes a step, does the actions, and waits.
+struct Companion: ~Copyable {
+    private let runtime: String
+    private let socket: String
+    /// Gates name the standard target's files, so a companion of another target writes none.
+    private let writesGates: Bool
+    private let files: SwitchDirectory
+    private let signals: SignalSource
+    private var supervisor: Supervisor
+    private var units: UnitWatch
+    private var lease: LeaseWatch
+    private let notifier = Notifier()
+    private var seen = Observation()
+    private var hold: Hold?
+    /// When to claim the hold again after an error.
+    private var claimAt = Instant.zero
+    private var lastError = ""
+    /// The generation of the set for which gates, fence and limits were written.
+    private var generation = 0
+    private var limits: [UnitReport.Line] = []
+    private var escapes = EscapeWatch()
+    private var scripts = ScriptWatch()
+    private let timers: TimerStamps
+    private var stuck = StuckProcesses()
+    private var report: UnitReport?
+    /// How many turns in a row could not reach systemd.
+    private var failedTurns = 0
+    private var readiness: HostReadiness
+
+    /// The longest wait: if nothing happens, if a new leader must be noticed, and while waiting.
+    private static let pollInterval: (idle: Span, following: Span, polling: Span) = (
+        .milliseconds(250), .milliseconds(100), .milliseconds(10)
+    )
+
+    init(_ configuration: Configuration, target: String) throws(SystemError) {
+        let runtime = configuration.runtimeDirectory
+        let files = try SwitchDirectory(runtime: runtime)
+        let signals = try SignalSource([SIGTERM, SIGINT, SIGUSR1])
+        self.runtime = runtime
+        self.files = files
+        self.signals = signals
+        socket = "\(runtime)/electd.sock"
+        timers = TimerStamps(runtime: runtime)
+        readiness = HostReadiness(socket: socket, moveAfter: configuration.moveAfter)
+        writesGates = target == Side.leader.target && runtime == SwitchFile.defaultRuntime
+        supervisor = Supervisor(holdLimit: configuration.holdLimit)
+        units = UnitWatch(target: target, fence: configuration.fence)
+        lease = LeaseWatch(runtime: runtime, stopGuard: configuration.stopGuard)
+    }
+
+    /// SIGTERM stops the units first; SIGUSR1 leaves them running.
+    mutating func run() throws(SystemError) {
+        try files.write(.pid, CompanionProcess(id: getpid()))
+        notifier.finishTurn()
+        while true {
+            while let signal = try signals.next() {
+                if signal == SIGUSR1 { return }
+                seen.isEnding = true
+            }
+            try observe()
+            let actions = supervisor.step(seen, at: .now())
+            for action in actions { try perform(action) }
+            readiness.update(seen, isSystemdSilent: units.isMissed, at: .now())
+            if seen.isCurrent, actions.isEmpty || actions.contains(.exit) { try publish() }
+            if actions.contains(.exit) {
+                // Requests that the service manager has not read are lost with the connection.
+                _ = units.update(files.state)
+                return
+            }
+            if seen.isEnding { notifier.say("EXTEND_TIMEOUT_USEC=10000000") }
+            notifier.finishTurn()
+            if actions.isEmpty { wait() }
+        }
+    }
+
+    /// The order matters. A state proves an end only if the gate was closed before. The lease comes
+    /// after all that may block.
+    private mutating func observe() throws(SystemError) {
+        seen.files = files.state
+        seen.isCurrent = units.update(seen.files, timeout: timeout)
+        (seen.set, seen.units, seen.listensSince) = (units.set, units.states, units.listensSince)
+        if seen.isCurrent, generation != units.generation { try adoptSet() }
+        if seen.isCurrent { try examineProcesses() }
+        failedTurns = units.error == nil ? 0 : failedTurns + 1
+        // During a reload the service manager is busy for a moment.
+        if failedTurns == 25, let error = units.error {
+            say(4, "cannot read the state of the units: \(error)")
+        }
+        readHold()
+        invariant(hold != nil || seen.hold == .none, "\(seen.hold) without a connection")
+        seen.stopRequest = StopRequest(in: runtime)
+        seen.isJobAllowed = unsafe access("\(runtime)/\(JobBlock.fileName)", F_OK) != 0
+        lease.learnNames(follows: !seen.set.follower.units.isEmpty)
+        seen.lease = lease.times()
+        seen.environments = lease.environments(seen.lease)
+    }
+
+    /// How long a call to systemd may take. A turn has several, and must miss neither the watchdog
+    /// nor the time to stop the units.
+    private var timeout: Span {
+        let longest = min(.seconds(2), (notifier.watchdogInterval ?? .seconds(4)) / 2)
+        guard seen.files.listed != nil else { return longest }
+        return min(longest, ((seen.lease?.stopAt ?? .zero) - .now()) / 4)
+    }
+
+    /// Looks for what systemd cannot see: work outside the units, and scripts without their daemon.
+    private mutating func examineProcesses() throws(SystemError) {
+        let containers = escapes.update(seen, newScopes: units.takeNewScopes(), at: .now())
+        if containers != seen.files.containers {
+            try files.write(.containers, containers)
+            seen.files.containers = containers
+        }
+        // Its children may still hold the port. Without them, the script is restarted as after any crash.
+        for unit in scripts.update(seen, at: .now()) {
+            say(4, "the main process of \(unit) has died: killing its other processes")
+            ControlGroups(of: [unit]).kill()
+        }
+    }
+
+    private mutating func adoptSet() throws(SystemError) {
+        generation = units.generation
+        limits = seen.set.limits(runtime: runtime)
+        try files.write(.fence, seen.set.fence)
+        guard writesGates, !seen.isShuttingDown else { return }
+        if GateFiles().update(to: seen.set.missingGates) { units.reload() }
+    }
+
+    private mutating func readHold() {
+        if hold == nil, claimAt <= .now() {
+            hold = try? Hold(
+                socket: socket,
+                timeout: Duration(Self.pollInterval.polling),
+                loss: .atExpiry
+            )
+        }
+        do throws(ClientError) {
+            while let notice = try hold?.next(timeout: .zero) {
+                switch notice {
+                case .held: (seen.hold, lastError) = (.held, "")
+                case .letGo: seen.hold = .letGo
+                case .lost: seen.hold = .lost
+                case .gap: dropHold()
+                }
+            }
+        } catch {
+            if "\(error)" != lastError { say(4, "\(error)") }
+            lastError = "\(error)"
+            if case .answered = error { claimAt = .now() + .milliseconds(500) }
+            dropHold()
+        }
+    }
+
+    private mutating func dropHold() {
+        hold = nil
+        seen.hold = .none
+    }
+
+    private mutating func perform(_ action: Supervisor.Action) throws(SystemError) {
+        switch action {
+        case .list(let names?): try files.write(.units, names)
+        case .list(nil): try files.remove(.units)
+        case .setEnvironment(let side, let text): try files.write(side.environment, text)
+        case .prepare(let epoch):
+            timers.prepare(seen.set)
+            try files.prepare(epoch: epoch)
+        case .open(let side): try files.open(side)
+        case .close(let side): try files.close(side)
+        case .note(let notes): try files.write(.notes, notes)
+        case .start(let unit): units.start(unit)
+        case .startAlone(let unit): units.start(unit, alone: true)
+        case .restart(let unit): units.restart(unit)
+        case .stop(let unit, let alone): units.stop(unit, alone: alone)
+        case .thaw(let unit): units.thaw(unit)
+        case .terminate(let unit):
+            ControlGroups(of: [unit], containers: files.containers).terminate()
+        case .kill(let names):
+            let killed = ControlGroups(of: names, containers: files.containers).kill().joined(
+                separator: " "
+            )
+            if !killed.isEmpty { say(4, "killed the remaining processes of \(killed)") }
+        case .fence: files.fence()
+        case .mark(let unit, let marker): try files.mark(unit, marker)
+        case .object(let names): try files.write(.undemoted, names)
+        case .clearDemotion: try files.clearDemotion()
+        case .inherit(let names):
+            try files.write(.inherited, names)
+            try files.remove(.upgraded)
+            // The generator has held back the lines for new members.
+            if seen.files.isUpgraded { units.reload() }
+        case .letGo: dropHold()
+        case .log(let text): say(5, text)
+        case .warn(let text): say(4, text)
+        case .exit: break
+        }
+    }
+
+    private mutating func publish() throws(SystemError) {
+        stuck.update(seen, at: .now())
+        if seen.files.listed == nil {
+            timers.learn(seen.set)
+        } else {
+            timers.skipWhileStopped(seen)
+        }
+        let states =
+            seen.targetLine + seen.states + seen.memberLines(lastRuns: timers.lastRuns(seen.set))
+        let findings = [
+            stuck.lines, readiness.failures.lines, limits, escapes.lines, scripts.lines,
+        ]
+        let new = UnitReport(states + findings.joined())
+        if new != report {
+            for line in new.lines where report?.lines.contains(line) != true { log(line) }
+            report = new
+            try files.write(.report, new)
+            try files.write(.status, new.statusLines)
+        }
+        let target = seen.set.leader.target
+        notifier.status =
+            seen.files.gates[.leader].map {
+                "This host leads under epoch \($0.epoch): \(target) is up"
+            }
+            ?? seen.files.listed.map { "Stopping \($0.joined(separator: " "))" }
+            ?? "\(target) is down"
+    }
+
+    /// Logs the findings of which systemd's own messages say nothing.
+    private func log(_ line: UnitReport.Line) {
+        if line.kind == .escapes {
+            say(
+                4,
+                "\(EscapingCommand.warning(line.unit, way: line.detail)); \(EscapingCommand.advice)"
+            )
+        } else if line.statement == .unobserved {
+            say(
+                4,
+                "\(line.unit) ended while electd-switch was away, perhaps on purpose: it stays down until it is started"
+            )
+        }
+    }
+
+    private mutating func wait() {
+        var limit =
+            seen.set.follower.units.isEmpty ? Self.pollInterval.idle : Self.pollInterval.following
+        let lacksNames = seen.lease != nil && seen.environments.isEmpty
+        if supervisor.isPolling || units.hasWork || lacksNames { limit = Self.pollInterval.polling }
+        if hold == nil {
+            // The daemon is away, and a restart takes only milliseconds. The message wakes the
+            // service manager, which may otherwise restart the daemon a quarter of a second late.
+            limit = min(limit, Self.pollInterval.polling * 2)
+            notifier.say("WATCHDOG=1")
+        }
+        if let lease = seen.lease {
+            let isOpen = seen.files.gates[.leader] != nil
+            let now = Instant.now()
+            // A renewal that comes late causes no event.
+            if !isOpen, lease.stopAt <= now { limit = Self.pollInterval.polling }
+            limit = min(limit, (isOpen || now < lease.stopAt ? lease.stopAt : lease.killAt) - now)
+        }
+        let watched = [
+            signals.descriptor.rawValue, units.descriptor, readiness.descriptor,
+            hold?.descriptor?.rawValue,
+        ]
+        waitForInput(at: watched, timeout: min(limit, notifier.due - .now()))
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The companion is a separate process, so the daemon itself needs no right to start units, and
+// units are stopped in time even if the daemon has died or hangs. With --guard it is a second
+// process, which kills units that outlast the lease.
+
+import ArgumentParser
+import Config
+import Control
+import Glibc
+import JobRules
+import Linux
+
+/// The `main` of the companion, the guard and the generator.
+package func runSwitch() { ElectdSwitch.main() }
+
+struct ElectdSwitch: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "electd-switch",
+        abstract: "Run the units of a systemd target while this host leads.",
+        discussion: """
+            electd-switch.service runs this program. If a lease is not renewed, the units are stopped \
+            StopGuard= before its end; see electd.conf(5).
+            """,
+        version: Release.version
+    )
+
+    @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
+    var config: String?
+
+    @Option(help: ArgumentHelp("The target.", valueName: "unit"))
+    var target = "electd-leader.target"
+
+    @Flag(name: .customLong("guard"), help: "Kill the units of the target before a lease ends.")
+    var isGuard = false
+
+    @Option(
+        help: ArgumentHelp("Write the drop-ins of the units, and exit.", valueName: "directory")
+    )
+    var generate: String?
+
+    @Flag(help: "Write all gates to /etc, name their units, and exit.")
+    var keepGates = false
+
+    @Option(help: .hidden)
+    var rootSocket = ""
+
+    /// For a wrong command line the exit code is 2, not the library's 64.
+    static func main() {
+        holdStandardStreams()
+        endOnSignalsAsProcessOne()
+        let command: ElectdSwitch
+        do {
+            command = try ElectdSwitch.parse(commandArguments())
+        } catch {
+            let code = exitCode(for: error).rawValue
+            guard code != EXIT_SUCCESS else { exit(withError: error) }
+            say(3, fullMessage(for: error))
+            Glibc.exit(Control.ExitCode.usage.rawValue)
+        }
+        Glibc.exit(command.runToEnd().rawValue)
+    }
+
+    private func runToEnd() -> Control.ExitCode {
+        ignoreSIGPIPE()
+        if keepGates {
+            GateFiles().keep(UnitSet(UnitFiles(root: "").facts))
+            return .success
+        }
+        if let generate {
+            Generator().write(to: generate)
+            return .success
+        }
+        do throws(ConfigurationError) {
+            return runToEnd(try Configuration(readingFrom: config))
+        } catch {
+            say(3, error.description)
+            // A guard with default times is better than none. But the default lease belongs to the
+            // cluster of the default file.
+            let isDefault = config == nil || config == Configuration.defaultPath
+            let runtime = error.runtimeDirectory ?? (isDefault ? SwitchFile.defaultRuntime : nil)
+            guard isGuard, let runtime else { return .configuration }
+            return runGuard(runtime: runtime, nil)
+        }
+    }
+
+    private func runToEnd(_ configuration: Configuration) -> Control.ExitCode {
+        let runtime = configuration.runtimeDirectory
+        let stopGuard = configuration.stopGuard
+        if isGuard { return runGuard(runtime: runtime, stopGuard) }
+        do throws(SystemError) {
+            var companion = try Companion(configuration, target: target)
+            try companion.run()
+            return .success
+        } catch {
+            say(3, "\(error)")
+            return .failure
+        }
+    }
+
+    private func runGuard(runtime: String, _ stopGuard: Span?) -> Control.ExitCode {
+        // This also keeps the code of all other services in memory, because they share its files.
+        lockMemory()
+        do throws(SystemError) {
+            var watch = try Guard(runtime: runtime, stopGuard: stopGuard)
+            try watch.run()
+            return .success
+        } catch {
+            say(3, "\(error)")
+            return .failure
+        }
+    }
+}
+
+/// Logs a line, with its priority if the journal reads it (sd-daemon(3)).
+func say(_ priority: Int, _ text: String) {
+    let prefix = unsafe getenv("JOURNAL_STREAM") == nil ? "electd-switch: " : "<\(priority)>"
+    for line in text.split(separator: "\n") {
+        let bytes = Array("\(prefix)\(line)\n".utf8)
+        _ = unsafe bytes.withUnsafeBytes { unsafe write(2, $0.baseAddress, $0.count) }
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import JobRules
+import Linux
+
+/// Gives units their gates before systemd loads them (systemd.generator(7)), so that not even the
+/// first `systemctl enable --now` starts one on the wrong host. It applies the rules of `UnitSet` to
+/// files. The companion applies them to what systemd has loaded, and adds the missing gates.
+struct Generator {
+    private(set) var dropIns: [String: [DropIn]] = [:]
+    /// Whether a member of the leader's target is enabled.
+    let hasJob: Bool
+
+    init(root: String = "") {
+        let files = UnitFiles(root: root)
+        let set = UnitSet(files.facts)
+        hasJob = !set.leader.members.isDisjoint(
+            with: files.quadlets.union(set[set.leader.target].needs)
+        )
+        // During an upgrade the old companion still runs, and would stop a member that is new to it.
+        let oldMembers = contents(of: root + SwitchFile.upgraded.path())?.words
+        for side in Side.allCases {
+            for unit in set[side].units { dropIns[unit, default: []].append(.gate(side, of: unit)) }
+            let members = set[side].members.sorted()
+            let addresses = members.filter { $0.floatingAddress != nil && !$0.isTemplate }
+            let early = Self.units(before: addresses, files.facts)
+            for unit in members where oldMembers?.contains(unit) ?? true {
+                var text = "[Unit]\nPartOf=\(side.target)\nStartLimitIntervalSec=0\n"
+                // An address is there before the programs that use it, and goes after them. Other
+                // types of units precede all services, so the same order would be a cycle.
+                if unit.isService, !addresses.isEmpty, !early.contains(unit) {
+                    text += "After=\(addresses.joined(separator: " "))\n"
+                }
+                if unit.isService, let own = files.texts[unit] {
+                    let isGenerated = files.scripts.contains(unit) || files.quadlets.contains(unit)
+                    text += Self.restart(own, isGenerated: isGenerated)
+                }
+                dropIns[unit]?.append(DropIn(name: DropIn.memberName(side), text: text))
+            }
+        }
+        for unit in set.leader.expected where unit.isTimer {
+            guard let own = files.texts[unit], own["OnCalendar"] != nil || own.isTrue("Persistent")
+            else { continue }
+            dropIns[unit]?.append(.timer(hasCalendar: own["OnCalendar"] != nil))
+        }
+        let boot = search(from: ["multi-user.target"]) { set[$0].needs }.units
+        let known = Set(boot + ["multi-user.target"] + Side.allCases.map(\.target))
+        let needed = search(from: set.leader.units + set.follower.units) { unit in
+            set[unit].needs.filter { !known.contains($0) }
+        }
+        // Isolation ignores mounts, devices and slices anyway.
+        for unit in needed.units
+        where [".service", ".socket", ".target", ".timer", ".path"].contains(where: unit.hasSuffix)
+        {
+            dropIns[unit] = [.needed(unit)]
+        }
+    }
+
+    /// The addresses, and the units that systemd starts before them, such as a routing daemon.
+    private static func units(before addresses: [String], _ facts: [String: UnitFacts]) -> [String]
+    {
+        guard !addresses.isEmpty else { return [] }
+        var earlier = facts.mapValues(\.after)
+        for (unit, facts) in facts {
+            for later in facts.before { earlier[later, default: []].append(unit) }
+        }
+        // Every ordinary service follows basic.target.
+        return addresses + search(from: addresses + ["basic.target"]) { earlier[$0] ?? [] }.units
+    }
+
+    /// A service without `Restart=` runs again a second after it has ended.
+    ///
+    /// - Parameter isGenerated: whether another generator adds its `ExecStart=`.
+    private static func restart(_ own: UnitText, isGenerated: Bool) -> String {
+        guard own["Restart"] == nil else { return "" }
+        // systemd refuses `always` for a oneshot, which is the default type without ExecStart=.
+        // A script needs it: systemd does not know the main process, and takes a crash for a success.
+        let isOneshot = own["Type"] == "oneshot" || (own["ExecStart"] == nil && !isGenerated)
+        let mode = isOneshot ? "on-failure" : "always"
+        return "[Service]\nRestart=\(mode)\n" + (own["RestartSec"] == nil ? "RestartSec=1s\n" : "")
+    }
+
+    func write(to directory: String) {
+        // So electd misses a companion that has never run.
+        if hasJob { _ = try? Directory.open(directory).create(SwitchFile.jobMark, mode: 0o644) }
+        for (unit, dropIns) in dropIns {
+            for var dropIn in dropIns {
+                dropIn.text = "# Made by electd-generator, see electd-switch(8).\n" + dropIn.text
+                do { try dropIn.write(for: unit, in: directory) } catch { say(3, "\(error)") }
+            }
+        }
+    }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import JobRules
+import Linux
+
+/// The units of a host as far as files show them. The output of other generators is not known yet.
+struct UnitFiles {
+    /// In the order of systemd.unit(5). `system.control` is left out: it has only resource limits,
+    /// which must not make an instance differ from its template.
+    private static let unitDirectories = [
+        "/etc/systemd/system", "/etc/systemd/system.attached", "/run/systemd/system",
+        "/run/systemd/system.attached", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
+        "/lib/systemd/system",
+    ]
+    private static let quadletDirectories = ["/run", "/etc", "/usr/share"]
+    private static let types = [
+        ".service", ".socket", ".target", ".timer", ".path", ".mount", ".automount", ".swap",
+    ]
+
+    private(set) var texts: [String: UnitText] = [:]
+    private(set) var facts: [String: UnitFacts] = [:]
+    /// Their `[Install]` counts without `systemctl enable`.
+    private(set) var quadlets: Set<String> = []
+    /// The services that systemd makes from SysV scripts.
+    private(set) var scripts: Set<String> = []
+    /// The paths of each file or directory name, the one that counts first.
+    private var paths: [String: [String]] = [:]
+    private var aliases: [String: String] = [:]
+
+    init(root: String) {
+        var seen: Set<String> = []
+        for directory in Self.unitDirectories.map({ SymbolicLink.resolve(root + $0) })
+        where seen.insert(directory).inserted {
+            for name in entries(of: directory) {
+                paths[name, default: []].append("\(directory)/\(name)")
+            }
+        }
+        for (name, paths) in paths where Self.isUnit(name) {
+            let real = SymbolicLink.resolve(paths[0]).fileName
+            if real != name, real != name.template, self.paths[real] != nil { aliases[name] = real }
+        }
+        scripts = Set(
+            entries(of: "\(root)/etc/init.d").map {
+                "\($0.hasSuffix(".sh") ? $0.stem : $0).service"
+            }
+        ).subtracting(
+            paths.keys
+        )
+        for directory in Self.quadletDirectories {
+            find(quadletsIn: "\(root)\(directory)/containers/systemd")
+        }
+        readQuadlets()
+        var queue = paths.keys.map { Self.isUnit($0) ? $0 : $0.stem } + texts.keys
+        while let unit = queue.popLast() {
+            guard facts[unit] == nil, aliases[unit] == nil, Self.isUnit(unit) else { continue }
+            let text = texts[unit] ?? UnitText(files: files(of: unit))
+            let read = facts(of: unit, text)
+            (texts[unit], facts[unit]) = (text, read)
+            queue += read.needs + read.dependents + read.after
+        }
+        readMounts(contents(of: "\(root)/etc/fstab") ?? "")
+        for (unit, read) in facts {
+            for mount in read.dependsOn where mount.isMount {
+                facts[mount]?.dependents.append(unit)
+            }
+        }
+    }
+
+    /// Whether an instance has a file or a drop-in of its own, and so may differ from the template.
+    static func hasSpecialInstance(of template: String) -> Bool {
+        unitDirectories.contains { directory in
+            entries(of: directory).contains { name in
+                let unit = name.hasSuffix(".d") ? name.stem : name
+                guard unit != template, unit.template == template else { return false }
+                return unit == name
+                    || entries(of: "\(directory)/\(name)").contains { !$0.hasPrefix("zz-electd") }
+            }
+        }
+    }
+
+    private static func isUnit(_ name: String) -> Bool {
+        name.utf8.count < 256 && types.contains(where: name.hasSuffix)
+    }
+
+    /// The names whose drop-ins apply to a unit, the most specific first; see systemd.unit(5).
+    private func dropInNames(of unit: String) -> [String] {
+        let type = unit.dropFirst(unit.stem.count + 1)
+        let stem = unit.stem.prefix { $0 != "@" }
+        let prefixes = stem.indices.reversed().filter { stem[$0] == "-" }.map {
+            "\(stem[...$0]).\(type)"
+        }
+        let others = aliases.filter { $0.value == unit }.keys.sorted()
+        return [unit, unit.template] + others + prefixes + [String(type)]
+    }
+
+    /// The file of a unit or of its template, then its drop-ins in the order of their names.
+    private func files(of unit: String) -> [String] {
+        var dropIns: [String: String] = [:]
+        for directory in dropInNames(of: unit).flatMap({ paths["\($0).d"] ?? [] }) {
+            for name in entries(of: directory)
+            where name.hasSuffix(".conf") && !name.hasPrefix("zz-electd") && dropIns[name] == nil {
+                dropIns[name] = "\(directory)/\(name)"
+            }
+        }
+        return (paths[unit] ?? paths[unit.template] ?? []).prefix(1)
+            + dropIns.sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    private func facts(of unit: String, _ text: UnitText) -> UnitFacts {
+        func names(_ keys: [String], links: [String] = []) -> [String] {
+            let linked = links.flatMap { paths["\(unit).\($0)"] ?? [] }.flatMap { entries(of: $0) }
+            return (keys.flatMap(text.words) + linked).compactMap { word in
+                guard word.contains(where: { $0 == "%" || $0 == "/" }) else {
+                    return aliases[word] ?? word
+                }
+                // Other specifiers are left to the companion.
+                return word.instance == "%i" ? unit.instance.map(word.with) : nil
+            }
+        }
+        var facts = UnitFacts()
+        facts.dependents = names(["PropagatesStopTo"])
+        if unit.hasSuffix(".automount") { facts.dependents.append("\(unit.stem).mount") }
+        if [".timer", ".path", ".socket"].contains(where: unit.hasSuffix), !files(of: unit).isEmpty
+        {
+            let isNamed = text["Unit"] != nil || text["Service"] != nil
+            let stem = text.isTrue("Accept") ? "\(unit.stem.prefix { $0 != "@" })@" : unit.stem
+            facts.dependents +=
+                isNamed ? names(["Unit", "Service"]).suffix(1) : ["\(stem).service"]
+        }
+        facts.dependsOn = names(UnitFacts.stopsWith, links: ["requires"])
+        facts.needs = names(UnitFacts.starts, links: ["wants", "requires", "upholds"])
+        // A unit has its gate before it is enabled, so that `enable --now` finds it in place.
+        facts.neededBy = names(UnitFacts.startedBy)
+        facts.before = names(["Before"])
+        facts.after = names(["After"])
+        return facts
+    }
+
+    private mutating func find(quadletsIn directory: String) {
+        for name in entries(of: directory) {
+            paths[name, default: []].append("\(directory)/\(name)")
+        }
+        for name in entries(of: directory, onlyDirectories: true)
+        where !name.hasSuffix(".d") && name != "users" {
+            find(quadletsIn: "\(directory)/\(name)")
+        }
+    }
+
+    /// See podman-systemd.unit(5).
+    private mutating func readQuadlets() {
+        for name in paths.keys
+        where [".container", ".kube", ".pod"].contains(where: name.hasSuffix) {
+            let standard = name.hasSuffix(".pod") ? "\(name.stem)-pod" : name.stem
+            let unit = "\(UnitText(files: files(of: name))["ServiceName"] ?? standard).service"
+            texts[unit] = UnitText(files: files(of: name) + files(of: unit))
+            quadlets.insert(unit)
+        }
+    }
+
+    /// Records what each mount requires, and which mounts the boot requires; see systemd.mount(5).
+    private mutating func readMounts(_ fstab: String) {
+        let optional = ["noauto", "nofail", "x-systemd.wanted-by", "x-systemd.required-by"]
+        for line in fstab.split(separator: "\n") {
+            let fields = String(line).words
+            guard fields.count > 1, !fields[0].hasPrefix("#") else { continue }
+            let options = (fields.dropFirst(3).first ?? "").split(separator: ",")
+            let unit = Self.mountUnit(of: fields[1].replacing("\\040", with: " "))
+            let key = "x-systemd.requires="
+            let required = options.filter { $0.hasPrefix(key) }.map {
+                String($0.dropFirst(key.count))
+            }
+            facts[unit, default: UnitFacts()].needs += required
+            if options.contains(where: { option in optional.contains { option.hasPrefix($0) } }) {
+                continue
+            }
+            facts[unit]?.dependents.append("local-fs.target")
+            facts[unit]?.dependsOn += required
+        }
+    }
+
+    /// As `systemd-escape --path --suffix=mount`.
+    private static func mountUnit(of path: String) -> String {
+        let parts = path.split(separator: "/").map { part in
+            part.utf8.map { byte in
+                let letter = Character(Unicode.Scalar(byte))
+                let isPlain =
+                    letter.isASCII && (letter.isLetter || letter.isNumber || ":_.".contains(letter))
+                return isPlain ? String(letter) : "\\x\(String(byte, radix: 16))"
+            }.joined()
+        }
+        return "\(parts.isEmpty ? "-" : parts.joined(separator: "-")).mount"
+    }
+}

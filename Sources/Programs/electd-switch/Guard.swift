@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Glibc
+import JobRules
+import Linux
+import SystemPackage
+import Systemd
+
+/// The loop around `GuardRules`: it kills the units of the leader shortly before the lease ends.
+struct Guard: ~Copyable {
+    private let files: SwitchDirectory
+    private let runtime: String
+    private var lease: LeaseWatch
+    private var rules = GuardRules()
+
+    /// A new guard is at work after this time. It is shorter than `TimeoutStopSec=`.
+    private static let restartTime = Span.milliseconds(1500)
+
+    init(runtime: String, stopGuard: Span?) throws(SystemError) {
+        files = try SwitchDirectory(runtime: runtime)
+        self.runtime = runtime
+        lease = LeaseWatch(runtime: runtime, stopGuard: stopGuard)
+    }
+
+    /// Returns after SIGTERM, but not while a kill is near: the next guard would come too late. The
+    /// watchdog sends that signal too, and after a pause of the host it expires with the lease.
+    mutating func run() throws(SystemError) {
+        let signals = try SignalSource([SIGTERM])
+        var timer = try BootTimer()
+        let notifier = Notifier()
+        let lists = DirectoryChanges(SwitchFile.directory(runtime: runtime))
+        // If a lease ends early, electd replaces its status files right after the page.
+        let answers = DirectoryChanges(runtime)
+        var isEnding = false
+        var awaitedKill: Instant?
+        while true {
+            if try signals.next() != nil { isEnding = true }
+            let isWoken = [lists.clear(), answers.clear()] == [true, true]
+            let hasListedUnits = files.has(.units)
+            let times = lease.times()
+            let actions = rules.step(
+                hasListedUnits: hasListedUnits,
+                lease: times,
+                isWoken: isWoken,
+                isUnattended: hasListedUnits && StopRequest(in: runtime) == .unattended,
+                at: .now()
+            )
+            try perform(actions)
+            if isEnding {
+                // A later time than before means that the lease is being renewed.
+                guard hasListedUnits, let killAt = times?.killAt, killAt <= awaitedKill ?? killAt,
+                    killAt < .now() + Self.restartTime
+                else { return }
+                awaitedKill = killAt
+            }
+            notifier.finishTurn()
+            timer.acknowledge()
+            try timer.arm(at: min(rules.deadline, notifier.due))
+            waitForInput(at: [
+                signals.descriptor.rawValue, timer.descriptor.rawValue, lists.descriptor,
+                hasListedUnits ? answers.descriptor : nil,
+            ])
+        }
+    }
+
+    private mutating func perform(_ actions: [GuardRules.Action]) throws(SystemError) {
+        for action in actions {
+            switch action {
+            case .close: try files.close(.leader)
+            case .readFiles: try perform(rules.end(files.state))
+            case .kill(let units, let due): kill(units, due: due)
+            case .removeAddresses(let units):
+                for (_, address) in floatingAddresses(of: units) { try? address.remove() }
+            case .fence: files.fence()
+            case .stop(let units): if stop(units) != nil { rules.noteStop() }
+            case .stopForCompanion(let spares): stopForCompanion(sparesPromotion: spares)
+            case .retract: try files.removeVerdict()
+            }
+        }
+    }
+
+    private func stopForCompanion(sparesPromotion: Bool) {
+        let state = files.state
+        let spared = sparesPromotion ? state.promoted : []
+        let states = stop(state.listed ?? [], unlessStarting: spared)
+        if spared.contains(where: { states?[$0]?.isStarting == true }) { return }
+        let (hasFence, report) = (!files.fenceUnits.isEmpty, files.report)
+        switch GuardRules.progress(state, hasFence: hasFence, report: report, states: states) {
+        case .verdict(let verdict): try? files.write(verdict.file, "")
+        case .undemoted(let units): try? files.write(.undemoted, units)
+        case nil: break
+        }
+    }
+
+    private func kill(_ units: [String], due: Instant?) {
+        let killed = ControlGroups(of: units, containers: files.containers).kill()
+        guard !killed.isEmpty else { return }
+        let late = due.map { Instant.now() - $0 } ?? .zero
+        let remark =
+            late.wholeMilliseconds > 50
+            ? ", \(late.roundedText) late: this host is too busy for its lease" : ""
+        say(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
+    }
+
+    /// Returns the states of the units; nil unless systemd has replied.
+    private func stop(_ units: [String], unlessStarting spared: [String] = []) -> [String:
+        UnitState]?
+    {
+        guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return nil }
+        if !spared.isEmpty {
+            // Two calls share the time of one.
+            bus.setLimit(.milliseconds(50))
+            guard let found = states(of: spared, bus) else { return nil }
+            if found.values.contains(where: \.isStarting) { return found }
+        }
+        let reachesVital = files.report?.all(.vital, .link).isEmpty == false
+        // This process may be late, and the gate open again.
+        guard !files.has(.permitted) else { return nil }
+        for unit in units { try? bus.stop(unit, alone: reachesVital) }
+        // Requests that the service manager has not read are lost with the connection.
+        return states(of: [Side.leader.target] + units, bus)
+    }
+
+    private func states(of units: [String], _ bus: borrowing UnitBus) -> [String: UnitState]? {
+        let patterns = units.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
+        return (try? bus.units(matching: patterns))?.reduce(into: [:]) {
+            $0[$1.name] = UnitState(active: $1.active, sub: $1.sub, job: $1.job)
+        }
+    }
+}

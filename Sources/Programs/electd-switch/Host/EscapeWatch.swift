@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+import JobRules
+import Linux
+
+/// Finds work that the leader's units have started outside their control groups, where killing the
+/// unit does not reach it. There are three kinds of evidence:
+///
+/// - A scope consists of children of the unit's processes, as after `podman run` or `su`. If it is a
+///   container, it is ended with the unit. Any other scope may be somebody's login session.
+/// - A process of the unit is a client that has asked an engine such as Docker to run a container.
+/// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script.
+struct EscapeWatch {
+    private struct Origin {
+        var unit: String
+        var isProved: Bool
+    }
+
+    private(set) var lines: [UnitReport.Line] = []
+    /// The scopes that were examined already; nil for those that are harmless.
+    private var scopes: [String: Origin?] = [:]
+
+    private var pollAt = Instant.zero
+
+    private static let pollInterval = Span.seconds(5)
+    // Other users decide how many scopes and processes there are. These limits keep them from
+    // delaying a failover, or from running electd-switch into its watchdog.
+    private static let timeForOldScopes = Span.milliseconds(50)
+    private static let processesOfScope = 256
+    private static let samplesOfContainer = 8
+    private static let engineClients = 32
+    private static let commandLineBytes = 16384
+
+    /// Returns the containers that must end with their units.
+    ///
+    /// - Parameter newScopes: each with the units that were starting when it appeared.
+    mutating func update(_ seen: Observation, newScopes: [String: Set<String>], at now: Instant)
+        -> Containers
+    {
+        var containers = seen.files.containers
+        let isNeeded = seen.files.listed != nil || !lines.isEmpty || !containers.owners.isEmpty
+        guard isNeeded, pollAt <= now || !newScopes.isEmpty else { return containers }
+        pollAt = now + Self.pollInterval
+        let owners = ControlGroups(of: seen.all(.leader).filter(\.isService)).owners
+        let present = ControlGroups.scopes
+        scopes = scopes.filter { present.contains($0.key) && newScopes[$0.key] == nil }
+        containers.owners = containers.owners.filter {
+            present.contains($0.key) && newScopes[$0.key] == nil
+        }
+
+        let deadline = Instant.now() + Self.timeForOldScopes
+        for scope in present where scopes[scope] == nil {
+            if newScopes[scope] == nil, .now() > deadline { continue }
+            let starting = newScopes[scope]?.filter {
+                seen.set[$0].isOneshot && seen.set[$0].remainsAfterExit
+            }
+            let suspect = starting?.intersection(seen.set.leader.units).min()
+            let origin = Self.origin(of: scope, owners: owners, suspect: suspect)
+            scopes.updateValue(origin, forKey: scope)
+            if let origin, origin.isProved, scope.isContainerScope {
+                containers.owners[scope] = origin.unit
+            }
+        }
+
+        lines = findings(owners).filter { seen.set[$0.key].escape == nil }
+            .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
+        return containers
+    }
+
+    private func findings(_ owners: [pid_t: String]) -> [String: String] {
+        var findings: [String: String] = [:]
+        for process in owners.keys.sorted().filter(Self.isEngine).prefix(Self.engineClients) {
+            if let unit = owners[process], let way = Self.container(startedBy: process) {
+                findings[unit] = way
+            }
+        }
+        for case (let scope, let origin?) in scopes.sorted(by: { $0.key < $1.key }) {
+            let place = scope.hasPrefix("session-") ? "a login session" : scope
+            findings[origin.unit] =
+                origin.isProved ? place : "\(place), which began during its start"
+        }
+        return findings
+    }
+
+    private static func origin(of scope: String, owners: [pid_t: String], suspect: String?)
+        -> Origin?
+    {
+        let suspected =
+            scope.isContainerScope ? suspect.map { Origin(unit: $0, isProved: false) } : nil
+        guard !owners.isEmpty else { return suspected }
+        let group = ControlGroups(of: [scope])
+        if case let processes = group.processes, processes.count > processesOfScope {
+            // The job's own container must be found at any size, or it could run on two hosts.
+            let samples = scope.isContainerScope ? processes.prefix(samplesOfContainer) : []
+            guard samples.flatMap(ancestors).contains(where: { owners[$0] != nil }) else {
+                return suspected
+            }
+        }
+        let parents = Set(group.topProcesses.map { owners[$0.parent] })
+        // `podman exec` also puts a child into a container, beside the processes of its real owner.
+        if parents.count == 1, let unit = parents.first ?? nil {
+            return Origin(unit: unit, isProved: true)
+        }
+        if scope.isContainerScope { return suspected }
+        return parents.compactMap { $0 }.min().map { Origin(unit: $0, isProved: true) }
+    }
+
+    private static func ancestors(of process: pid_t) -> some Sequence<pid_t> {
+        sequence(first: process) { ProcessStatus(of: $0)?.parent }.prefix(processesOfScope)
+    }
+
+    /// Reading a command line can block on the memory of a stuck process, so the name is checked first.
+    private static func isEngine(_ process: pid_t) -> Bool {
+        contents(of: "/proc/\(process)/comm")?.words.first.map(EscapingCommand.engines.contains)
+            ?? false
+    }
+
+    private static func container(startedBy process: pid_t) -> String? {
+        // A truncated line may have lost the option that makes it safe.
+        guard let line = untrustedContents(of: "/proc/\(process)/cmdline", limit: commandLineBytes),
+            line.utf8.count < commandLineBytes
+        else { return nil }
+        return EscapingCommand.container(startedBy: line.split(separator: "\0").map(String.init))
+    }
+}

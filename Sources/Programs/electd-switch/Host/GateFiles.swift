@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+import JobRules
+import Linux
+
+/// The gates that the generator cannot make. They are in /etc, so that they apply at the next boot.
+struct GateFiles {
+    /// The second directory is used if the first is read-only.
+    var directories = ["/etc/systemd/system", "/run/systemd/system"]
+    var generated = "/run/systemd/generator"
+
+    private static let name = "zz-electd.conf"
+    private static let comment = """
+        # Written by electd-switch(8): this unit starts only on the hosts that electd chooses.
+        # electd removes this file when the unit no longer belongs to one of its targets.
+        # Without electd, delete the file and run 'systemctl daemon-reload'.
+
+        """
+
+    /// The units that have any gate, without the generator's templates. systemd may not have loaded
+    /// them.
+    var units: [String] {
+        let names = Side.allCases.map { DropIn.gate($0, of: "").name }
+        return directories.flatMap { units(with: Self.name, in: $0) }
+            + names.flatMap { units(with: $0, in: generated) }.filter { !$0.isTemplate }
+    }
+
+    /// Writes these gates and removes all others. Returns whether a file has changed.
+    func update(to gates: [String: String]) -> Bool {
+        var hasChanged = false
+        for directory in directories {
+            for unit in units(with: Self.name, in: directory) where gates[unit] == nil {
+                if unsafe unlink("\(directory)/\(unit).d/\(Self.name)") == 0 { hasChanged = true }
+                _ = unsafe rmdir("\(directory)/\(unit).d")
+            }
+        }
+        for (unit, text) in gates {
+            let gate = DropIn(name: Self.name, text: Self.comment + text)
+            for directory in directories {
+                if contents(of: "\(directory)/\(unit).d/\(Self.name)") == gate.text { break }
+                do throws(SystemError) {
+                    try gate.write(for: unit, in: directory)
+                    say(5, "wrote \(directory)/\(unit).d/\(Self.name)")
+                    hasChanged = true
+                    break
+                } catch {
+                    say(4, "cannot write the gate of \(unit): \(error)")
+                }
+            }
+        }
+        return hasChanged
+    }
+
+    /// Makes all gates outlast the package, and names their units.
+    func keep(_ set: UnitSet) {
+        var gates = set.missingGates.filter { $0.key.floatingAddress == nil }
+        for unit in units(with: Self.name, in: directories[0]) {
+            gates[unit] = contents(of: "\(directories[0])/\(unit).d/\(Self.name)")
+        }
+        for (unit, text) in gates.sorted(by: { $0.key < $1.key }) {
+            // The other lines name files of the package.
+            let lines = text.split(separator: "\n").filter { $0.hasPrefix("ConditionPathExists=") }
+            let lasting = "\(Self.comment)[Unit]\n\(lines.joined(separator: "\n"))\n"
+            do {
+                try DropIn(name: Self.name, text: lasting).write(for: unit, in: directories[0])
+            } catch {
+                say(3, "\(error)")
+                continue
+            }
+            let path = "\(directories[0])/\(unit).d/\(Self.name)"
+            print("electd: \(unit) stays blocked on this host; to let it start, delete \(path)")
+        }
+    }
+
+    private func units(with file: String, in directory: String) -> [String] {
+        entries(of: directory).filter { unsafe access("\(directory)/\($0)/\(file)", F_OK) == 0 }
+            .map(\.stem)
+    }
+}

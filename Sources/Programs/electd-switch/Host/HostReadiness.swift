@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import JobRules
+import Linux
+import SystemPackage
+
+/// Tells electd every second whether this host can run the units of the leader.
+struct HostReadiness: ~Copyable {
+    private let reporter: ReadyReporter
+    private(set) var failures: UnitFailures
+    /// Only open while there are addresses.
+    private var links: InterfaceChanges?
+    /// The last known interface of each address unit. A network manager may remove the addresses of
+    /// an interface that has lost its carrier.
+    private var interfaces: [String: String] = [:]
+    private var searchAt = Instant.zero
+    private let moveAfter: Span
+    private var obstacles = StartObstacles()
+    private var systemd = SystemdWatch()
+
+    private static let searchInterval = Span.seconds(2)
+
+    init(socket: String, moveAfter: Span) {
+        reporter = ReadyReporter(socket: socket)
+        self.moveAfter = moveAfter
+        failures = UnitFailures(moveAfter: moveAfter)
+    }
+
+    /// Readable when a link has changed.
+    var descriptor: Int32? { mutating get { links?.descriptor.rawValue } }
+
+    mutating func update(_ seen: Observation, isSystemdSilent: Bool, at now: Instant) {
+        let addresses = seen.set.leader.members.filter { $0.floatingAddress != nil }.sorted()
+        let link = linkFailure(of: addresses, seen.set, at: now)
+        let unit = failures.step(seen, at: now)
+        let own = systemd.failure(isSilent: isSystemdSilent, at: now)
+        let parts = [
+            (CompanionWatch.name, own), (Readiness.addressName, link),
+            (ReadySettings.ownPrefix + "switch", unit),
+            (ReadySettings.ownPrefix + "start", obstacles.step(seen, at: now)),
+        ]
+        var statements = parts.map { SetReady(name: $0, isReady: $1 == nil, reason: $1) }
+        if moveAfter > .zero { statements[0].milliseconds = UInt64(moveAfter.millisecondsUp) }
+        reporter.state(statements)
+    }
+
+    private mutating func linkFailure(of units: [String], _ set: UnitSet, at now: Instant)
+        -> String?
+    {
+        if units.isEmpty {
+            links = nil
+            return nil
+        }
+        if links == nil { links = try? InterfaceChanges() }
+        _ = try? links?.concern(0)
+        let isDue = searchAt <= now
+        if isDue { searchAt = now + Self.searchInterval }
+        for unit in units {
+            if isDue || interfaces[unit] == nil, let found = Self.interface(of: unit, set[unit]) {
+                interfaces[unit] = found
+            }
+            guard let name = interfaces[unit] else {
+                return "\(unit) has no interface; see INTERFACE= in electd-address(8)"
+            }
+            if let failure = InterfaceAddress.linkFailure(of: name) {
+                return "\(unit) needs \(name): \(failure)"
+            }
+        }
+        return nil
+    }
+
+    /// The interface that the unit would use.
+    private static func interface(of unit: String, _ facts: UnitFacts) -> String? {
+        // As in systemd.exec(5), the files override Environment=.
+        let files = facts.variableFiles.compactMap { contents(of: $0) }
+        let lines = (facts.variables + files).flatMap { $0.split(separator: "\n") }
+            .map { $0.filter { !" \t\"'".contains($0) } }
+        let named = lines.last { $0.hasPrefix("INTERFACE=") }?.dropFirst("INTERFACE=".count)
+        if let named, !named.isEmpty { return String(named) }
+        guard let address = SocketAddress(numericHost: unit.floatingAddress ?? "", port: 0) else {
+            return nil
+        }
+        return (try? InterfaceAddress.all())?.first { $0.isInNetwork(of: address) }?.interface
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+import JobRules
+import Systemd
+
+extension LastStart {
+    static let properties: Set = [
+        "InvocationID", "ActiveState", "SubState", "Result", "ExecMainStartTimestampMonotonic",
+        "ExecStop", "ExecStopPost", "SuccessExitStatus",
+    ]
+
+    /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
+    init(_ values: [String: BusValue]) {
+        func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
+        func hasSucceeded(_ command: BusValue) -> Bool {
+            let (ignoresFailure, code, status) = (command[2].number == 1, command[8], command[9])
+            return code.number == CLD_EXITED
+                && (status.number == 0 || ignoresFailure
+                    || value("SuccessExitStatus")[0].list.contains(status))
+        }
+
+        self.init()
+        id = value("InvocationID").list.map { String(0x100 + $0.number, radix: 16).dropFirst() }
+            .joined()
+        hasBegun = value("ExecMainStartTimestampMonotonic").number != 0
+        isComplete = value("SubState").text == "exited"
+        isOver = UnitState(active: value("ActiveState").text).isDown
+        // systemd skips the rest of a list after a failure, so the last command counts. `Result` can
+        // be `success` after an interrupted start or reload, for which no stop command runs.
+        let last = ["ExecStop", "ExecStopPost"].compactMap { value($0).list.last }
+        isUndone =
+            id.isEmpty || (last.allSatisfy(hasSucceeded) && value("Result").text != "timeout")
+    }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import JobRules
+import Linux
+
+extension LeaseTimes {
+    /// Returns nil if this host does not lead, or `killAt` has passed.
+    init?(_ page: LeaseFields, stopGuard: Span?, now: Instant) {
+        guard page.answer == .leader else { return nil }
+        let end = page.jobEnd(stopGuard.map { .stopGuard($0) } ?? .standard)
+        self.init(end, epoch: page.epoch, at: now)
+    }
+}
+
+struct LeaseWatch: ~Copyable {
+    private let runtime: String
+    private let stopGuard: Span?
+    private var page: LeasePageReader?
+    private var status: Status?
+    private var clusterID: [UInt8]?
+    private var askAt = Instant.zero
+
+    init(runtime: String, stopGuard: Span?) {
+        self.runtime = runtime
+        self.stopGuard = stopGuard
+    }
+
+    /// Returns nil if this host has no lease or the page is unreadable.
+    mutating func times() -> LeaseTimes? {
+        if page == nil { page = try? LeasePageReader(path: "\(runtime)/lease") }
+        // `lease()` opens a replaced page again, and checks boot and clock.
+        guard page?.lease() != nil, let fields = page?.read() else { return nil }
+        return LeaseTimes(fields, stopGuard: stopGuard, now: .now())
+    }
+
+    /// Asks electd for the names that the page does not have: once for the cluster, and after each
+    /// decree for the address of the leader if `follows` is set.
+    mutating func learnNames(follows: Bool) {
+        guard let fields = page?.read(), askAt <= .now(),
+            Instant.now() < Instant(fields.validUntil)
+        else { return }
+        let isOld = status?.answer.decree != fields.decree || status?.answer.leader != fields.leader
+        guard clusterID != fields.clusterID || (follows && fields.answer == .follower && isOld),
+            var electd = try? Electd(socket: "\(runtime)/electd.sock")
+        else { return }
+        electd.timeout = Duration(UnitWatch.limit)
+        if let new = try? electd.status() { (status, clusterID) = (new, fields.clusterID) }
+        askAt = .now() + .milliseconds(50)
+    }
+
+    /// The variables for the units of this host; none while it is unsure.
+    mutating func environments(_ times: LeaseTimes?) -> [Side: String] {
+        guard let status, let fields = page?.read(), fields.clusterID == clusterID else {
+            return [:]
+        }
+        if let times {
+            let variables = UnitVariables(cluster: status.cluster, leader: fields.selfName)
+            return [.leader: variables.text(epoch: times.epoch)]
+        }
+        guard fields.answer == .follower, .now() < Instant(fields.validUntil),
+            status.answer.leader == fields.leader
+        else { return [:] }
+        let variables = UnitVariables(cluster: status.cluster, leader: fields.leader)
+        return [.follower: variables.text(address: status.answer.leaderAddress ?? "")]
+    }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Glibc
+import JobRules
+import Linux
+
+/// Notices when the daemon of an init script dies and leaves children, such as one for each client.
+/// systemd calls such a service running, because it does not know the main process.
+///
+/// `GuessMainPID=` would stop a healthy service after a wrong guess, or after a reload that replaces the
+/// daemon. So the same guess counts here only if a PID file confirms it, and that file names any successor.
+struct ScriptWatch {
+    private struct Daemon {
+        var process: pid_t
+        var file: String
+        /// `UnitState.reloads` when it was last seen.
+        var reloads: Int
+        /// The processes of the unit at that time.
+        var siblings: Set<pid_t>
+        var missingSince: Instant?
+    }
+
+    /// The scripts whose main process is unknown.
+    private(set) var lines: [UnitReport.Line] = []
+    private var daemons: [String: Daemon] = [:]
+    private var pollAt = Instant.zero
+
+    /// A daemon must be missing in two polls, so that a successor has time to write the file.
+    private static let pollInterval = Span.seconds(2)
+    /// How long a new process may take to write the PID file after a reload.
+    private static let successorTimeout = Span.seconds(60)
+
+    /// Returns the units whose daemon has died.
+    mutating func update(_ seen: Observation, at now: Instant) -> [String] {
+        // With the administrator's `GuessMainPID=`, systemd restarts the script beside the orphans, which
+        // may keep the new daemon from binding its port.
+        var dead = daemons.keys.filter { seen[$0].awaitsRestart && seen[$0].result != "success" }
+            .sorted()
+        // A daemon is remembered during a reload, because its orphans would prevent another guess. With
+        // `GuessMainPID=`, a unit whose daemon has exited cleanly is `exited`.
+        daemons = daemons.filter { unit, _ in
+            ["running", "exited"].contains(seen[unit].sub) || seen[unit].active == "reloading"
+        }
+        let scripts = seen.set.leader.expected.filter { unit in
+            let (facts, state) = (seen.set[unit], seen[unit])
+            let mayHaveDaemon =
+                state.sub == "running" || (state.sub == "exited" && daemons[unit] != nil)
+            return facts.isScript && !facts.hasPIDFile && facts.restart != "no" && mayHaveDaemon
+                && state.job.isEmpty
+        }
+        lines.removeAll { !scripts.contains($0.unit) }
+        let isDue = pollAt <= now
+        let isNew = scripts.contains { unit in
+            daemons[unit] == nil && !lines.contains { $0.unit == unit }
+        }
+        guard isDue || isNew else { return dead }
+        pollAt = now + Self.pollInterval
+
+        var replaced: Set<String> = []
+        for unit in scripts {
+            let groups = ControlGroups(of: [unit])
+            guard let daemon = daemons[unit] else {
+                daemons[unit] = Self.daemon(in: groups, reloads: seen[unit].reloads)
+                continue
+            }
+            let processes = Set(groups.processes)
+            let candidates = [Self.process(in: daemon.file), daemon.process].compactMap { $0 }
+            if let living = candidates.first(where: processes.contains) {
+                daemons[unit] = Daemon(
+                    process: living,
+                    file: daemon.file,
+                    reloads: seen[unit].reloads,
+                    siblings: processes
+                )
+                continue
+            }
+            // systemd sees an empty unit by itself.
+            if processes.isEmpty { continue }
+            let since = daemon.missingSince ?? now
+            daemons[unit]?.missingSince = since
+            let mayBeReplaced =
+                daemon.reloads != seen[unit].reloads
+                && !daemon.siblings.isSuperset(of: groups.topProcesses.map(\.process))
+            if mayBeReplaced { replaced.insert(unit) }
+            if now - since >= (mayBeReplaced ? Self.successorTimeout : Self.pollInterval) {
+                dead.append(unit)
+            }
+        }
+        lines = scripts.filter { daemons[$0] == nil || replaced.contains($0) }.sorted().map {
+            .init(.unwatched, $0)
+        }
+        return dead
+    }
+
+    private static func daemon(in groups: ControlGroups, reloads: Int) -> Daemon? {
+        let top = groups.topProcesses
+        guard top.count == 1, let guess = top.first?.process else { return nil }
+        // Another user's file could later name a wrong process, and so end the service.
+        let trusted = [0, owner(of: "/proc/\(guess)") ?? 0]
+        let below = entries(of: "/run", onlyDirectories: true).map { "/run/\($0)" }
+        let directories = (["/run"] + below).filter { owner(of: $0).map(trusted.contains) == true }
+        let paths = directories.flatMap { directory in
+            entries(of: directory, limit: 512).map { "\(directory)/\($0)" }
+        }
+        let files = paths.filter {
+            $0.hasSuffix("pid") && owner(of: $0).map(trusted.contains) == true
+        }
+        return files.first { process(in: $0) == guess }.map {
+            Daemon(process: guess, file: $0, reloads: reloads, siblings: Set(groups.processes))
+        }
+    }
+
+    /// Nil if the file is missing, or if every user can write to it.
+    private static func owner(of path: String) -> uid_t? {
+        var status = stat()
+        guard unsafe lstat(path, &status) == 0, status.st_mode & S_IWOTH == 0 else { return nil }
+        return status.st_uid
+    }
+
+    private static func process(in file: String) -> pid_t? {
+        untrustedContents(of: file, limit: 32)?.words.first.flatMap { pid_t($0) }
+    }
+}

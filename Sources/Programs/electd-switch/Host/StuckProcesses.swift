@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import JobRules
+import Linux
+
+/// Finds the processes that keep a unit from ending, because they wait in the kernel.
+struct StuckProcesses {
+    private(set) var lines: [UnitReport.Line] = []
+    private var waiting: [ProcessStatus] = []
+    private var pollAt = Instant.zero
+
+    /// A thread is stuck if it has not run between two polls.
+    private static let pollInterval = Span.seconds(2)
+
+    mutating func update(_ seen: Observation, at now: Instant) {
+        let ending = seen.all(.leader).filter {
+            seen[$0].active == "deactivating" || seen[$0].isDown && seen[$0].hasProcesses
+        }
+        if ending.isEmpty {
+            return (lines, waiting, pollAt) = ([], [], now + Self.pollInterval / 2)
+        }
+        guard pollAt <= now else { return }
+        let before = waiting
+        (lines, waiting, pollAt) = ([], [], now + Self.pollInterval)
+        for unit in ending {
+            let threads = ControlGroups(of: [unit]).waiting
+            waiting += threads
+            if let stuck = threads.first(where: before.contains) {
+                lines.append(.init(.stuck, unit, stuck.waitingText))
+            }
+        }
+    }
+}

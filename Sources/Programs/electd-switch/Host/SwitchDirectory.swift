@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import Glibc
+import JobRules
+import Linux
+import Systemd
+
+/// Reads and writes the files of `SwitchFile`, for the companion and the guard.
+struct SwitchDirectory: ~Copyable {
+    private let directory: Directory
+    private let undo: Directory
+    private let runtime: String
+
+    init(runtime: String) throws(SystemError) {
+        let directory = try Directory.open(SwitchFile.directory(runtime: runtime))
+        let undo = try Directory.create(SwitchFile.undo.path(runtime: runtime), mode: 0o755)
+        self.directory = directory
+        self.undo = undo
+        self.runtime = runtime
+    }
+
+    var report: UnitReport? { read(.report) }
+    var fenceUnits: [String] { read(.fence) ?? [] }
+
+    var containers: Containers { read(.containers) ?? Containers() }
+
+    var state: SwitchState {
+        var state = SwitchState()
+        state.listed = read(.units)
+        (state.markers, state.containers) = (markers, containers)
+        state.isFenced = has(.fenced)
+        state.hasObjected = has(.undemoted)
+        state.isUpgraded = has(.upgraded)
+        state.inherited = read(.inherited) ?? []
+        for unit in state.markers.keys {
+            // systemd keeps this link for the journal while the unit is active.
+            let link = "/run/systemd/units/invocation:\(unit)"
+            state.invocations[unit] = SymbolicLink.target(of: link)
+        }
+        for side in Side.allCases {
+            state.environments[side] = read(side.environment)
+            state.gates[side] = read(side.gate)
+        }
+        (state.opening, state.notes) = (read(.opening), read(.notes) ?? [:])
+        return state
+    }
+
+    private var markers: [String: Marker] {
+        var markers: [String: Marker] = [:]
+        for name in entries(of: undo.path) where Marker.fileNames(of: name.stem).contains(name) {
+            if let text = contents(of: "\(undo.path)/\(name)") {
+                markers[name.stem] = Marker(text: text)
+            }
+        }
+        return markers
+    }
+
+    func prepare(epoch: UInt64) throws(SystemError) {
+        try write(.opening, OpenGate(epoch: epoch, since: monotonicMicroseconds()))
+    }
+
+    func open(_ side: Side) throws(SystemError) {
+        guard side == .leader else {
+            return try write(side.gate, OpenGate(epoch: 0, since: monotonicMicroseconds()))
+        }
+        do {
+            try directory.rename(SwitchFile.opening.rawValue, to: side.gate.rawValue)
+        } catch {
+            if has(.opening) { throw error }
+        }
+    }
+
+    func close(_ side: Side) throws(SystemError) {
+        if side == .leader { try remove(.opening) }
+        try remove(side.gate)
+    }
+
+    func mark(_ unit: String, _ marker: Marker?) throws(SystemError) {
+        var names = Marker.fileNames(of: unit)
+        if let marker {
+            try undo.replace(
+                names.removeFirst(),
+                with: Array(marker.text.utf8),
+                mode: 0o644,
+                durable: false
+            )
+        }
+        for name in names { try undo.removeIfPresent(name) }
+    }
+
+    func removeVerdict() throws(SystemError) {
+        try remove(.ended)
+        try remove(.killable)
+    }
+
+    func clearDemotion() throws(SystemError) {
+        try remove(.undemoted)
+        try removeVerdict()
+        guard has(.fenced) else { return }
+        for name in entries(of: undo.path) { try undo.removeIfPresent(name) }
+        try remove(.fenced)
+    }
+
+    /// Kills the units of `Fence=`, and records it if their processes are gone within 100 ms.
+    func fence() {
+        let units = fenceUnits
+        guard !units.isEmpty, !has(.fenced) else { return }
+        let groups = ControlGroups(of: units)
+        // systemd may restart the service before its group is seen empty.
+        let killed = Set(groups.processes)
+        groups.kill()
+        for _ in 0..<50 {
+            if killed.isDisjoint(with: groups.processes) {
+                // The guard and the companion may both be here.
+                _ = try? directory.create(SwitchFile.fenced.rawValue, mode: 0o644)
+                return say(
+                    4,
+                    "a demotion has failed or is late: killed \(units.joined(separator: " "))"
+                )
+            }
+            sleep(for: .milliseconds(2))
+        }
+    }
+
+    func has(_ file: SwitchFile) -> Bool { (try? directory.contains(file.rawValue)) ?? false }
+
+    private func read<Contents: FileContents>(_ file: SwitchFile) -> Contents? {
+        has(file) ? contents(of: file.path(runtime: runtime)).map(Contents.init(text:)) : nil
+    }
+
+    func write(_ file: SwitchFile, _ contents: some FileContents) throws(SystemError) {
+        let bytes = Array(contents.text.utf8)
+        try directory.replace(file.rawValue, with: bytes, mode: 0o644, durable: false)
+    }
+
+    func remove(_ file: SwitchFile) throws(SystemError) {
+        try directory.removeIfPresent(file.rawValue)
+    }
+}

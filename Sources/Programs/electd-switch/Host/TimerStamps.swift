@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import JobRules
+import Linux
+
+/// Tells systemd when each calendar timer last ran on any host, so that a new leader does not repeat
+/// that run. A timer with `Persistent=` takes this time from the date of a stamp file when it starts,
+/// and the generator gives that line to all calendar timers of the leader.
+struct TimerStamps {
+    let runtime: String
+
+    /// The last runs that other hosts must know, in microseconds of the wall clock.
+    func lastRuns(_ set: UnitSet) -> [String: UInt64] {
+        timers(of: set, .madeUp).reduce(into: [:]) { $0[$1] = stamp(of: $1).time }
+    }
+
+    /// Records the runs on other hosts. The stamps are on disk, so they outlast a reboot of all hosts.
+    func learn(_ set: UnitSet) {
+        let timers = timers(of: set, .madeUp)
+        guard !timers.isEmpty, let text = untrustedContents(of: "\(runtime)/\(TimerRuns.fileName)")
+        else { return }
+        let known = TimerRuns(text: text).times
+        for timer in timers {
+            // systemd ignores a stamp that lies in the future.
+            guard let time = known[timer], stamp(of: timer).time ?? 0 < time, time <= StampFile.now
+            else {
+                continue
+            }
+            stamp(of: timer).set(to: time)
+        }
+    }
+
+    /// Called before the timers start. One without its own `Persistent=` has nothing to make up.
+    func prepare(_ set: UnitSet) {
+        learn(set)
+        for timer in timers(of: set, .skipped) { stamp(of: timer).set(to: StampFile.now) }
+    }
+
+    /// An administrator who stops such a timer for a while expects its runs to be skipped.
+    func skipWhileStopped(_ seen: Observation) {
+        for timer in timers(of: seen.set, .skipped) where seen[timer].isDown {
+            stamp(of: timer).set(to: StampFile.now)
+        }
+    }
+
+    private func timers(of set: UnitSet, _ rule: UnitFacts.MissedRuns) -> [String] {
+        set.leader.expected.filter { set[$0].missedRuns == rule }
+    }
+
+    private func stamp(of timer: String) -> StampFile {
+        StampFile("/var/lib/systemd/timers/stamp-\(timer)")
+    }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import JobRules
+import Systemd
+
+extension UnitFacts {
+    private static let stops = [
+        "ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo",
+    ]
+    static let stopsWith = ["PartOf", "BindsTo", "Requires", "Requisite", "StopPropagatedFrom"]
+    static let starts = ["Wants", "Requires", "BindsTo", "Upholds"]
+    static let startedBy = ["WantedBy", "RequiredBy", "BoundBy", "UpheldBy"]
+
+    static let properties = Set(
+        stops + stopsWith + starts + startedBy + [
+            "Id", "LoadState", "Triggers", "TriggeredBy", "Accept", "Before", "After",
+            "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
+            "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName",
+            "TimersCalendar", "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart",
+            "RestartUSec", "Persistent", "PIDFile", "StopWhenUnneeded", "ExecStartPre",
+            "ExecStartPost",
+        ]
+    )
+
+    /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
+    init(of unit: String, _ values: [String: BusValue]) {
+        func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
+        func names(_ properties: [String]) -> [String] { properties.flatMap { value($0).texts } }
+        func commands(_ name: String) -> [[String]] { value(name).list.map { $0[1].texts } }
+
+        self.init()
+        load = value("LoadState").text
+        dependents = names(Self.stops + ["Triggers"])
+        if value("Accept").number == 1 {
+            // Each connection is a new instance.
+            let template = "\(unit.stem.prefix { $0 != "@" })@.service"
+            dependents = dependents.filter { $0.template != template } + [template]
+        }
+        dependsOn = names(Self.stopsWith)
+        (needs, neededBy) = (names(Self.starts), names(Self.startedBy))
+        requires = names(["Requires", "Requisite", "BindsTo"])
+        boundTo = value("BindsTo").texts
+        triggeredBy = value("TriggeredBy").texts
+        (before, after) = (value("Before").texts, value("After").texts)
+        dropIns = value("DropInPaths").texts.map(\.fileName)
+        conditions = value("Conditions").list
+            .filter { $0[0].text == "ConditionPathExists" && $0[1].number + $0[2].number == 0 }
+            .map { $0[3].text }
+        hasFile =
+            load == "loaded" && value("FragmentPath").text != "" && value("Transient").number == 0
+        isOneshot = value("Type").text == "oneshot"
+        isForking = value("Type").text == "forking"
+        isScript = value("SourcePath").text.contains("/init.d/")
+        // systemd does not say which file has set a value. Its generator for init scripts writes
+        // Restart=no, which is no choice of the administrator.
+        let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
+        let own = UnitText(files: files.filter { !DropIn.isGenerated($0.fileName) })
+        restart = values["Restart"].flatMap { $0.text == "no" ? own["Restart"] : $0.text }
+        hasOwnRestart = own["Restart"] != nil
+        stopsWhenUnneeded = value("StopWhenUnneeded").number == 1
+        hasPIDFile = value("PIDFile").text != ""
+        declared = (Self.starts + Self.startedBy).flatMap(own.words)
+        restartDelay = .microseconds(value("RestartUSec").number)
+        remainsAfterExit = value("RemainAfterExit").number == 1
+        hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty
+        variables = value("Environment").texts
+        variableFiles = value("EnvironmentFiles").list.map { $0[0].text }
+
+        let programs = commands("ExecStart").compactMap { $0.first?.fileName }
+        isPlaceholder =
+            programs == ["true"] && (commands("ExecStartPre") + commands("ExecStartPost")).isEmpty
+        // A promotion may use these to talk to a service that runs on every host.
+        if !isPromotion { escape = programs.first(where: ["su", "docker"].contains) }
+        escape = commands("ExecStart").compactMap(EscapingCommand.container).first ?? escape
+        if value("PAMName").text != "" { escape = "PAMName=" }
+        if value("SourcePath").text.hasSuffix(".kube") { escape = "podman kube" }
+
+        let intervals = value("TimersMonotonic").list.map {
+            "\($0[0].text.dropLast("USec".count))Sec="
+        }
+        repetition = intervals.first {
+            ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0)
+        }
+        awaitsFirstRun =
+            !intervals.isEmpty && repetition == nil && value("TimersCalendar").list.isEmpty
+        if !value("TimersCalendar").list.isEmpty {
+            missedRuns = own.isTrue("Persistent") ? .madeUp : .skipped
+            // The generator has not seen this timer, so systemd ignores its stamp.
+            if value("Persistent").number == 0 { repetition = "OnCalendar=" }
+        }
+    }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Glibc
+import JobRules
+import Systemd
+
+extension UnitState.Details {
+    static let properties: Set = [
+        "ConditionTimestampMonotonic", "InactiveExitTimestampMonotonic",
+        "ActiveEnterTimestampMonotonic", "ActiveExitTimestampMonotonic",
+        "StateChangeTimestampMonotonic", "Result", "NRestarts", "ExecMainCode", "ExecMainStatus",
+        "RestartPreventExitStatus", "ExecReload", "ConditionResult", "AssertResult",
+        "InactiveEnterTimestampMonotonic", "ExecMainStartTimestampMonotonic",
+        "ExecMainExitTimestampMonotonic",
+    ]
+
+    /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
+    init(_ values: [String: BusValue]) {
+        func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
+        func time(_ name: String) -> UInt64 { value("\(name)TimestampMonotonic").number }
+        let (code, status) = (value("ExecMainCode").number, value("ExecMainStatus"))
+
+        self.init()
+        // systemd 257 checks no condition at an automatic restart.
+        triedAt = max(time("Condition"), time("InactiveExit"))
+        (leftAt, downAt) = (time("ActiveExit"), time("InactiveEnter"))
+        if time("Condition") > time("InactiveExit") {
+            if value("AssertResult").number == 0 { refusal = .assertion }
+            if value("ConditionResult").number == 0 { refusal = .condition }
+        }
+        restarts = value("NRestarts").number
+        result = values["Result"]?.text ?? result
+        if result == "exec-condition" { refusal = .condition }
+        let (exitedAt, wasActive) = (time("ExecMainExit"), time("Condition") < leftAt)
+        if exitedAt > time("Condition") {
+            let isClean =
+                result == "success" || (result == "exit-code" && status.number == 0 && wasActive)
+            mainExit = code != CLD_EXITED ? .signal : isClean ? .clean : .failure
+            let runTime = Span.microseconds(exitedAt - min(exitedAt, time("ExecMainStart")))
+            hasCompletedRun =
+                result == "success" && mainExit == .clean && runTime >= JobTimeout.steadyRun
+        }
+        if ["watchdog", "oom-kill", "start-limit-hit"].contains(result) {
+            hasEndedItself = true
+        } else if wasActive {
+            hasEndedItself = time("ActiveEnter") < exitedAt && exitedAt <= leftAt
+        } else {
+            // A stop job interrupts a start with SIGTERM.
+            hasEndedItself =
+                result != "success" && !(mainExit == .signal && status.number == SIGTERM)
+        }
+        isRestartPrevented =
+            code != 0
+            && value("RestartPreventExitStatus")[code == CLD_EXITED ? 0 : 1].list.contains(status)
+        // Only a reload, or the end of the last process, changes the state of an active service.
+        hadProcesses =
+            time("StateChange") > time("ActiveEnter")
+            && value("ExecReload").list.allSatisfy { $0[4].number < time("ActiveEnter") }
+    }
+}

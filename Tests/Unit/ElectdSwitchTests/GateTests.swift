@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Foundation
+import Testing
+
+@testable import JobRules
+@testable import electd_switch
+
+@Suite("which units get a gate")
+final class GateTests {
+    private let root = "/tmp/electd-gates.\(UUID())"
+    private let target = Side.leader.target
+    private let wanted = "[Install]\nWantedBy=electd-leader.target\n"
+
+    deinit { try? FileManager.default.removeItem(atPath: root) }
+
+    private func facts(needs: [String] = [], dropIns: [String] = []) -> UnitFacts {
+        var facts = UnitFacts()
+        facts.needs = needs
+        facts.dropIns = dropIns
+        return facts
+    }
+
+    /// The generated text for each unit. A relative name is below /etc/systemd/system.
+    private func generated(_ files: [String: String]) throws -> [String: String] {
+        for (name, text) in files {
+            let file = URL(
+                filePath: root + (name.hasPrefix("/") ? "" : "/etc/systemd/system/") + name
+            )
+            try FileManager.default.createDirectory(
+                at: file.deletingLastPathComponent(),
+                withIntermediateDirectories: true
+            )
+            try Data(text.utf8).write(to: file)
+        }
+        return Generator(root: root).dropIns.mapValues { $0.map(\.text).joined() }
+    }
+
+    @Test("a unit is a job only when it is enabled, which a quadlet always is")
+    func enabled() throws {
+        let quadlet = "/etc/containers/systemd/b.container"
+        for (file, text) in [("\(target).wants/a.service", ""), (quadlet, wanted)] {
+            _ = try generated(["a.service": wanted])
+            #expect(!Generator(root: root).hasJob)
+            _ = try generated([file: text])
+            #expect(Generator(root: root).hasJob)
+            try FileManager.default.removeItem(atPath: root + "/etc")
+        }
+    }
+
+    @Test("units that stop with a member or are triggered by one, but not those that it only needs")
+    func closure() throws {
+        let texts = try generated([
+            "\(target).wants/db.service": "",
+            "\(target).d/more.conf": "[Unit]\nWants=network-online.target \\\n# why\n  data.mount",
+            "/usr/lib/systemd/system/db.service": "Requires=cache.service",
+            "/usr/lib/systemd/system/db@.service": "PartOf = db.service",
+            "dump@.service": "BindsTo=db@%i.service",
+            "cache.service": "# PartOf=db.service",
+            "a.timer": "Unit=b.service\n\(wanted)",
+            "c.socket": "Accept=yes\n\(wanted)",
+        ])
+        let units =
+            "a.timer b.service c.socket c@.service data.mount db.service db@.service dump@.service"
+        #expect(texts.filter { $1.contains("Condition") }.keys.sorted() == units.words)
+        #expect(texts["db@.service"] == DropIn.gate(.leader, of: "db@.service").text)
+        #expect(texts["b.service"]?.contains("Before=shutdown.target") == true)
+        #expect(texts["c.socket"]?.contains("After=") == false)
+    }
+
+    @Test("a portable service has its gate before it is enabled, and keeps its own Restart=")
+    func portable() throws {
+        let texts = try generated([
+            "/etc/systemd/system.attached/a.service": "Restart=no\n\(wanted)",
+            "/run/systemd/system.attached/b.service": "PartOf=a.service",
+        ])
+        #expect(
+            texts.filter { $1.contains("Condition") }.keys.sorted() == ["a.service", "b.service"]
+        )
+        #expect(texts["a.service"]?.contains("Restart=") == false)
+    }
+
+    @Test("each way in which the target starts a unit makes a member")
+    func members() throws {
+        let texts = try generated([
+            "\(target).d/more.conf": "Upholds=a.service\nBindsTo=b.service\nRequires=c.service",
+            "\(target).upholds/d.service": "",
+            "e.service": "UpheldBy=\(target)",
+        ])
+        #expect(texts.keys.sorted() == "a b c d e".words.map { "\($0).service" })
+        #expect(texts.values.allSatisfy { $0.contains("PartOf=\(target)") })
+    }
+
+    @Test("a service follows the address, unless that order would be a cycle")
+    func afterAddress() throws {
+        let address = "electd-address@10.0.0.1-24.service"
+        let texts = try generated([
+            "\(target).wants/\(address)": "",
+            "electd-address@.service": "After=network.target",
+            "network.target": "After=network-pre.target",
+            "routes.service": "Before=network.target\n\(wanted)",
+            "filter.service": "Before=network-pre.target\n\(wanted)",
+            "web.service": "Before=network-online.target\n\(wanted)",
+        ])
+        #expect(texts.filter { $1.contains("After=\(address)") }.map(\.key) == ["web.service"])
+    }
+
+    @Test("isolation spares what only the job needs, and other units get no lines")
+    func needed() throws {
+        let texts = try generated([
+            "multi-user.target.wants/ssh.service": "",
+            "a.service": "Requires=ssh.service b.target c.mount\n\(wanted)",
+            "b.target": "Wants=b.service",
+            "/etc/fstab": "/dev/c /c ext4 noauto,x-systemd.requires=c.service",
+        ])
+        #expect(texts.keys.sorted() == ["a.service", "b.service", "b.target", "c.service"])
+        #expect(texts.values.allSatisfy { $0.contains("IgnoreOnIsolate=yes") })
+        #expect(texts["b.service"]?.contains("PartOf=multi-user") == true)
+        #expect(texts["b.target"]?.contains("PartOf=") == false)
+    }
+
+    @Test("quadlets are found in subdirectories, by drop-ins and under other names")
+    func quadlets() throws {
+        let texts = try generated([
+            "/etc/containers/systemd/below/a.container": "Restart=always\n\(wanted)",
+            "/etc/containers/systemd/b.container": "",
+            "/etc/containers/systemd/b.container.d/leader.conf": wanted,
+            "/etc/containers/systemd/c.container": "ServiceName=d\n\(wanted)",
+        ])
+        #expect(texts.keys.sorted() == ["a.service", "b.service", "d.service"])
+        #expect(texts["a.service"]?.contains("Restart=") == false)
+        #expect(texts["b.service"]?.contains("Restart=always") == true)
+    }
+
+    @Test("a calendar timer gets a stamp, and an interval timer loses it")
+    func timers() throws {
+        let texts = try generated([
+            "a.timer": "OnCalendar=daily\n\(wanted)",
+            "b.timer": "OnBootSec=1\nPersistent=on\n\(wanted)",
+        ])
+        #expect(texts["a.timer"]?.hasSuffix("Persistent=yes\n") == true)
+        #expect(texts["b.timer"]?.hasSuffix("Persistent=no\n") == true)
+    }
+
+    @Test("the default of Restart= fits the type, and no command is added")
+    func services() throws {
+        let texts = try generated([
+            "a.service": "ExecStart=a\nExecStop=b\n\(wanted)",
+            "b.service":
+                "ExecStart=psql -c \"\\copy t\"\nType=oneshot\nRemainAfterExit=on\nExecStop=b\n\(wanted)",
+            "/etc/init.d/c": "#!/bin/sh",
+            "c.service.d/own.conf": "RemainAfterExit=no",
+            "\(target).wants/c.service": "",
+        ])
+        #expect(texts["c.service"]?.contains("Restart=always") == true)
+        #expect(texts["a.service"]?.contains("Restart=always") == true)
+        #expect(texts["b.service"]?.contains("Restart=on-failure") == true)
+        #expect(!texts.values.contains { $0.contains("Exec") })
+    }
+
+    @Test(
+        "the drop-ins of a type and of a prefix count as a unit's own",
+        arguments: ["service.d", "my-.service.d"]
+    )
+    func sharedDropIns(directory: String) throws {
+        let texts = try generated([
+            "my-job.service": "ExecStart=a\n\(wanted)", "\(directory)/no.conf": "Restart=no",
+        ])
+        #expect(texts["my-job.service"]?.contains("Restart=") == false)
+    }
+
+    @Test("no unit that the host needs, and none on the way to one; a tunnel may be the job itself")
+    func vital() throws {
+        let texts = try generated([
+            "job.service": wanted,
+            "user.service": wanted,
+            "user@.service": "PartOf=job.service",
+            "keys.service": "PartOf=job.service",
+            "ssh.service": "Requires=keys.service\n\(wanted)",
+            "openvpn@.service": "PartOf=job.service",
+            "mesh@.service": "PartOf=job.service",
+            "electd.service.d/vpn.conf": "After=mesh@a.service",
+            "\(target).d/more.conf": "Wants=srv-a\\x2db.mount srv-c.mount wg-quick@out.service",
+            "\(target).d/link.conf": "Wants=ifup@eth1.service",
+            "/etc/fstab": "/dev/a /srv/a-b ext4 defaults\n/dev/c /srv/c ext4 rw,noauto",
+        ])
+        #expect(
+            texts.filter { $1.contains("Condition") }.keys.sorted() == [
+                "ifup@eth1.service", "job.service", "srv-c.mount", "user.service",
+                "wg-quick@out.service",
+            ]
+        )
+    }
+
+    @Test(
+        "the companion writes only missing gates, falls back to the second directory, and removes them"
+    )
+    func files() throws {
+        _ = try generated(["/run/keep": ""])
+        let set = UnitSet([
+            target: facts(needs: ["a.service", "b.mount"]),
+            "a.service": facts(dropIns: ["zz-electd-leader.conf"]),
+        ])
+        let files = GateFiles(directories: ["\(root)/absent", "\(root)/run"], generated: root)
+        #expect(files.update(to: set.missingGates))
+        #expect(files.units == ["b.mount"])
+        #expect(!files.update(to: set.missingGates))
+        #expect(files.update(to: [:]))
+        #expect(entries(of: "\(root)/run") == ["keep"])
+    }
+
+    @Test("gates that outlast the package name none of its files, and have no old command")
+    func lasting() throws {
+        let closed = "[Unit]\nConditionPathExists=\(SwitchFile.permitted.path())\n"
+        _ = try generated(["b.service.d/zz-electd.conf": "\(closed)[Service]\nExecCondition=+x\n"])
+        let directory = "\(root)/etc/systemd/system"
+        GateFiles(directories: [directory]).keep(UnitSet([target: facts(needs: ["a.service"])]))
+        for unit in ["a.service", "b.service"] {
+            #expect(
+                contents(of: "\(directory)/\(unit).d/zz-electd.conf")?.hasSuffix(closed) == true
+            )
+        }
+    }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import JobRules
+
+@Suite struct FormerWorkTests {
+    private let host = JobHost()
+
+    private func stop(after run: FormerRun) {
+        host.jobs.follow(run, longestLease: .seconds(3), at: host.now)
+        host.change { $0.jobs.stop() }
+    }
+
+    @Test("a stop waits for the work of the last run only until another host leads")
+    func endsWithTheNextLeader() {
+        stop(after: FormerRun(promisedUntil: .never))
+        #expect(host.requests == [])
+        host.change { $0.facts.leadership = .elsewhere }
+        #expect(host.requests == ["stop"])
+    }
+
+    @Test(
+        "the wait lasts as long as programs may work, by what the last run has left",
+        arguments: [
+            (9, 0, 1), (9, 2, 2), (5, 7, 5), (2, 7, 3), (nil, 2, 2), (nil, 7, 3),
+        ]
+            as [(Int?, Int, Int)]
+    )
+    func length(lease: Int?, promised: Int, wait: Int) {
+        let end = lease.map { host.now + .seconds($0) }
+        stop(after: FormerRun(leaseEnd: end, promisedUntil: host.now + .seconds(promised)))
+        expectStop(after: wait)
+    }
+
+    @Test(
+        "HoldLimit= shortens the wait for a promise, but not for a lost page",
+        arguments: [0, 2, 7]
+    )
+    func lostPage(end: Int) {
+        host.jobs = JobControl(holdLimit: .seconds(1))
+        stop(after: FormerRun(promisedUntil: .never, lostPageEndsBy: host.now + .seconds(end)))
+        expectStop(after: min(max(1, end), 3))
+    }
+
+    private func expectStop(after wait: Int) {
+        host.pass(wait * 1000 - 1)
+        #expect(host.requests == [] && host.jobs.local.isHeld)
+        host.pass(1)
+        #expect(host.requests == ["stop"] && !host.jobs.local.isHeld)
+    }
+
+    @Test("nothing is awaited if the last run had already ended a forbidden job")
+    func blocked() {
+        host.jobs = JobControl(holdLimit: .seconds(20), block: .stopped)
+        stop(after: FormerRun(promisedUntil: .never))
+        #expect(host.requests == ["stop"])
+    }
+}

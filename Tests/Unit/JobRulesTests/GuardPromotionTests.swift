@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import JobRules
+
+@Suite struct GuardPromotionTests {
+    @Test(
+        "without a companion, the guard waits for a promotion as long as the companion would",
+        arguments: [(99, 10), (4, 4)]
+    )
+    func waits(stopAt: Int, interruptsAt: Int) {
+        var rules = GuardRules()
+        let lease = LeaseTimes(stopAt: .zero + .seconds(stopAt), killAt: .never, epoch: 1)
+        let first = (0..<20).first {
+            rules.step(
+                hasListedUnits: true,
+                lease: lease,
+                isUnattended: true,
+                at: .zero + .seconds($0)
+            )
+            .contains(.stopForCompanion(sparesPromotion: false))
+        }
+        #expect(first == interruptsAt)
+    }
+
+    @Test("a guard that may be late closes the gate after its stop, so the companion starts again")
+    func late() {
+        var rules = GuardRules()
+        #expect(rules.end(SwitchState(listed: ["a"])).suffix(2) == [.stop(["a"]), .close])
+    }
+}

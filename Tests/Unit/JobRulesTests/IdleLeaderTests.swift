@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import JobRules
+
+@Suite("whether a leader runs no part of the job") struct IdleLeaderTests {
+    private let host = JobHost(leads: true)
+
+    private func configure(programs: String...) {
+        var settings = ReadySettings()
+        settings.conditions = programs.map { .init(kind: .program, value: $0) }
+        host.facts.files.hasJob = false
+        host.jobs.configure(settings, leads: false, at: host.now)
+        for (index, name) in programs.enumerated() { host.state(name, from: UInt64(index + 1)) }
+        host.step()
+    }
+
+    @Test("a program that takes no hold may be working until it has exited")
+    func withoutHolds() {
+        configure()
+        #expect(!host.jobs.local.isIdle)
+        configure(programs: "web", "mail")
+        host.change { $0.jobs.close(2) }
+        #expect(!host.jobs.local.isIdle)
+        host.state("web", "it is slow")
+        #expect(!host.jobs.local.isIdle)
+        host.change { $0.jobs.close(1) }
+        #expect(host.jobs.local.isIdle)
+    }
+
+    @Test(
+        "a holder that lets go is idle, unless a hand-over has asked for it",
+        arguments: [false, true]
+    )
+    func holder(handsOver: Bool) {
+        configure(programs: "app")
+        host.change { $0.jobs.hold(5) }
+        host.state("app", "it fails")
+        #expect(!host.jobs.local.isIdle)
+        host.change { $0.facts.election.handsOver = handsOver }
+        host.change { $0.jobs.close(5) }
+        #expect(host.jobs.local.isIdle == !handsOver)
+    }
+
+    @Test(
+        "beside a failed unit, no other may run or have been stopped on purpose",
+        arguments: [UnitReport.Statement.idle, .running, .starting, .stoppedByHand]
+    )
+    func units(other: UnitReport.Statement) {
+        host.facts.election.jobExists = true
+        host.facts.files.report = UnitReport([
+            .init("t", is: .target(.open(epoch: 1))),
+            .init("a", is: .failed(state: "failed", reason: "exit-code")), .init("b", is: other),
+        ])
+        host.report()
+        #expect(host.jobs.local.isIdle == (other == .idle))
+        host.pass(5000)
+        #expect(host.jobs.local.state?.kind == .unknown && !host.jobs.local.isIdle)
+    }
+
+    @Test("a program that exits when asked to let go has not failed", arguments: [false, true])
+    func letGo(isOff: Bool) {
+        configure(programs: "app")
+        host.facts.election.isOff = isOff
+        host.change { $0.facts.election.handsOver = !isOff }
+        host.change { $0.jobs.close(1) }
+        host.facts.leadership = .elsewhere
+        host.state("app")
+        #expect(host.isReady)
+    }
+}

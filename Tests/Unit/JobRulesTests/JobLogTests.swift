@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Testing
+
+@testable import JobRules
+
+@Suite struct JobLogTests {
+    private var log = JobLog()
+
+    private mutating func finish(
+        _ job: UInt64,
+        of unit: String,
+        isDown: Bool = true,
+        as result: String = "done"
+    ) {
+        log.noteState(of: unit, isDown: isDown, job: job)
+        log.noteEnd(of: job, for: unit, result: result)
+    }
+
+    private func history(of unit: String) -> JobHistory? {
+        var (log, states) = (log, ["app": UnitState(), "db": UnitState()])
+        log.complete(&states)
+        return states[unit]?.jobs
+    }
+
+    @Test(
+        "the older of two overlapping stops comes first, in whichever order they are announced",
+        arguments: [[1, 2], [2, 1]]
+    )
+    mutating func overlapping(order: [UInt64]) {
+        for job in order { log.noteQueued(job, for: job == 1 ? "db" : "app") }
+        finish(2, of: "app")
+        finish(1, of: "db")
+        #expect(history(of: "db")?.earlierStops == [])
+        finish(3, of: "db", isDown: false)
+        #expect(history(of: "db") == JobHistory())
+        #expect(history(of: "app")?.earlierStops == ["db"])
+    }
+
+    @Test("stops that were queued before electd-switch connected keep their order")
+    mutating func found() {
+        log.noteConnection(stops: [(2, "app"), (1, "db")])
+        finish(2, of: "app")
+        finish(1, of: "db")
+        #expect(history(of: "app")?.earlierStops == ["db"])
+        #expect(history(of: "db")?.wasStopped == true)
+        #expect(history(of: "db")?.wasStoppedAgain == false)
+    }
+
+    @Test("neither a finished stop nor a start has caused a later stop")
+    mutating func unrelated() {
+        finish(1, of: "db")
+        log.noteQueued(2, for: "db")
+        log.noteState(of: "app", isDown: false, job: 3)
+        finish(3, of: "app")
+        #expect(history(of: "app")?.wasStoppedAgain == false)
+        #expect(history(of: "app")?.wasStopped == true && history(of: "app")?.earlierStops == [])
+        finish(4, of: "app")
+        #expect(history(of: "app")?.wasStoppedAgain == true)
+    }
+
+    @Test("the start of a oneshot is no stop, although it succeeds and leaves the unit down")
+    mutating func task() {
+        for isDown in [true, false] { log.noteState(of: "app", isDown: isDown, job: 1) }
+        finish(1, of: "app")
+        #expect(history(of: "app") == JobHistory())
+    }
+
+    @Test(
+        "a job that does not succeed is no stop",
+        arguments: ["failed", "canceled", "dependency"]
+    )
+    mutating func unsuccessful(result: String) {
+        finish(1, of: "app", as: result)
+        #expect(history(of: "app")?.wasStopped == false)
+        #expect(history(of: "app")?.lostDependency == (result == "dependency"))
+    }
+
+    @Test(
+        "a death during a reload is no stop, unless a stop job has replaced the reload",
+        arguments: [1, 2] as [UInt64]
+    )
+    func fatalReload(lastJob: UInt64) {
+        var (log, states) = (JobLog(), ["a": UnitState(active: "inactive")])
+        log.noteState(of: "a", isDown: false, isReloading: true, job: 1)
+        log.noteState(of: "a", isDown: false, isReloading: true, job: lastJob)
+        log.noteState(of: "a", isDown: true, job: lastJob)
+        log.noteEnd(of: lastJob, for: "a", result: "done")
+        log.complete(&states)
+        #expect(states["a"]?.jobs.wasStopped == (lastJob == 2))
+    }
+
+    @Test("a stop job stays a stop although the service reloads while it waits")
+    func reloadBeforeStop() {
+        var (log, states) = (
+            JobLog(), ["a": UnitState(active: "active", sub: "running", job: "stop")]
+        )
+        log.noteState(of: "a", isDown: false, isReloading: true, job: 1)
+        log.complete(&states)
+        log.noteState(of: "a", isDown: true, job: 1)
+        log.noteEnd(of: 1, for: "a", result: "done")
+        log.complete(&states)
+        #expect(states["a"]?.jobs.wasStopped == true)
+    }
+}

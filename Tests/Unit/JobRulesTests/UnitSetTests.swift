@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import JobRules
+
+@Suite("the units that belong to the job, and the faults of their set-up")
+struct UnitSetTests {
+    private let target = Side.leader.target
+
+    @Test("instances share the gate of their template, unless only they belong to the leader")
+    func instances() {
+        var facts = [
+            target: UnitFacts(needs: ["a.mount"]),
+            "b@1.service": UnitFacts(dependsOn: ["a.mount"]),
+            "c@1.service": UnitFacts(dependsOn: ["a.mount"]),
+        ]
+        #expect(Set(UnitSet(facts).unread).isSuperset(of: ["b@.service", "c@.service"]))
+        (facts["b@.service"], facts["c@.service"]) = (facts["b@1.service"], UnitFacts())
+        #expect(
+            UnitSet(facts).missingGates.keys.sorted() == ["a.mount", "b@.service", "c@1.service"]
+        )
+    }
+
+    @Test("a service must require a mount and follow it, or precede it, perhaps through another")
+    func mountOrder() {
+        let mount = ["a.mount"]
+        var facts = [
+            "a.mount": UnitFacts(after: ["disk.service"]),
+            "disk.service": UnitFacts(),
+            "db.service": UnitFacts(requires: mount, after: mount),
+            "app.service": UnitFacts(requires: ["db.service"], after: ["db.service"]),
+            "all.service": UnitFacts(isPlaceholder: true),
+            "electd-address@10.0.0.1-24.service": UnitFacts(),
+            "only-after.service": UnitFacts(after: mount),
+            "only-requires.service": UnitFacts(requires: mount),
+        ]
+        facts[target] = UnitFacts(needs: facts.keys.sorted())
+        #expect(
+            UnitReport(UnitSet(facts).limits()).all(.unordered)
+                == [.init(.unordered, "a.mount", "only-after.service only-requires.service")]
+        )
+    }
+
+    @Test("an enabled socket of a member is named, and a tunnel is not called vital")
+    func neighbours() {
+        let set = UnitSet([
+            target: UnitFacts(needs: ["a.service"]),
+            "a.service": UnitFacts(
+                dependents: ["openvpn@b.service"],
+                triggeredBy: ["a.socket", "off.socket", "a.timer"]
+            ),
+            "a.socket": UnitFacts(neededBy: ["sockets.target"]),
+            "a.timer": UnitFacts(neededBy: ["timers.target"]),
+        ])
+        let lines = UnitReport(set.limits()).all(.trigger, .link, .vital)
+        #expect(
+            lines.map { "\($0.kind) \($0.unit)" } == ["link openvpn@b.service", "trigger a.socket"]
+        )
+    }
+
+    @Test(
+        "each way into the target but its own Wants= can have a remark, and so can a daemon outside it"
+    )
+    func membership() {
+        let members = ["both.service", "linked.service", "wanted.service"]
+        var facts = [target: UnitFacts(dependents: ["off.service"], needs: members)]
+        for unit in members { facts[unit] = UnitFacts(neededBy: ["multi-user.target"]) }
+        facts[target]?.declared = ["wanted.service"]
+        facts["both.service"]?.declared = [target]
+        facts["off.service"] = UnitFacts(
+            needs: ["db.service"],
+            dropIns: [DropIn.memberName(.leader)]
+        )
+        let lines = UnitSet(facts).limits().filter { $0.kind != .ungated }
+        #expect(
+            lines.map { "\($0.kind) \($0.unit.stem)" } == [
+                "alsoEnabled both", "linkOnly linked", "notEnabled off", "outside db",
+            ]
+        )
+    }
+
+    @Test(
+        "commands that start a container outside their unit are recognised",
+        arguments: [
+            ("/usr/bin/podman run --cgroups split app", nil), ("docker exec db run", nil),
+            ("docker ps", nil), ("app --data /srv/docker run", nil),
+            ("sh app /srv/docker run", nil),
+            ("podman run app", "podman run without --cgroups=split"),
+            ("sh -c exec docker compose up -d", "docker"),
+            ("podman run --cgroups=split --restart=always app", "a restart policy"),
+            ("podman start app", "podman start"),
+        ] as [(String, String?)]
+    )
+    func escapes(command: String, way: String?) {
+        #expect(EscapingCommand.container(startedBy: [command]) == way)
+    }
+
+    @Test("faults of the set-up are reported")
+    func limits() {
+        var facts = [
+            target: UnitFacts(needs: ["a.service"]),
+            Side.follower.target: UnitFacts(needs: ["a.service"]),
+            "a.service": UnitFacts(
+                needs: ["-.mount", "srv.mount"],
+                conditions: [SwitchFile.permitted.path()]
+            ),
+        ]
+        for side in Side.allCases { facts[side.target]?.declared = ["a.service"] }
+        let set = UnitSet(facts, fence: ["ssh.service", "db.service"])
+        #expect(set.fence == ["db.service"])
+        #expect(
+            UnitReport(set.limits()).text == """
+                bad-fence ssh.service is needed by this host
+                idle-fence db.service
+                ungated a.service
+                outside srv.mount a.service
+                both-targets a.service
+
+                """
+        )
+    }
+}
