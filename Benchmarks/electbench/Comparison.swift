@@ -41,7 +41,8 @@ struct Comparison {
     static let heading = row("median of", ["this build", "baseline", "ratio", "limit", "rounds"])
 
     var line: String {
-        let (own, baseline) = (rounds.compactMap(\.own), rounds.compactMap(\.baseline))
+        let own = rounds.compactMap(\.own)
+        let baseline = rounds.compactMap(\.baseline)
         let ratios = rounds.compactMap { round -> Double? in
             guard let own = round.own, let baseline = round.baseline, baseline > 0 else {
                 return nil

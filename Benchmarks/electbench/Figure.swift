@@ -27,7 +27,9 @@ struct Figure {
     let limit: Double
 
     init(_ name: String, _ unit: Unit, limit: Double = 1.25) {
-        (self.name, self.unit, self.limit) = (name, unit, limit)
+        self.name = name
+        self.unit = unit
+        self.limit = limit
     }
 }
 

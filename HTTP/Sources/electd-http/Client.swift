@@ -25,11 +25,14 @@ final class Client: ChannelInboundHandler {
     private var timeout: Scheduled<Void>?
 
     private init(_ site: Site, _ connections: Connections, _ bytes: RequestBytes) {
-        (self.site, self.connections, self.bytes) = (site, connections, bytes)
+        self.site = site
+        self.connections = connections
+        self.bytes = bytes
     }
 
     static func serve(_ channel: any Channel, with site: Site, among all: Connections) throws {
-        let (pipeline, bytes) = (channel.pipeline.syncOperations, RequestBytes())
+        let pipeline = channel.pipeline.syncOperations
+        let bytes = RequestBytes()
         try pipeline.addHandler(bytes)
         try pipeline.configureHTTPServerPipeline(withErrorHandling: false)
         try pipeline.addHandler(Client(site, all, bytes))
@@ -57,7 +60,8 @@ final class Client: ChannelInboundHandler {
         case .body: break
         case .end:
             guard let head = head.take(), channel.isActive else { return }
-            (isResponding, isPipelined) = (true, bytes.endRequest() == 0)
+            isResponding = true
+            isPipelined = bytes.endRequest() == 0
             watch(channel)
             let request = Request(head)
             if let response = site.check(request) { return send(response, to: head, on: channel) }

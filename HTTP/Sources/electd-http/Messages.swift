@@ -46,7 +46,8 @@ struct Response {
 
     /// The program never sets a locale, so the names are English.
     private static func date() -> String {
-        var (now, parts) = (time(nil), tm())
+        var now = time(nil)
+        var parts = tm()
         var text = [UInt8](repeating: 0, count: 32)
         gmtime_r(&now, &parts)
         let length = strftime(&text, 32, "%a, %d %b %Y %T GMT", &parts)

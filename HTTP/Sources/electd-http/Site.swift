@@ -60,7 +60,8 @@ struct Site {
     }
 
     private func stream(for request: Request) -> Response {
-        let (type, method) = ("text/event-stream", request.head.method)
+        let type = "text/event-stream"
+        let method = request.head.method
         guard method != .OPTIONS else { return Response(type: type, .bytes(ByteBuffer())) }
         let chunks =
             method == .GET

@@ -34,7 +34,9 @@ extension ClusterKey {
             // No credential, or the empty one that the unit passes for a missing file.
             case .failure(.system(.noSuchFileOrDirectory)), .failure(.wrongLength(0)):
                 break
-            default: (file, result) = (credential, passed)
+            default:
+                file = credential
+                result = passed
             }
         }
         do {

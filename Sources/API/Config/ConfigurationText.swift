@@ -106,7 +106,8 @@ struct ConfigurationText {
 }
 
 private func lines(_ text: [UInt8]) -> [ArraySlice<UInt8>] {
-    let (feed, carriageReturn) = (UInt8(ascii: "\n"), UInt8(ascii: "\r"))
+    let feed = UInt8(ascii: "\n")
+    let carriageReturn = UInt8(ascii: "\r")
     var lines: [ArraySlice<UInt8>] = []
     for line in text.split(separator: feed, omittingEmptySubsequences: false) {
         let line = line.last == carriageReturn ? line.dropLast() : line
@@ -201,7 +202,8 @@ func utf8(_ bytes: [UInt8]) -> [UInt8]? {
     guard isLittle || bytes.starts(with: [0xFE, 0xFF]) else { return bytes }
     guard bytes.count % 2 == 0 else { return nil }
     let units = stride(from: 2, to: bytes.count, by: 2).map { at in
-        let (first, second) = (UInt16(bytes[at]), UInt16(bytes[at + 1]))
+        let first = UInt16(bytes[at])
+        let second = UInt16(bytes[at + 1])
         return isLittle ? second << 8 | first : first << 8 | second
     }
     return String(validating: units, as: UTF16.self).map { Array($0.utf8) }

@@ -52,7 +52,8 @@ extension JobStatus {
 
     /// - Parameter job: nil without a leader, or with one of an older release.
     package init(_ job: JobState?, in status: Status) {
-        (state, host) = ((job?.kind ?? .unknown).rawValue, status.answer.leader)
+        state = (job?.kind ?? .unknown).rawValue
+        host = status.answer.leader
         since = job?.since.nanoseconds ?? Int64(clamping: status.sinceBoottime)
         if let job {
             unit = job.unit.isEmpty ? nil : job.unit
@@ -60,7 +61,8 @@ extension JobStatus {
             next = Self.next(after: job, in: status)
             if next == Self.moves { movesAt = job.movesAt?.nanoseconds }
         } else if host == nil {
-            (reason, next) = ("this host knows no leader", "the next leader starts it")
+            reason = "this host knows no leader"
+            next = "the next leader starts it"
         } else {
             reason = "the leader has an older release"
         }
@@ -100,7 +102,8 @@ extension JobStatus {
 
     /// The state in one line, with its times if there is a `now`.
     package func sentence(at now: Instant?) -> String {
-        let (place, subject) = (host.map { " on \($0)" } ?? "", unit ?? "the job")
+        let place = host.map { " on \($0)" } ?? ""
+        let subject = unit ?? "the job"
         let age = now.map { ($0 - Instant(nanoseconds: since)).roundedText }
         let (lasts, length) = age.map { ("has been", " for \($0)") } ?? ("is", "")
         let ago = age.map { " \($0) ago" } ?? ""
@@ -144,8 +147,11 @@ public struct Outage: Hashable, Sendable, Decodable, JSONWritable {
         endedBoottime: UInt64,
         text: String
     ) {
-        (self.of, self.milliseconds, self.text) = (of, milliseconds, text)
-        (self.ended, self.endedBoottime) = (ended, endedBoottime)
+        self.of = of
+        self.milliseconds = milliseconds
+        self.text = text
+        self.ended = ended
+        self.endedBoottime = endedBoottime
     }
 
     private enum CodingKeys: String, CodingKey {

@@ -21,7 +21,10 @@ package struct KeepHoldReply: Hashable, Sendable, Decodable, JSONWritable {
         workFor: UInt64 = 0,
         endWithin: UInt64 = 0
     ) {
-        (self.state, self.epoch, self.workFor, self.endWithin) = (state, epoch, workFor, endWithin)
+        self.state = state
+        self.epoch = epoch
+        self.workFor = workFor
+        self.endWithin = endWithin
     }
 
     private enum CodingKeys: String, CodingKey {

@@ -183,7 +183,8 @@ package struct LeaseClock: Sendable {
     let shift: Int64?
 
     package init(namespace: UInt64, shift: Int64?) {
-        (self.namespace, self.shift) = (namespace, shift)
+        self.namespace = namespace
+        self.shift = shift
     }
 
     /// Reads the last three words of a page.

@@ -6,7 +6,10 @@ public struct MissingUnit: Hashable, Sendable, Decodable, JSONWritable {
     /// The members that are up and may lead, but do not have it as a leader unit.
     public var hosts: [String]
 
-    package init(unit: String, hosts: [String]) { (self.unit, self.hosts) = (unit, hosts) }
+    package init(unit: String, hosts: [String]) {
+        self.unit = unit
+        self.hosts = hosts
+    }
 
     package var sentence: String {
         "\(unit) is missing from the job on \(hosts.joined(separator: ", "))"

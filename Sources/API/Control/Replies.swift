@@ -231,7 +231,10 @@ public struct RotateKey: Hashable, Sendable, CustomStringConvertible {
     /// Also drop the old key if members that are down do not have the new one.
     public var force: Bool
 
-    public init(key: [UInt8], force: Bool = false) { (self.key, self.force) = (key, force) }
+    public init(key: [UInt8], force: Bool = false) {
+        self.key = key
+        self.force = force
+    }
 
     /// Hides the key, because printed text ends up in logs.
     public var description: String { "RotateKey" }
@@ -251,7 +254,8 @@ public struct RotateKeyReply: Hashable, Sendable, Decodable, JSONWritable {
     public var without: [String]
 
     public init(isChange: Bool, without: [String]) {
-        (self.isChange, self.without) = (isChange, without)
+        self.isChange = isChange
+        self.without = without
     }
 
     private enum CodingKeys: String, CodingKey {

@@ -43,7 +43,8 @@ package struct SetReadyReply: Decodable, JSONWritable {
     }
 
     package init(counts: Bool, configuredAt: UInt64? = nil) {
-        (self.counts, self.configuredAt) = (counts, configuredAt)
+        self.counts = counts
+        self.configuredAt = configuredAt
     }
 
     package func write(to writer: inout JSONWriter) {

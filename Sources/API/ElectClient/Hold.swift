@@ -164,7 +164,8 @@ public struct Hold: ~Copyable {
         // If electd was stopped while it wrote, the previous end stays valid.
         if let fields = page?.read() {
             guard fields.answer == .leader, fields.epoch == reply.epoch else { return nil }
-            (reply.validUntil, renewedAt) = (fields.validUntil, Instant(fields.writtenAt))
+            reply.validUntil = fields.validUntil
+            renewedAt = Instant(fields.writtenAt)
         }
         return .now() < stopAt(renewedAt, Instant(reply.validUntil)) ? reply : nil
     }

@@ -23,7 +23,8 @@ package final class ReadyReporter {
     package func state(_ statements: [SetReady]) {
         let now = Instant.now()
         guard statements != stated || due <= now else { return }
-        (stated, due) = (statements, statements.isEmpty ? .never : now + .seconds(1))
+        stated = statements
+        due = statements.isEmpty ? .never : now + .seconds(1)
         readReplies()
         if statements.isEmpty { return channel.close() }
         do { try channel.send(statements.flatMap { $0.bytes() }) } catch { failure = error }

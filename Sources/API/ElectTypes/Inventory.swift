@@ -22,7 +22,10 @@ public struct Inventory: Hashable, Sendable {
         /// For a timer, a wall-clock time in microseconds; otherwise 0.
         public var time: UInt64
 
-        public init(_ name: String, time: UInt64 = 0) { (self.name, self.time) = (name, time) }
+        public init(_ name: String, time: UInt64 = 0) {
+            self.name = name
+            self.time = time
+        }
     }
 
     public static let itemLimit = 64
@@ -53,7 +56,11 @@ public struct Inventory: Hashable, Sendable {
 package struct PerTopic<Value: Hashable & Sendable>: Hashable, Sendable {
     private var units, timers, failedChecks: Value
 
-    package init(_ value: Value) { (units, timers, failedChecks) = (value, value, value) }
+    package init(_ value: Value) {
+        units = value
+        timers = value
+        failedChecks = value
+    }
 
     package subscript(topic: Inventory.Topic) -> Value {
         get {

@@ -39,7 +39,9 @@ public struct JobState: Hashable, Sendable {
             while text.utf8.count > Self.textLimit { text.unicodeScalars.removeLast() }
             return text
         }
-        (self.kind, self.movesAt) = (kind, movesAt)
-        (self.unit, self.reason) = (shortened(unit), shortened(reason))
+        self.kind = kind
+        self.movesAt = movesAt
+        self.unit = shortened(unit)
+        self.reason = shortened(reason)
     }
 }

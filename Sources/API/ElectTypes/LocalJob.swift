@@ -35,7 +35,8 @@ public struct Failures: Hashable, Sendable {
     public var preventsJob: Bool
 
     public init(checks: [String] = [], preventsJob: Bool = false) {
-        (self.checks, self.preventsJob) = (checks, preventsJob)
+        self.checks = checks
+        self.preventsJob = preventsJob
     }
 
     package var areOnlyChecks: Bool { !checks.isEmpty && !preventsJob }

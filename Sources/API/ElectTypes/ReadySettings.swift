@@ -13,7 +13,10 @@ public struct ReadySettings: Hashable, Sendable {
         public var kind: Kind
         public var value: String
 
-        package init(kind: Kind, value: String) { (self.kind, self.value) = (kind, value) }
+        package init(kind: Kind, value: String) {
+            self.kind = kind
+            self.value = value
+        }
 
         /// The name in SetReady. A program's name cannot contain `=`.
         public var name: String { kind == .program ? value : "\(kind.rawValue)=\(value)" }

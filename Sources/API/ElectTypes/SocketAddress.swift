@@ -14,7 +14,10 @@ public struct SocketAddress: Hashable, Sendable {
     public var port: UInt16
 
     public init(high: UInt64, low: UInt64, port: UInt16, scope: UInt32 = 0) {
-        (self.high, self.low, self.port, self.scope) = (high, low, port, scope)
+        self.high = high
+        self.low = low
+        self.port = port
+        self.scope = scope
     }
 
     public init(ipv4: (UInt8, UInt8, UInt8, UInt8), port: UInt16) {

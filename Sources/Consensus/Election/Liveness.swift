@@ -72,12 +72,19 @@ struct Liveness: Hashable, Sendable {
     mutating func canvassed(at now: Instant) { unansweredSince = unansweredSince ?? now }
 
     mutating func replied(at now: Instant) {
-        if !hasStopped { (repliedAt, unansweredSince, silentSince) = (now, nil, nil) }
+        if !hasStopped {
+            repliedAt = now
+            unansweredSince = nil
+            silentSince = nil
+        }
     }
 
     mutating func reported(at now: Instant) { reportedAt = now }
 
-    mutating func stopped(at now: Instant) { (stoppedAt, repliedAt) = (stoppedAt ?? now, nil) }
+    mutating func stopped(at now: Instant) {
+        stoppedAt = stoppedAt ?? now
+        repliedAt = nil
+    }
 
     mutating func restarted() { stoppedAt = nil }
 
@@ -93,11 +100,16 @@ struct Liveness: Hashable, Sendable {
     /// The peer was the leader, and its lease has expired. If it has not answered the canvass
     /// either, its earlier replies no longer show that it is reachable.
     mutating func lostLeadership() {
-        if unansweredSince != nil { (repliedAt, silentSince) = (nil, heardAt) }
+        if unansweredSince != nil {
+            repliedAt = nil
+            silentSince = heardAt
+        }
     }
 
     mutating func forgetIncidentals() {
-        (silentSince, downSince, stoppedAt) = (nil, nil, nil)
+        silentSince = nil
+        downSince = nil
+        stoppedAt = nil
         if heardAt != nil { heardAt = .never }
         if reportedAt != nil { reportedAt = .never }
     }

@@ -59,7 +59,8 @@ struct Peer: Hashable, Sendable {
 
     mutating func heard(showing slot: Slot, newest: Slot, at now: Instant) {
         liveness.heard(at: now)
-        (isOfOtherCluster, shownSlot) = (false, max(shownSlot, slot))
+        isOfOtherCluster = false
+        shownSlot = max(shownSlot, slot)
         if shownSlot >= newest { requests.stopResending(.decided) }
         requests.resendSoon(at: now)
     }
@@ -98,7 +99,8 @@ struct Peer: Hashable, Sendable {
         recentTrip.note(now - ack.sentAt, at: now)
         holds(ack.durableSlot, at: now)
         liveness.restarted()
-        (isReady, hasJob) = (ack.isReady, ack.hasJob)
+        isReady = ack.isReady
+        hasJob = ack.hasJob
         isRecovering = ack.isRecovering
     }
 
@@ -130,7 +132,10 @@ struct Peer: Hashable, Sendable {
 
     mutating func nominated() { failedHandovers += 1 }
 
-    mutating func leads(at now: Instant) { (failedHandovers, ledAt) = (0, now) }
+    mutating func leads(at now: Instant) {
+        failedHandovers = 0
+        ledAt = now
+    }
 
     mutating func holds(_ slot: Slot, at now: Instant) {
         durableSlot = max(durableSlot, slot)
@@ -142,7 +147,8 @@ struct Peer: Hashable, Sendable {
     /// were merely sent before the previous copy arrived.
     mutating func wants(_ slot: Slot, within interval: Span, at now: Instant) -> Bool {
         if offeredSlot == slot, now - offeredAt < interval { return false }
-        (offeredSlot, offeredAt) = (slot, now)
+        offeredSlot = slot
+        offeredAt = now
         return true
     }
 
@@ -150,7 +156,10 @@ struct Peer: Hashable, Sendable {
     /// The timer restarts only when the peer's slot changes. If each new decree restarted it,
     /// frequent decrees would hide a member that receives none of them.
     mutating func awaits(_ decree: Decree, at now: Instant) -> Bool {
-        if missedSlot != shownSlot { (missedSlot, missedAt) = (shownSlot, now) }
+        if missedSlot != shownSlot {
+            missedSlot = shownSlot
+            missedAt = now
+        }
         return now - missedAt < Decree.transferTime(length: decree.bytes.count)
     }
 
@@ -179,11 +188,20 @@ struct Peer: Hashable, Sendable {
         requests.forgetIncidentals()
         recentTrip = RecentWorst()
         copies.forgetIncidentals()
-        (address, heartbeatHistory) = (ObservedAddress(), HeartbeatHistory())
-        (pulledAt, ledAt, offeredSlot, offeredAt) = (nil, nil, 0, .zero)
-        (alsoHears, joinRefusal, contradictedAt) = ([], RepeatedNotice(), nil)
-        (missedSlot, missedAt, seenInClusterAt) = (nil, .zero, nil)
-        (abilities, base) = ([], .presumed)
+        address = ObservedAddress()
+        heartbeatHistory = HeartbeatHistory()
+        pulledAt = nil
+        ledAt = nil
+        offeredSlot = 0
+        offeredAt = .zero
+        alsoHears = []
+        joinRefusal = RepeatedNotice()
+        contradictedAt = nil
+        missedSlot = nil
+        missedAt = .zero
+        seenInClusterAt = nil
+        abilities = []
+        base = .presumed
         liveness.forgetIncidentals()
     }
 }

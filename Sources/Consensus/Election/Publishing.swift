@@ -30,7 +30,10 @@ struct Publishing: Hashable, Sendable {
     /// renewal of the lease causes no event.
     mutating func announce(_ new: Answer) -> [Event] {
         let old = announced
-        defer { (announced, ceaseReason) = (new, .expired) }
+        defer {
+            announced = new
+            ceaseReason = .expired
+        }
         if old.standing == new.standing && old.decree?.epoch == new.decree?.epoch { return [] }
         var events: [Event] = []
         if old.standing == .leader, let decree = old.decree {

@@ -16,7 +16,8 @@ extension Replica {
         recordState.forgetIncidentals()
         candidate.forgetIncidentals(promised: voter.promised, at: now)
         leader.forgetIncidentals(at: now)
-        (maintenance, joining) = (Maintenance(), Joining(wasMember: joining.wasMember))
+        maintenance = Maintenance()
+        joining = Joining(wasMember: joining.wasMember)
         let unreadyReason = job.local.unreadyReason
         job = OwnJob()
         job.local.isHeld = leader.isHeld
@@ -24,7 +25,8 @@ extension Replica {
         queue.forgetIncidentals()
         recovery.forgetIncidentals()
         currentList = CurrentList()
-        (sentTable, heardTable) = (SentTable(), HeardTable())
+        sentTable = SentTable()
+        heardTable = HeardTable()
         recentDecrees = RecentDecrees()
         heardLeader = heardLeader(at: now)
         if case .canvassing(var canvassing) = phase {
@@ -38,6 +40,9 @@ extension Replica {
 
 extension Envelope {
     mutating func forgetIncidentals() {
-        (number, attempt, isInDoubt, isUrgent) = (0, 0, false, false)
+        number = 0
+        attempt = 0
+        isInDoubt = false
+        isUrgent = false
     }
 }

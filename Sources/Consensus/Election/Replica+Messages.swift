@@ -21,7 +21,8 @@ extension Replica {
         }
         noteReturn(of: node, at: now)
         if message.cluster != nil { heardInOwnCluster(node, at: now) }
-        let (newest, quiet) = (learner.slot, settings.copyQuarantine)
+        let newest = learner.slot
+        let quiet = settings.copyQuarantine
         let hasMissedDecree =
             message.slot < newest && message.body.isAnswer && hasMissedHeartbeats(node, at: now)
         let abilities = message.abilities.intersection(own.abilities)
@@ -213,7 +214,8 @@ extension Replica {
             versions: own.versions,
             writeRun: peer(node)?.copies.writeRun
         )
-        (hello.isReady, hello.hasJob) = (isReady, job.local.hasJob)
+        hello.isReady = isReady
+        hello.hasJob = job.local.hasJob
         hello.outlived = electorate.filter(recovery.outlived.contains)
         hello.generation = learner.decided?.state.generation ?? 0
         hello.apart = recovery.timeApart(at: lastStep)

@@ -57,7 +57,10 @@ public struct UnusablePatch: Hashable, Sendable {
     public let cluster: ClusterID?
     public let base: Slot
 
-    public init(cluster: ClusterID?, base: Slot) { (self.cluster, self.base) = (cluster, base) }
+    public init(cluster: ClusterID?, base: Slot) {
+        self.cluster = cluster
+        self.base = base
+    }
 }
 
 extension Replica {

@@ -372,10 +372,15 @@ struct OwnHost: Hashable, Sendable {
             member.id == recovered.record.node,
             "\(member.id) runs on the record of \(recovered.record.node)"
         )
-        (clusterName, settings) = (recovered.clusterName, recovered.settings)
-        (run, versions, clocks) = (recovered.run, recovered.versions, recovered.clocks)
-        (limits, firstWrite) = (recovered.limits, recovered.record.id.number)
-        (wantedCluster, abilities) = (recovered.wantedCluster, recovered.abilities)
+        clusterName = recovered.clusterName
+        settings = recovered.settings
+        run = recovered.run
+        versions = recovered.versions
+        clocks = recovered.clocks
+        limits = recovered.limits
+        firstWrite = recovered.record.id.number
+        wantedCluster = recovered.wantedCluster
+        abilities = recovered.abilities
         // The cluster has not agreed on a version yet.
         settings.protocolVersion = ProtocolVersion.spoken(
             agreed: settings.protocolVersion,

@@ -166,7 +166,8 @@ package struct RoundTrip: Hashable, Sendable {
         guard measured >= .zero else { return }
         let time = min(measured, Self.longestSample)
         guard let smoothed else {
-            (smoothed, fastest) = (time, time)
+            smoothed = time
+            fastest = time
             variation = time / 2
             return
         }

@@ -20,7 +20,9 @@ public struct ObservedAddresses<Node: Hashable & Sendable, Place: Hashable & Sen
         @usableFromInline let isElsewhere: Bool?
 
         @usableFromInline init(node: Node, place: Place, isElsewhere: Bool?) {
-            (self.node, self.place, self.isElsewhere) = (node, place, isElsewhere)
+            self.node = node
+            self.place = place
+            self.isElsewhere = isElsewhere
         }
     }
 

@@ -38,7 +38,8 @@ struct Paths: Sendable {
     mutating func answered(at source: SocketAddress) {
         unansweredSince = nil
         guard let at = paths.firstIndex(where: { $0.address == source }) else { return }
-        (paths[at].unansweredSince, paths[at].hasAnswered) = (nil, true)
+        paths[at].unansweredSince = nil
+        paths[at].hasAnswered = true
     }
 
     func hasAnswered(at address: SocketAddress) -> Bool {
@@ -57,7 +58,8 @@ struct Paths: Sendable {
         // Regular heartbeats are usually a tenth of the lease apart, or more.
         let isRepeated = now - chosenAt < lease / 12
         let isException = unansweredSince.map { now - $0 <= timeout } ?? isRepeated
-        (unansweredSince, chosenAt) = (unansweredSince ?? now, now)
+        unansweredSince = unansweredSince ?? now
+        chosenAt = now
         var chosen: [SocketAddress] = []
         for at in paths.indices {
             let since = paths[at].unansweredSince ?? now

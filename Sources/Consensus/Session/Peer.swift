@@ -171,7 +171,10 @@ struct Opening: Sendable {
     var retryAt: Instant
     var retryDelay: Span
 
-    mutating func startOver() { (retryAt, retryDelay) = (.zero, .zero) }
+    mutating func startOver() {
+        retryAt = .zero
+        retryDelay = .zero
+    }
 }
 
 /// A handshake that a peer started. This host has sent message 2 and waits for message 3.

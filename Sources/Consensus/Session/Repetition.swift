@@ -43,7 +43,10 @@ struct LongMessage: Sendable {
     static let longestGap = Span.milliseconds(64)
 
     init(_ bytes: [UInt8], number: UInt64, to peer: PublicKey, at now: Instant) {
-        (self.peer, self.bytes, self.number, askedAt) = (peer, bytes, number, now)
+        self.peer = peer
+        self.bytes = bytes
+        self.number = number
+        askedAt = now
     }
 
     var isUnderWay: Bool { left > 0 }
@@ -59,7 +62,9 @@ struct LongMessage: Sendable {
         askedAt = now
         guard !isUnderWay else { return }
         // Each repetition begins one fragment later, in case a link drops every second datagram.
-        (place, left, due) = (place + 1, count, now)
+        place = place + 1
+        left = count
+        due = now
     }
 
     /// Returns whether a whole copy may leave at once. A narrow link gets only one such copy.
@@ -74,7 +79,8 @@ struct LongMessage: Sendable {
     ///   silent. Its silence says nothing about the rate of the link.
     mutating func next(sharing: Int?, at now: Instant) -> [UInt8] {
         let fragment = Fragment.plaintext(of: bytes, number: number, place: place % count)
-        (place, left) = (place + 1, left - 1)
+        place = place + 1
+        left = left - 1
         // All silent peers are due at the same moments, so that hundreds of them wake the owner once.
         let tick = Span(nanoseconds: now.nanoseconds % Self.longestGap.nanoseconds)
         let gap =

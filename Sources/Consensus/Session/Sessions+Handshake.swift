@@ -371,7 +371,8 @@ extension Sessions {
             openings.remove(at: known)
             return []
         }
-        (openings[known].endpoints, openings[known].isOnce) = (places, true)
+        openings[known].endpoints = places
+        openings[known].isOnce = true
         restart(known, at: now, &random)
         return Self.message1(of: openings[known])
     }
@@ -549,7 +550,8 @@ extension Sessions {
             if isNewestKey || opening.attempt.handshakeKey.clusterKey != ring.first {
                 openings.remove(at: number)
             } else {
-                (openings[number].isOnce, openings[number].isTrial) = (true, true)
+                openings[number].isOnce = true
+                openings[number].isTrial = true
             }
         }
         if !found.isEmpty { peers[place].found = found }

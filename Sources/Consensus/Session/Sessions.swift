@@ -203,7 +203,8 @@ public struct Sessions: Sendable {
 
     /// The position of the peer in the sorted list, or where to insert it.
     private func sortedPlace(of peer: PublicKey) -> Int {
-        var (low, high) = (0, peers.count)
+        var low = 0
+        var high = peers.count
         while low < high {
             let middle = (low + high) / 2
             if peers[middle].key < peer { low = middle + 1 } else { high = middle }

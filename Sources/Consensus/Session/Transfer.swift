@@ -70,7 +70,10 @@ struct Transfer: Sendable {
         priority: TransferPriority,
         at now: Instant
     ) {
-        (self.peer, self.bytes, self.number, self.priority) = (peer, bytes, number, priority)
+        self.peer = peer
+        self.bytes = bytes
+        self.number = number
+        self.priority = priority
         waiting = Array(0..<Fragment.count(messageBytes: bytes.count))
         forgetAt = now + Reassembly.timeout
     }
@@ -101,7 +104,8 @@ struct Transfer: Sendable {
     mutating func nextFragment(at now: Instant) -> [UInt8] {
         let place = waiting.removeFirst()
         inFlight.append((place, now + Self.timeout))
-        (unanswered, hasBegun) = (unanswered + 1, true)
+        unanswered = unanswered + 1
+        hasBegun = true
         return Fragment.plaintext(of: bytes, number: number, place: place)
     }
 

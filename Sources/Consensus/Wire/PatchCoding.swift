@@ -67,8 +67,10 @@ extension DecreePatch {
             rest = tail
             return head
         }
-        let (base, result) = (try take(8).boundedNumber(), try Digest(take(Digest.length)))
-        var (steps, total) = ([Step](), 0)
+        let base = try take(8).boundedNumber()
+        let result = try Digest(take(Digest.length))
+        var steps = [Step]()
+        var total = 0
         while rest.count > 0 {
             let kind = StepKind(rawValue: try take(1).number())
             let length = Int(try take(2).number(UInt16.self))

@@ -120,7 +120,8 @@ extension FieldCursor {
     mutating func versions(_ tag: UInt8) throws(WireError) -> ClosedRange<UInt8> {
         try field(tag).reading { field throws(FieldError) in
             let both: UInt16 = try field.number()
-            let (low, high) = (UInt8(both >> 8), UInt8(both & 0xFF))
+            let low = UInt8(both >> 8)
+            let high = UInt8(both & 0xFF)
             guard low >= 1, low <= high else { throw .value(tag: field.tag) }
             return low...high
         }

@@ -44,7 +44,9 @@ final class Check {
         _ settings: ReadySettings,
         units: (any UnitQuestions)?
     ) {
-        (self.condition, self.settings, self.units) = (condition, settings, units)
+        self.condition = condition
+        self.settings = settings
+        self.units = units
     }
 
     var isTesting: Bool { test != nil }
@@ -59,7 +61,8 @@ final class Check {
     }
 
     private func runTests(at now: Instant) {
-        let (isDue, isLate) = (due <= now, due + Self.stall < now)
+        let isDue = due <= now
+        let isLate = due + Self.stall < now
         if isDue { due = now + settings.interval }
         if condition.kind == .link {
             return state(InterfaceAddress.linkFailure(of: condition.value))
@@ -77,7 +80,9 @@ final class Check {
             isDelayed = true
         }
         guard test == nil, isDue || isDelayed else { return }
-        (isDelayed, hasExtraTime, due) = (false, false, now + settings.interval)
+        isDelayed = false
+        hasExtraTime = false
+        due = now + settings.interval
         start()
     }
 
@@ -88,7 +93,8 @@ final class Check {
         let shell = ["/bin/sh", "-c", #"eval "unset ELECTD_COMMAND; $ELECTD_COMMAND""#]
         var launch = Launch(isUnit ? ["systemctl", "is-active", "--", condition.value] : shell)
         launch.streams = (nil, output, output)
-        (launch.group, launch.signalAtParentEnd) = (.detached, SIGKILL)
+        launch.group = .detached
+        launch.signalAtParentEnd = SIGKILL
         // Only root can ask systemd on a host without D-Bus.
         launch.user = isUnit ? nil : user
         do {
@@ -136,7 +142,8 @@ final class Check {
 
     private func count(_ failure: String?) {
         passedAt = failure == nil ? .now() : nil
-        (failures, lastFailure) = (failure == nil ? 0 : failures + 1, failure)
+        failures = failure == nil ? 0 : failures + 1
+        lastFailure = failure
         if failure == nil || failures >= settings.failures || statement?.isReady == false {
             state(failure)
         }

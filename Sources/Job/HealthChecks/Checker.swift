@@ -28,7 +28,8 @@ package struct Checker {
 
     /// - Parameter units: nil runs systemctl(1), for a static program that has no libsystemd.
     package init(units: (any UnitQuestions)? = nil, log: @escaping (String) -> Void) {
-        (self.units, self.log) = (units, log)
+        self.units = units
+        self.log = log
     }
 
     package static let nothingToCheck = "nothing to check: [Ready] has no Unit=, Link= or Command="
@@ -56,12 +57,14 @@ package struct Checker {
         of configuration: Configuration,
         keeping old: [Check]
     ) throws(Failure) -> [Check] {
-        let (settings, user) = (configuration.ready, try configuration.userOfChecks())
+        let settings = configuration.ready
+        let user = try configuration.userOfChecks()
         for check in old where !settings.checks.contains(check.condition) { check.kill() }
         return settings.checks.map { condition in
             let kept = old.first { $0.condition == condition }
             let check = kept ?? Check(condition, settings, units: units)
-            (check.settings, check.user) = (settings, user)
+            check.settings = settings
+            check.user = user
             return check
         }
     }

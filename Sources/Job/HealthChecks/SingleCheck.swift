@@ -46,7 +46,9 @@ package struct SingleCheck {
         let pipe = try Launch.pipe()
         defer { for end in [pipe.read, pipe.write] { close(end) } }
         let check = Check(condition, settings, units: nil)
-        (check.user, check.output, check.settings.failures) = (user, pipe.write, 1)
+        check.user = user
+        check.output = pipe.write
+        check.settings.failures = 1
         defer { check.kill() }
         let began = Instant.now()
         check.advance(at: began)
@@ -54,7 +56,8 @@ package struct SingleCheck {
         var limit = Instant.never
         while true {
             if check.statement != nil, limit == .never {
-                (time, limit) = (.now() - began, .now() + .seconds(1))
+                time = .now() - began
+                limit = .now() + .seconds(1)
             }
             let hasMore = read(pipe.read)
             if limit <= .now() || !check.isTesting && !hasMore { break }

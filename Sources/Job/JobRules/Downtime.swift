@@ -32,7 +32,10 @@ package struct Downtime {
         package var job: JobState?
 
         package init(host: String, isOwn: Bool, validUntil: Instant, job: JobState?) {
-            (self.host, self.isOwn, self.validUntil, self.job) = (host, isOwn, validUntil, job)
+            self.host = host
+            self.isOwn = isOwn
+            self.validUntil = validUntil
+            self.job = job
         }
     }
 
@@ -66,7 +69,9 @@ package struct Downtime {
             ended.append(Period(lack: .leader, begin: since, end: end, cause: nil, host: host))
         }
         switch leader.job?.kind {
-        case nil: (jobless, wasRunning) = (nil, false)
+        case nil:
+            jobless = nil
+            wasRunning = false
         case .unknown?: break
         case .running?:
             wasRunning = true

@@ -50,7 +50,8 @@ extension JobState {
 
     package init(_ facts: JobFacts, at now: Instant) {
         let job = JobState(ofJobAlone: facts, at: now)
-        let (kind, reason) = (job.kind, job.reason)
+        let kind = job.kind
+        let reason = job.reason
         var parts = [reason]
         if kind == .stopping, let programs = facts.slowHolders {
             parts.append("waiting for \(programs) to let go")
@@ -103,8 +104,10 @@ extension JobState {
     }
 
     private init(behindOpenGate report: UnitReport, hasHolder: Bool, at now: Instant) {
-        let (failure, series) = (report.firstFailure, report.failureSeries)
-        let (stopped, starting) = (report.stoppedUnit, report.first(.starting))
+        let failure = report.firstFailure
+        let series = report.failureSeries
+        let stopped = report.stoppedUnit
+        let starting = report.first(.starting)
         let isLate = series.map { now - $0.since >= JobTimeout.firstStart } ?? false
 
         if let failure, !failure.isNotStarted || (isLate && starting == nil && stopped == nil) {

@@ -69,13 +69,17 @@ package struct Tenure {
         at now: Instant
     ) {
         guard leads == epoch else { return lose(at: now) }
-        (self.writtenAt, self.validUntil) = (writtenAt, validUntil)
+        self.writtenAt = writtenAt
+        self.validUntil = validUntil
     }
 
     package mutating func lose(at now: Instant) { lostAt = lostAt ?? now }
 
     package mutating func end(_ cause: EndReason, at now: Instant) {
-        if self.cause == nil { (self.cause, endingSince) = (cause, now) }
+        if self.cause == nil {
+            self.cause = cause
+            endingSince = now
+        }
     }
 
     package mutating func decide(at now: Instant) -> Decision {
@@ -83,7 +87,8 @@ package struct Tenure {
             end(.lost, at: now)
             return .end(killAt: lostAt)
         }
-        let (endBy, killBy) = (jobEnd.stopAt, jobEnd.killAt)
+        let endBy = jobEnd.stopAt
+        let killBy = jobEnd.killAt
         if letGoBy != nil { end(.handOver, at: now) }
         if now >= endBy { end(.notRenewed, at: now) }
         guard cause != nil else { return .run(until: endBy) }

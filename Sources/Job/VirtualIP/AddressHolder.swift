@@ -80,7 +80,11 @@ struct AddressHolder: ~Copyable {
             for ready in try poller.wait() {
                 switch ready.token {
                 case 0: return
-                case 1: if try changes.concern(place.index) { (announced, pollAt) = (0, now) }
+                case 1:
+                    if try changes.concern(place.index) {
+                        announced = 0
+                        pollAt = now
+                    }
                 default: timer.acknowledge()
                 }
             }
@@ -101,7 +105,10 @@ struct AddressHolder: ~Copyable {
             // At least half a second longer than until the next poll.
             try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
             if !isHeld { log("\(host) is on \(place.interface): this host leads") }
-            if !isHeld { (isHeld, announced) = (true, 0) }
+            if !isHeld {
+                isHeld = true
+                announced = 0
+            }
             return removeAt
         }
         if isHeld {

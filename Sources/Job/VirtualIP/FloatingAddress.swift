@@ -24,7 +24,8 @@ package struct FloatingAddress: Equatable, Sendable {
                     + "or 10.0.0.100-24 in the name of a unit"
             )
         }
-        (self.address, prefixLength) = (address, length)
+        self.address = address
+        prefixLength = length
     }
 
     /// Keeps the address on the interface while this host leads. Returns after SIGTERM or SIGINT.

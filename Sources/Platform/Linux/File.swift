@@ -162,7 +162,8 @@ public struct FileIdentity: Hashable, Sendable {
             if error.errno == .noSuchFileOrDirectory || error.errno == .notDirectory { return nil }
             throw error
         }
-        (device, inode) = (status.device, status.inode)
+        device = status.device
+        inode = status.inode
     }
 }
 

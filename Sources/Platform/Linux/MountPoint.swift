@@ -75,6 +75,8 @@ private struct Mount {
     init?(_ line: Substring) {
         let words = line.split(separator: " ")
         guard words.count > 4 else { return nil }
-        (device, root, point) = (words[2], FilePath(String(words[3])), FilePath(String(words[4])))
+        device = words[2]
+        root = FilePath(String(words[3]))
+        point = FilePath(String(words[4]))
     }
 }

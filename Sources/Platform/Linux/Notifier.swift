@@ -77,9 +77,14 @@ public final class Notifier {
             if limit != nil { feedAt = retryAt }
             return false
         }
-        (owesReady, shownStatus, retryAt) = (false, status, .never)
+        owesReady = false
+        shownStatus = status
+        retryAt = .never
         // No more often than needed, because all services share one short queue.
-        if let limit { (feedAt, self.extraTime) = (now + limit / 4, extraTime) }
+        if let limit {
+            feedAt = now + limit / 4
+            self.extraTime = extraTime
+        }
         return limit != nil
     }
 

@@ -14,7 +14,8 @@ extension SocketAddress {
     /// The address that the routes choose as the source of datagrams to this one, with an arbitrary
     /// port; nil if there is no route.
     public var routedSource: SocketAddress? {
-        var (destination, source) = (kernelForm, clinux_address())
+        var destination = kernelForm
+        var source = clinux_address()
         return unsafe clinux_udp_route(nil, &destination, &source) == 0 ? Self(source) : nil
     }
 
@@ -24,7 +25,9 @@ extension SocketAddress {
         // IPv6 prefers the destination itself as the source (RFC 6724, rule 1).
         guard isIPv4 else { return routedSource?.commonBits(with: self) == 128 }
         // IPv4 has no route from a foreign source.
-        var (from, destination, source) = (kernelForm, kernelForm, clinux_address())
+        var from = kernelForm
+        var destination = kernelForm
+        var source = clinux_address()
         from.port = 0
         return unsafe clinux_udp_route(&from, &destination, &source) == 0
     }

@@ -22,7 +22,8 @@ public struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 
     fileprivate init(_ request: String, _ result: Int32) {
-        (self.request, name) = (request, "")
+        self.request = request
+        name = ""
         message = unsafe String(cString: strerror(abs(result)))
     }
 
@@ -89,7 +90,8 @@ public enum UnitEvent: Equatable, Sendable {
 @safe public struct UnitBus: ~Copyable {
     private let bus: OpaquePointer
 
-    private static let (service, path) = ("org.freedesktop.systemd1", "/org/freedesktop/systemd1")
+    private static let service = "org.freedesktop.systemd1"
+    private static let path = "/org/freedesktop/systemd1"
     private static let privateSocket = "/run/systemd/private"
 
     /// - Parameters:

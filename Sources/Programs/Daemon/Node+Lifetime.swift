@@ -151,7 +151,8 @@ extension Node {
         let hasAsked = replica.hasAskedToLeave
         guard hasAsked != state.hasAskedToLeave else { return }
         state.hasAskedToLeave = hasAsked
-        let (path, me) = (state.directory.path, me)
+        let path = state.directory.path
+        let me = me
         writer.doAside { () throws(SystemError) in
             try LeaveRequest.write(hasAsked, by: me, in: Directory.open(path))
         }

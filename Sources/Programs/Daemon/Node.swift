@@ -283,7 +283,8 @@ final class Node {
     /// Only the leader searches for observers, so that the load on the name server does not grow
     /// with the square of the members.
     private func searchForSilentMembers(at now: Instant) {
-        let (view, standing) = (replica.view(at: now), replica.answer(at: now).standing)
+        let view = replica.view(at: now)
+        let standing = replica.answer(at: now).standing
         let silent = view.members.filter { member in
             let isNeeded = standing == .leader || view.decree?.quorum.contains(member.id) ?? false
             return isNeeded && (standing == .unsure || !member.isReachable)

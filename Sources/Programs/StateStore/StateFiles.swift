@@ -63,7 +63,8 @@ public struct Tombstone: Hashable, Sendable {
         guard try directory.contains(Self.name) else { return nil }
         let bytes = try directory.contents(Self.name, limit: Self.limit)
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
-        (text, survivor) = (lines.first ?? "", lines.dropFirst().first)
+        text = lines.first ?? ""
+        survivor = lines.dropFirst().first
     }
 
     public func write(in directory: borrowing Directory) throws(SystemError) {

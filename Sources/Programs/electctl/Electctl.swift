@@ -118,7 +118,8 @@ func nearest(to typed: String, among words: [String]) -> String? {
 
 /// Counts the letters to delete, insert, change, or swap with the next one.
 private func distance(_ one: String, _ other: String) -> Int {
-    let (a, b) = (Array(one), Array(other))
+    let a = Array(one)
+    let b = Array(other)
     var rows = [Array(0...b.count)]
     for i in 1..<(a.count + 1) {
         var row = [i]

@@ -90,7 +90,9 @@ struct Companion: ~Copyable {
     private mutating func observe() throws(SystemError) {
         seen.files = files.state
         seen.isCurrent = units.update(seen.files, timeout: timeout)
-        (seen.set, seen.units, seen.listensSince) = (units.set, units.states, units.listensSince)
+        seen.set = units.set
+        seen.units = units.states
+        seen.listensSince = units.listensSince
         if seen.isCurrent, generation != units.generation { try adoptSet() }
         if seen.isCurrent { try examineProcesses() }
         failedTurns = units.error == nil ? 0 : failedTurns + 1
@@ -148,7 +150,9 @@ struct Companion: ~Copyable {
         do throws(ClientError) {
             while let notice = try hold?.next(timeout: .zero) {
                 switch notice {
-                case .held: (seen.hold, lastError) = (.held, "")
+                case .held:
+                    seen.hold = .held
+                    lastError = ""
                 case .letGo: seen.hold = .letGo
                 case .lost: seen.hold = .lost
                 case .gap: dropHold()

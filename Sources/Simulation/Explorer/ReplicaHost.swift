@@ -92,7 +92,9 @@ struct ReplicaHost<R: Replicating>: Participant {
         case .letter: break
         case .cue(.wake): step(.deadline, tick, &outcome)
         case .cue(.store): store(tick, &outcome)
-        case .cue(.crash): (replica, writing) = (nil, nil)
+        case .cue(.crash):
+            replica = nil
+            writing = nil
         case .cue(.restart): start(tick, &outcome)
         case .cue(.order):
             if let order { step(.asked(order), tick, &outcome) }
@@ -218,7 +220,8 @@ struct ReplicaHost<R: Replicating>: Participant {
                 "\(record.node) forgets \(disk.promised) for \(record.promised)"
             )
         }
-        (disk, writing) = (record, nil)
+        disk = record
+        writing = nil
         if let accepted = disk.accepted {
             outcome.letters.append(
                 .hasAccepted(accepted.ballot, accepted.value.id, by: number)
@@ -249,7 +252,8 @@ struct WordDigest: DigestFunction {
     init() {}
 
     static func digest(_ bytes: [UInt8]) -> Digest {
-        var (a, b): (UInt64, UInt64) = (0, 1)
+        var a: UInt64 = 0
+        var b: UInt64 = 1
         for byte in bytes {
             a = stir(a ^ UInt64(byte))
             b = stir(b &+ UInt64(byte) << 8)

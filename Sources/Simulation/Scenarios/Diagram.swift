@@ -51,7 +51,10 @@ struct Diagram {
     }
 
     init(columns: [String], showsTime: Bool, lines: [Line]) {
-        (self.columns, self.showsTime, self.lines, first) = (columns, showsTime, lines, lines)
+        self.columns = columns
+        self.showsTime = showsTime
+        self.lines = lines
+        first = lines
     }
 
     /// Messages of one broadcast share a row, and so do hosts with the same event at the same time.
@@ -170,7 +173,8 @@ private struct TextPage {
         to: Int,
         in row: inout [Character]
     ) {
-        let (start, end) = (x(from), x(to))
+        let start = x(from)
+        let end = x(to)
         let isRight = end > start
         let stroke: Character = fate == .came || fate == .lost ? "─" : "╌"
         let (low, high) = isRight ? (start + 1, end - 1) : (end + 1, start - 1)

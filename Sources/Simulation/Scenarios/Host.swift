@@ -57,7 +57,10 @@ final class Host {
     }
 
     init(label: String, number: Int, member: Member, record: Record) {
-        (self.label, self.number, self.member, self.record) = (label, number, member, record)
+        self.label = label
+        self.number = number
+        self.member = member
+        self.record = record
         anchor = (.zero, .zero + .milliseconds(1_000_000 * (number + 1)))
     }
 
@@ -90,8 +93,11 @@ final class Host {
     /// Ends the process. The lease page stays, because it is not part of the process.
     func die() {
         replica = nil
-        (writing, writeDue) = (nil, .never)
-        (inbox, isPaused, isRestarting) = ([], false, false)
+        writing = nil
+        writeDue = .never
+        inbox = []
+        isPaused = false
+        isRestarting = false
     }
 }
 

@@ -191,7 +191,9 @@ struct PaperNode: PaperRole {
     }
 
     private init(id: NodeID, everybody: [NodeID], wish: String) {
-        (self.id, self.everybody, self.wish) = (id, everybody, wish)
+        self.id = id
+        self.everybody = everybody
+        self.wish = wish
     }
 
     private var quorum: Quorum { Quorum(of: everybody) }

@@ -97,7 +97,8 @@ package struct Performance {
     /// depend on the font.
     package var svg: String {
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
-        let (width, height) = (8 * (lines.map(\.count).max() ?? 0) + 32, 17 * lines.count + 24)
+        let width = 8 * (lines.map(\.count).max() ?? 0) + 32
+        let height = 17 * lines.count + 24
         var svg = """
             <svg xmlns="http://www.w3.org/2000/svg" width="\(width)" height="\(height)" \
             font-family="monospace" font-size="13" xml:space="preserve">

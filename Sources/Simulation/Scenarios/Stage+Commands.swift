@@ -20,7 +20,8 @@ extension Stage {
         guard let verb = words.first else { return }
         let rest = Array(words.dropFirst())
         // No host and no length of time has the name of a word that is missing.
-        let (first, second) = (rest.first ?? "", rest.dropFirst().first ?? "")
+        let first = rest.first ?? ""
+        let second = rest.dropFirst().first ?? ""
         switch verb {
         case "nodes": try found(rest)
         case "founded":
@@ -62,10 +63,15 @@ extension Stage {
             step(try named(first), .asked(.restart(grace: try span(second))))
         case "ask": try ask(named(first), Array(rest.dropFirst()))
         case "install":
-            let (host, units) = (try named(first), rest.dropFirst())
-            (host.hasJob, host.units) = (!units.isEmpty, units.map { Inventory.Item($0) })
+            let host = try named(first)
+            let units = rest.dropFirst()
+            host.hasJob = !units.isEmpty
+            host.units = units.map { Inventory.Item($0) }
             note("\(host.label) has the units [\(units.joined(separator: " "))]")
-            updateJob(host) { ($0.hasJob, $0.units) = (host.hasJob, host.units) }
+            updateJob(host) {
+                $0.hasJob = host.hasJob
+                $0.units = host.units
+            }
         case "giveup":
             for number in 0..<requests {
                 step(try named(first), .asked(.abandon(RequestID(number + 1))))
@@ -155,7 +161,8 @@ extension Stage {
     private func found(_ words: [String]) throws {
         for word in words where word.hasPrefix("lease=") {
             let time = UInt32(try span(String(word.dropFirst(6))).millisecondsUp)
-            (settings.leaseMilliseconds, settings.heartbeatMilliseconds) = (time, time / 5)
+            settings.leaseMilliseconds = time
+            settings.heartbeatMilliseconds = time / 5
         }
         let entries = words.filter { !$0.contains("=") }.map(entry)
         let list = InitialList(entries.map { InitialList.Entry(name: $0.label, addresses: []) })

@@ -98,7 +98,8 @@ final class Stage {
             run: host.run,
             inherited: inherited
         )
-        (recovered.versions, recovered.limits) = (host.versions, limits)
+        recovered.versions = host.versions
+        recovered.limits = limits
         if host.outlived.cluster == host.record.cluster {
             recovered.outlived = host.outlived.survivors
         }
@@ -106,7 +107,10 @@ final class Stage {
         host.job = LocalJob()
         step(host, .started(recovered))
         if let hasJob = host.hasJob {
-            updateJob(host) { ($0.hasJob, $0.units) = (hasJob, host.units) }
+            updateJob(host) {
+                $0.hasJob = hasJob
+                $0.units = host.units
+            }
         }
         greetAll(host)
     }
@@ -304,7 +308,8 @@ final class Stage {
 
     private func stored(_ host: Host) {
         guard let record = host.writing else { return }
-        (host.writing, host.writeDue) = (nil, .never)
+        host.writing = nil
+        host.writeDue = .never
         if host.disk == .failing { return step(host, .storageFailed) }
         drawWrite(host, record)
         host.record = record

@@ -26,7 +26,8 @@ struct Drive {
         let before = RecordID(record.id.number - 1)
         var slots = RecordSlots<MixDigest>(a: before, b: before)
         let bytes = slots.next(record).bytes
-        (platter, cache) = ([bytes, bytes], [nil, nil])
+        platter = [bytes, bytes]
+        cache = [nil, nil]
     }
 
     mutating func write(_ write: RecordWrite) { cache[write.side.rawValue] = write.bytes }
@@ -248,7 +249,8 @@ extension World {
         let found: Record
         switch hosts[host].drive.recover(hosts[host].node) {
         case .recovered(let record, let slots):
-            (found, process.slots) = (record, slots)
+            found = record
+            process.slots = slots
             memoryIsKept(host, record)
         case .lost(let lost):
             trace.note(now, host, 24, 0, "MEMORY LOST: \(lost.reason)")

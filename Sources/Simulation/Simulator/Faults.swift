@@ -165,7 +165,10 @@ package struct InjectedFault: Hashable, Sendable, CustomStringConvertible {
     /// The number among faults of this kind, from 1.
     package let number: Int
 
-    package init(_ fault: Fault, _ number: Int) { (self.fault, self.number) = (fault, number) }
+    package init(_ fault: Fault, _ number: Int) {
+        self.fault = fault
+        self.number = number
+    }
 
     package var description: String { "\(fault).\(number)" }
 }
@@ -243,7 +246,8 @@ struct Lanes {
     private var counts: [UInt64]
 
     init(seed: UInt64, _ part: UInt64, lanes: Int) {
-        (self.seed, self.part) = (seed, part)
+        self.seed = seed
+        self.part = part
         counts = Array(repeating: 0, count: lanes)
     }
 

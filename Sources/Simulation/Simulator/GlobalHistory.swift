@@ -35,10 +35,16 @@ struct GlobalHistory {
     /// The highest slot that a message has shown as decided.
     var announced: Slot = 0
 
-    init() { (before, root, parent) = (0, nil, nil) }
+    init() {
+        before = 0
+        root = nil
+        parent = nil
+    }
 
     init(root: Decree, parent: Int) {
-        (before, self.root, self.parent) = (root.slot - 1, root, parent)
+        before = root.slot - 1
+        self.root = root
+        self.parent = parent
         chosen = [root]
     }
 
@@ -68,7 +74,8 @@ struct GlobalHistory {
         let detail: String
 
         init(_ property: String, _ detail: String) {
-            (self.property, self.detail) = (property, detail)
+            self.property = property
+            self.detail = detail
         }
     }
 

@@ -79,7 +79,8 @@ struct Datagram {
 extension World {
     mutating func transmit(_ packet: Packet, to place: Int) {
         var packet = packet
-        (packet.source, packet.target) = (hosts[packet.from].move, place)
+        packet.source = hosts[packet.from].move
+        packet.target = place
         netDice = netLanes.next(packet.from * plan.hosts + packet.to)
         if cuts[packet.from][packet.to] > 0 { return lost(packet) }
         guard calmSince == nil else { return carry(packet, for: netDice.pick(plan.delay)) }
@@ -219,7 +220,10 @@ struct Place: Hashable, Sendable {
     /// 0 is the first address.
     let number: Int
 
-    init(_ host: Int, _ number: Int = 0) { (self.host, self.number) = (host, number) }
+    init(_ host: Int, _ number: Int = 0) {
+        self.host = host
+        self.number = number
+    }
 
     var text: String { number == 0 ? "n\(host + 1):7377" : "n\(host + 1).\(number):7377" }
 
@@ -309,7 +313,8 @@ extension World {
     mutating func lookElsewhere(_ host: Int, than old: Decree?) {
         let new = hosts[host].page.decree
         guard new?.id != old?.id else { return }
-        let (now, before) = (new?.state.members ?? [], old?.state.members ?? [])
+        let now = new?.state.members ?? []
+        let before = old?.state.members ?? []
         let isSame =
             now.map(\.id) == before.map(\.id)
             && now.map(\.allAddresses) == before.map(\.allAddresses)

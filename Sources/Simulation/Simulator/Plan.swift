@@ -50,8 +50,11 @@ package struct Plan: Sendable {
         safety: Int? = nil
     ) {
         var dice = Dice(seed: seed, 1)
-        (self.seed, self.nodes, self.profile) = (seed, nodes, profile)
-        (self.only, milliseconds) = (only, safety)
+        self.seed = seed
+        self.nodes = nodes
+        self.profile = profile
+        self.only = only
+        milliseconds = safety
         clockPPM = ClockBound.slewed.ppm
         isForgetful = profile == .canary
         isSealed = profile.isSealed
@@ -127,8 +130,15 @@ package struct Plan: Sendable {
     }
 
     init(seed: UInt64, shape: Shape) {
-        (self.seed, nodes, milliseconds, only, profile) = (seed, nil, nil, nil, .calm)
-        (founders, spares, copies, links) = (shape.members, 0, 0, [])
+        self.seed = seed
+        nodes = nil
+        milliseconds = nil
+        only = nil
+        profile = .calm
+        founders = shape.members
+        spares = 0
+        copies = 0
+        links = []
         faults = shape.lossPPM > 0 ? [.loss] : []
         settings = Settings(
             leaseMilliseconds: UInt32(shape.lease.millisecondsUp),
@@ -138,31 +148,40 @@ package struct Plan: Sendable {
             let middle = max(span.nanoseconds, 1000)
             return middle * 9 / 10...middle
         }
-        (delay, sync) = (around(shape.roundTrip / 2), around(shape.sync))
-        (lossPPM, duplicationPPM) = (shape.lossPPM, 0)
+        delay = around(shape.roundTrip / 2)
+        sync = around(shape.sync)
+        lossPPM = shape.lossPPM
+        duplicationPPM = 0
         // Years: `Shape` stops the world.
         safety = 1 << 60
         clockPPM = 100
-        (isSealed, isForgetful, keepsMajority) = (false, false, false)
+        isSealed = false
+        isForgetful = false
+        keepsMajority = false
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
         ordinary = Array(repeating: Member(id: .nobody), count: shape.members)
     }
 
     /// A saved plan. Nothing is drawn here, so it stays the same when the generator above changes.
     package init(seed: UInt64, file: PlanFile) throws(PlanFile.Mistake) {
-        (self.seed, path) = (seed, file.path)
+        self.seed = seed
+        path = file.path
         profile = try file.row("profile").choice()
-        (isSealed, isForgetful) = (profile.isSealed, profile == .canary)
+        isSealed = profile.isSealed
+        isForgetful = profile == .canary
         keepsMajority = try file.row("keeps-majority").number(in: 0...1) == 1
         faults = try file.faults()
         jobFeatures = try file.jobFeatures()
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
-        (settings, limits) = (try file.settings(), try file.limits())
-        (ordinary, links) = (try file.founders(), try file.links())
+        settings = try file.settings()
+        limits = try file.limits()
+        ordinary = try file.founders()
+        links = try file.links()
         founders = ordinary.count
         spares = try file.row("spares").number(in: 0...15)
         copies = try file.row("copies").number(in: 0...15)
-        (delay, sync) = (try file.row("delay-ns").times(), try file.row("sync-ns").times())
+        delay = try file.row("delay-ns").times()
+        sync = try file.row("sync-ns").times()
         lossPPM = try file.row("loss-ppm").number(in: 0...1_000_000)
         duplicationPPM = try file.row("duplication-ppm").number(in: 0...500_000)
         clockPPM = try file.row("clock-ppm").number(in: 1...ClockBound.slewed.ppm)
@@ -189,15 +208,20 @@ package struct Plan: Sendable {
         only: Selection? = nil,
         safety: Int? = nil
     ) -> Plan {
-        let (nodes, only, safety) = (nodes ?? self.nodes, only ?? self.only, safety ?? milliseconds)
+        let nodes = nodes ?? self.nodes
+        let only = only ?? self.only
+        let safety = safety ?? milliseconds
         guard path != nil else {
             return Plan(seed: seed, nodes: nodes, profile: profile, only: only, safety: safety)
         }
         var plan = self
-        (plan.nodes, plan.only, plan.milliseconds) = (nodes, only, safety)
+        plan.nodes = nodes
+        plan.only = only
+        plan.milliseconds = safety
         if let safety { plan.safety = Int64(safety) * 1_000_000 }
         if let nodes, nodes < founders {
-            (plan.founders, plan.ordinary) = (nodes, Array(ordinary.prefix(nodes)))
+            plan.founders = nodes
+            plan.ordinary = Array(ordinary.prefix(nodes))
             plan.links = links.filter { $0.host < nodes }
         }
         return plan

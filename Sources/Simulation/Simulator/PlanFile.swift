@@ -59,7 +59,8 @@ package struct PlanFile {
         var members: [Member] = []
         for row in rows where row.name == "founder" {
             var member = Member(id: .nobody)
-            (member.role, member.priority) = (try row.choice(0), try row.number(1))
+            member.role = try row.choice(0)
+            member.priority = try row.number(1)
             for at in row.values.indices.dropFirst(2) {
                 guard member.labels.count < Member.labelLimit else { throw row.mistake(at) }
                 let length = try row.number(at, in: 0...Member.labelLength - 4)

@@ -101,7 +101,8 @@ extension World {
                 sent: again.sent
             )
         }
-        (again.source, again.target) = (hosts[again.from].move, hosts[again.to].move)
+        again.source = hosts[again.from].move
+        again.target = hosts[again.to].move
         trace.note(now, again.from, 28, UInt64(again.to), "REPLAYED: \(again.text)")
         carry(again, for: netDice.pickLog(plan.delay.lowerBound...plan.lease * 4))
     }

@@ -22,8 +22,11 @@ package struct Shape: Sendable {
     package var down = 0
 
     package init(members: Int, roundTrip: Span, sync: Span, lossPPM: Int, lease: Span) {
-        (self.members, self.roundTrip, self.sync) = (members, roundTrip, sync)
-        (self.lossPPM, self.lease) = (lossPPM, lease)
+        self.members = members
+        self.roundTrip = roundTrip
+        self.sync = sync
+        self.lossPPM = lossPPM
+        self.lease = lease
         heartbeat = .milliseconds(lease.millisecondsUp / 5)
     }
 
@@ -96,7 +99,8 @@ package struct Shape: Sendable {
         for host in world.hosts.indices.filter({ !world.leads($0) }).suffix(down) {
             world.crash(host, power: true)
         }
-        let (end, epoch) = (world.now + time.nanoseconds, world.history.newest?.epoch ?? 0)
+        let end = world.now + time.nanoseconds
+        let epoch = world.history.newest?.epoch ?? 0
         var outcome = JobOutcome(lease: lease)
         world.jobsEnded = 0
         while world.now < end {
@@ -109,7 +113,8 @@ package struct Shape: Sendable {
             _ = world.pass(silence.nanoseconds + good)
         }
         guard let newest = world.history.newest else { return nil }
-        (outcome.ended, outcome.lease) = (world.jobsEnded, newest.state.settings.lease)
+        outcome.ended = world.jobsEnded
+        outcome.lease = newest.state.settings.lease
         outcome.leaderChanges = Int(newest.epoch - epoch)
         return outcome
     }
@@ -120,7 +125,8 @@ package struct Shape: Sendable {
         var shape = self
         shape.silence = max(silence, Self.ordinaryPause)
         for lease in JobMargin.roundLeases {
-            (shape.lease, shape.heartbeat) = (lease, lease / 10)
+            shape.lease = lease
+            shape.heartbeat = lease / 10
             guard shape.margin.silence >= shape.silence,
                 let job = shape.watchJob(for: Span(nanoseconds: Self.timeout))
             else { continue }

@@ -11,7 +11,8 @@ package struct Shrinker {
         package var isLate: Bool
 
         package init(property: String, faults: [InjectedFault], isLate: Bool) {
-            (self.property, self.faults) = (property, faults)
+            self.property = property
+            self.faults = faults
             self.isLate = isLate
         }
     }
@@ -23,7 +24,8 @@ package struct Shrinker {
     private var failure = Failure(property: "", faults: [], isLate: false)
 
     package init(limit: Int = 2000, play: @escaping (Plan) -> Failure? = Shrinker.run) {
-        (self.limit, self.play) = (limit, play)
+        self.limit = limit
+        self.play = play
     }
 
     package static func run(_ plan: Plan) -> Failure? {
@@ -41,7 +43,8 @@ package struct Shrinker {
     package mutating func shrink(_ first: Plan) -> (plan: Plan, failure: Failure)? {
         tries = 1
         guard let seen = play(first) else { return nil }
-        (best, failure) = (first.reduced(only: Selection(seen.faults)), seen)
+        best = first.reduced(only: Selection(seen.faults))
+        failure = seen
         var before: String
         repeat {
             before = best.command
@@ -58,7 +61,8 @@ package struct Shrinker {
         tries += 1
         guard let seen = play(plan), seen.property == failure.property else { return false }
         // Faults that did not happen are not needed.
-        (best, failure) = (plan.reduced(only: Selection(seen.faults)), seen)
+        best = plan.reduced(only: Selection(seen.faults))
+        failure = seen
         return true
     }
 

@@ -39,7 +39,8 @@ extension World {
             let older = process.inspect { $0.proposers }.dropLast()
             note(.olderBallot, ack.lease > .zero && older.contains { $0.ballot == ack.ballot })
         case .promise(let reply):
-            let (ballot, slot) = (reply.promise.ballot, reply.promise.slot)
+            let ballot = reply.promise.ballot
+            let slot = reply.promise.slot
             guard let reported = reply.promise.accepted?.ballot,
                 let proposer = process.inspect({ $0.proposers }).first(where: {
                     $0.ballot == ballot
@@ -58,10 +59,13 @@ extension World {
         _ message: Message,
         in own: Int
     ) {
-        let (now, slot, promised) = (local(host), voter.newest?.slot ?? 0, voter.promised)
+        let now = local(host)
+        let slot = voter.newest?.slot ?? 0
+        let promised = voter.promised
         switch message.body {
         case .prepare(let request) where message.slot == slot:
-            let (ballot, votes) = (request.prepare.ballot, histories[own].votes(in: slot + 1))
+            let ballot = request.prepare.ballot
+            let votes = histories[own].votes(in: slot + 1)
             noteGuard(voter, ballot, at: now)
             note(.rivalFounders, slot == 0 && promised > .zero && promised.owner != ballot.owner)
             note(.rivalValues, votes.contains { $0.decree.id != votes[0].decree.id })
@@ -82,7 +86,8 @@ extension World {
             note(.lateRelease, isBound && release.ballot < promised)
         case .decided(let decree) where decree.slot > slot:
             guard let old = voter.newest?.quorum else { return }
-            let (node, all) = (hosts[host].node, Set(old.voters + decree.quorum.voters))
+            let node = hosts[host].node
+            let all = Set(old.voters + decree.quorum.voters)
             note(.jump, decree.slot > slot + 1)
             note(
                 .disjointMajorities,

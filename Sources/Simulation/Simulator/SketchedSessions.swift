@@ -44,7 +44,8 @@ struct SessionSketch {
 
 extension World {
     mutating func receive(_ packet: Packet) {
-        let (host, other) = (packet.to, packet.from)
+        let host = packet.to
+        let other = packet.from
         guard let run = hosts[host].process?.run else { return }
         switch packet.content {
         case .sealed(let datagram): unseal(packet, datagram)

@@ -65,7 +65,8 @@ package final class TLATraceWriter {
 
     /// The trace gets about `limit` steps at most.
     package init(_ plan: Plan, limit: Int = 600) {
-        (self.plan, self.limit) = (plan, limit)
+        self.plan = plan
+        self.limit = limit
         players = Array(repeating: nil, count: plan.hosts)
         clocks = Array(repeating: Reading(), count: plan.hosts)
     }
@@ -85,7 +86,8 @@ package final class TLATraceWriter {
         guard isOpen, let replica = world.hosts[host].process?.replica,
             let said = replica.transcript
         else { return }
-        let (before, last) = (moves.count, clocks)
+        let before = moves.count
+        let last = clocks
         tick(world)
         let ticked = moves.count
         hear(host, input, freed: replica.released)
@@ -234,7 +236,8 @@ extension TLATraceWriter {
         let longest = "longest |-> \(longest.nanoseconds)"
         switch body {
         case .prepare(let request):
-            let (ballot, slot) = (request.prepare.ballot, request.prepare.slot)
+            let ballot = request.prepare.ballot
+            let slot = request.prepare.slot
             guard said.insert(.prepare(ballot, slot)).inserted else { return }
             if said.insert(.stand(ballot)).inserted {
                 let ids = set(request.genesis?.ids ?? [])
@@ -264,7 +267,8 @@ extension TLATraceWriter {
     }
 
     private func propose(_ host: Int, _ request: AcceptRequest) {
-        let (ballot, decree) = (request.accept.ballot, request.accept.value)
+        let ballot = request.accept.ballot
+        let decree = request.accept.value
         guard said.insert(.propose(ballot, decree.slot)).inserted else { return }
         players[host]?.proposing = ballot
         let voters = set(decree.quorum.voters)

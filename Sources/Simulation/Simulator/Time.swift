@@ -80,7 +80,9 @@ struct HostClock {
     private(set) var ppm: Int64
 
     init(at moment: Moment, reading: Int64, ppm: Int64) {
-        (anchor, self.reading, self.ppm) = (moment, reading, ppm)
+        anchor = moment
+        self.reading = reading
+        self.ppm = ppm
     }
 
     func now(at moment: Moment) -> Instant {
@@ -105,7 +107,8 @@ struct HostClock {
 
     /// The clock has stood still since `start`, as in a paused virtual machine.
     mutating func stoodStill(from start: Moment, until end: Moment) {
-        (reading, anchor) = (now(at: start).nanoseconds, end)
+        reading = now(at: start).nanoseconds
+        anchor = end
     }
 
     mutating func run(ppm: Int64, from moment: Moment) {

@@ -123,7 +123,8 @@ extension World {
         case .promise(let reply):
             wordIsKept(node, reply.promise.ballot, memory.record.promised, "promise")
         case .accepted(let reply):
-            let (ballot, slot) = (reply.accepted.ballot, reply.accepted.slot)
+            let ballot = reply.accepted.ballot
+            let slot = reply.accepted.slot
             wordIsKept(node, ballot, memory.record.promised, "accepted")
             accepted(node, ballot, slot, reply.decree, in: own)
             let isHeld =
@@ -313,7 +314,8 @@ extension World {
                 "n\(host + 1) shows epoch \(decree.epoch) after \(hosts[host].shownEpoch)"
             )
         }
-        (hosts[host].shownEpoch, hosts[host].shownCluster) = (decree.epoch, own)
+        hosts[host].shownEpoch = decree.epoch
+        hosts[host].shownCluster = own
     }
 
     /// R14, who leads.
@@ -335,7 +337,8 @@ extension World {
     func restsOnGrants(_ host: Int) -> Bool {
         guard leads(host), let process = hosts[host].process, let decree = hosts[host].page.decree
         else { return true }
-        let (node, end) = (hosts[host].node, hosts[host].page.validUntil)
+        let node = hosts[host].node
+        let end = hosts[host].page.validUntil
         func isGranted(by quorum: Quorum) -> Bool {
             quorum.isMet { voter in
                 voter == node || process.grants[voter].map { $0 >= end } ?? false
@@ -411,7 +414,8 @@ extension World {
         guard !histories[cluster(of: value)].knows(value.id) else { return }
         successorsAreLive(host, proposing: value, after: before)
         guard value.quorum != before.quorum else { return }
-        let (now, node) = (local(host), hosts[host].node)
+        let now = local(host)
+        let node = hosts[host].node
         let window = before.state.settings.heartbeat * 2
         let isAnswered = value.quorum.isMet { voter in
             voter == node

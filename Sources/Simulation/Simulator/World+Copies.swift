@@ -25,7 +25,8 @@ extension World {
         var message = message
         if case .heartbeat(var heartbeat) = message.body, abilities(of: host).isEmpty {
             // An older release skips these fields.
-            (heartbeat.tableVersion, heartbeat.changes) = (nil, nil)
+            heartbeat.tableVersion = nil
+            heartbeat.changes = nil
             message.body = .heartbeat(heartbeat)
         }
         mustRefuse = isForeign(message, to: host) ? node : nil
@@ -120,7 +121,8 @@ extension World {
         process.met[at].replaced.append(known.run)
         // As many as the replica remembers.
         if process.met[at].replaced.count > 8 { process.met[at].replaced.removeFirst() }
-        (process.met[at].run, process.met[at].since) = (hello.run, now)
+        process.met[at].run = hello.run
+        process.met[at].since = now
         return isBack
     }
 
@@ -263,8 +265,12 @@ extension World {
 
 extension Host {
     fileprivate mutating func take(_ other: Host) {
-        (node, incarnation, stateOwner) = (other.node, other.incarnation, other.stateOwner)
-        (member, drive, record) = (other.member, other.drive, other.record)
+        node = other.node
+        incarnation = other.incarnation
+        stateOwner = other.stateOwner
+        member = other.member
+        drive = other.drive
+        record = other.record
         drive.sync()
         stored = RecordID(0)
     }

@@ -21,7 +21,8 @@ extension World {
     /// `said` includes messages that wait for the disk, and those of the host to itself.
     mutating func checkInvariant(_ host: Int, _ process: Process, _ input: Input, _ said: Effects) {
         guard !hasCopies else { return }
-        let (node, state) = (hosts[host].node, process.inspect { $0.voterState })
+        let node = hosts[host].node
+        let state = process.inspect { $0.voterState }
         let own = cluster(of: state.newest)
         if case .received(let message, let sender, _) = input {
             checkCounted(message.body, of: sender, by: host, process, in: own)
@@ -164,7 +165,8 @@ extension World {
     mutating func grantsBind(_ host: Int, _ state: VoterState) {
         for at in hosts[host].counted.indices.reversed() {
             let grant = hosts[host].counted[at]
-            let (owner, left) = (grant.ballot.owner, grant.until - local(grant.host))
+            let owner = grant.ballot.owner
+            let left = grant.until - local(grant.host)
             guard left > .zero, hosts[grant.host].boot == grant.boot,
                 hosts[host].node == grant.voter, cluster(of: state.newest) == grant.cluster,
                 history.released[owner] ?? .zero < grant.ballot
@@ -209,7 +211,8 @@ extension World {
 
     /// R14: a run leads only by the newest decree, and no older ballot can choose the next one.
     mutating func pageIsBacked(by decree: Decree, _ ballots: [Ballot]) {
-        let (own, next) = (cluster(of: decree), decree.slot + 1)
+        let own = cluster(of: decree)
+        let next = decree.slot + 1
         let isClear = ballots.contains { ballot in
             decree.quorum.isMet {
                 histories[own].highestVote(of: $0, in: next, below: ballot) == nil

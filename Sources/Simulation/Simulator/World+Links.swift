@@ -20,14 +20,17 @@ struct NarrowLink: Sendable {
     private static let headerBytes: Int64 = 42
 
     init(host: Int, isUplink: Bool, bitsPerSecond: Int64, queueBytes: Int64) {
-        (self.host, self.isUplink) = (host, isUplink)
-        (self.bitsPerSecond, self.queueBytes) = (bitsPerSecond, queueBytes)
+        self.host = host
+        self.isUplink = isUplink
+        self.bitsPerSecond = bitsPerSecond
+        self.queueBytes = queueBytes
     }
 
     /// The links of a world. Each has room for the heartbeats to all hosts, and queues at most 50 ms
     /// beyond that.
     static func some(hosts: Int, _ dice: inout Dice) -> [NarrowLink] {
-        let (isUplink, count) = (dice.one(in: 2), Int64(hosts))
+        let isUplink = dice.one(in: 2)
+        let count = Int64(hosts)
         return (0..<hosts).compactMap { host in
             guard host == 0 || dice.one(in: 2) else { return nil }
             let rate = dice.pickLog(200_000 * count...20_000_000)

@@ -50,7 +50,8 @@ extension World {
     /// longest retransmission timeout, half a second.
     var bound: Int64 {
         let trip = plan.delay.upperBound * 2
-        let (lease, sync) = (plan.lease, plan.sync.upperBound)
+        let lease = plan.lease
+        let sync = plan.sync.upperBound
         let stagger = max(5_000_000, trip * 2 + sync * 4) * Int64(plan.hosts)
         // Half-open handshakes of old processes delay new ones.
         let halfOpen: Int64 = plan.isSealed ? 6_000_000_000 : 0
@@ -217,7 +218,8 @@ extension World {
         let slot = histories.reduce(0) { $0 + $1.highest }
         if isElectable, !agree, slot > slotPolled, polls < 8 {
             waive(.newDecree)
-            (polls, slotPolled) = (polls + 1, slot)
+            polls = polls + 1
+            slotPolled = slot
             queue.plan(.end, at: now + plan.lease)
             return
         }
@@ -269,10 +271,8 @@ extension World {
                 // Over a long way a leader may lose its lease until the lease is long enough.
                 !waive(.shortLease, if: plan.profile == .far && decree.state.cause == .expired)
             else { continue }
-            let (old, new) = (
-                before.state.member(before.leader)?.priority ?? 0,
-                decree.state.member(decree.leader)?.priority ?? 0
-            )
+            let old = before.state.member(before.leader)?.priority ?? 0
+            let new = decree.state.member(decree.leader)?.priority ?? 0
             if decree.state.settings.preemptAfter == nil || new <= old {
                 violate(
                     "leadershipIsStable",
@@ -298,7 +298,8 @@ extension World {
     /// The decree that has removed a host that still runs. A host that was forgotten asks to join
     /// again, which `hostsGetIn` checks.
     private func removal(of host: Host) -> Decree? {
-        let (node, history) = (host.node, histories[cluster(of: host.index)])
+        let node = host.node
+        let history = histories[cluster(of: host.index)]
         guard host.process != nil, !plan.has(.turnover), let record = host.record,
             record.promised > .zero || record.decided?.state.member(node) != nil,
             history.newest?.state.member(node) == nil,

@@ -154,7 +154,8 @@ extension World {
     mutating func upgrade(_ host: Int) {
         let was = hosts[host].versions
         guard was.upperBound < Self.newestVersion, hosts[host].process != nil else { return }
-        let (oldest, newest) = (was.lowerBound, was.upperBound + 1)
+        let oldest = was.lowerBound
+        let newest = was.upperBound + 1
         hosts[host].versions = oldest...newest
         trace.note(
             now,

@@ -49,9 +49,12 @@ extension World {
         }
         let (ask, list): (Ask, [Member]?)
         switch request {
-        case .command(let given, _): (ask, list) = (given, nil)
+        case .command(let given, _):
+            ask = given
+            list = nil
         case .members(let members, let id):
-            (ask, list) = (Ask(id: id, command: .resume, force: true), members)
+            ask = Ask(id: id, command: .resume, force: true)
+            list = members
         default: broken("\(request) is no command")
         }
         let node = hosts[host].node
@@ -80,7 +83,8 @@ extension World {
     /// Plans a second command. Sometimes the first asker also hears nothing until the leader has carried
     /// out both and restarted, because random faults almost never give that sequence.
     private mutating func overlapCommand(of asker: Int, _ dice: inout Dice) {
-        let (id, host) = (RequestID(dice.next()), dice.below(plan.hosts))
+        let id = RequestID(dice.next())
+        let host = dice.below(plan.hosts)
         let delay = dice.pickLog(1...plan.lease)
         guard let leader, leader != asker, plan.has(.cut), plan.has(.crash), dice.one(in: 2) else {
             return queue.plan(.caller(.overlap(id, host: host)), at: now + delay)

@@ -50,7 +50,8 @@ extension World {
         guard voters.count >= 3, let survivor = voters.randomElement(using: &faultDice) else {
             return
         }
-        let (others, isMistaken) = (members.filter { $0 != survivor }, faultDice.one(in: 2))
+        let others = members.filter { $0 != survivor }
+        let isMistaken = faultDice.one(in: 2)
         // The seed decides this without dice, so that the other worlds stay as they were.
         if plan.seed % 5 == 1, let leader {
             // Only a survivor that has led leaves heartbeats in the sockets of the others.

@@ -195,7 +195,8 @@ extension World {
     mutating func ready(_ host: Int) {
         guard let process = hosts[host].process, let record = process.record else { return }
         process.isStarted = true
-        (hosts[host].isRotten, hosts[host].hasFailed) = (false, false)
+        hosts[host].isRotten = false
+        hosts[host].hasFailed = false
         process.stored = record.id
         hosts[host].stored = record.id
         let run = process.run
@@ -219,7 +220,8 @@ extension World {
             run: run,
             inherited: inherited
         )
-        (recovered.versions, recovered.limits) = (hosts[host].versions, plan.limits)
+        recovered.versions = hosts[host].versions
+        recovered.limits = plan.limits
         if hosts[host].outlived.cluster == record.cluster {
             recovered.outlived = hosts[host].outlived.survivors
         }
@@ -248,7 +250,8 @@ extension World {
             if power { notePowerLoss(host) }
             // The profile `canary` forgets what was promised and accepted.
             if plan.isForgetful, var record = hosts[host].record {
-                (record.promised, record.accepted) = (.zero, nil)
+                record.promised = .zero
+                record.accepted = nil
                 hosts[host].drive.fill(record)
                 remembered(host)
             }
@@ -289,8 +292,11 @@ extension World {
             return
         }
         trace.note(now, host, 9, 0, "CONTINUES")
-        let (rest, inbox) = (process.rest, process.inbox)
-        (process.isPaused, process.rest, process.inbox) = (false, nil, [])
+        let rest = process.rest
+        let inbox = process.inbox
+        process.isPaused = false
+        process.rest = nil
+        process.inbox = []
         if let rest { perform(host, rest) }
         schedule(.daemon, on: host)
         var isTimerFirst = stepDice.one(in: 2)

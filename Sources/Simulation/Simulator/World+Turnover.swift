@@ -18,16 +18,16 @@ extension Limits {
         placeKept = lease * (2 + dice.below(8))
         guard dice.one(in: 2) else { return }
         room = 300 + hosts * (70 + dice.below(60))
-        (newNames, strangers) = (1 + dice.below(2), 1 + dice.below(3))
+        newNames = 1 + dice.below(2)
+        strangers = 1 + dice.below(3)
     }
 }
 
 extension World {
     /// A founder keeps the role of its plan.
     mutating func drawEntry(of host: Int) {
-        let (isFounder, share) = (
-            host < plan.founders && hosts[host].incarnation == 0, plan.seed % 3
-        )
+        let isFounder = host < plan.founders && hosts[host].incarnation == 0
+        let share = plan.seed % 3
         if !isFounder {
             let roles: [Role] = [.voter, .voter, .voter, .voter, .observer, .witness]
             hosts[host].member.role = faultDice.choose(roles) ?? .voter
@@ -79,7 +79,8 @@ extension World {
         }
         _ = takeNewIdentity(host)
         drawEntry(of: host)
-        (hosts[host].staysDown, hosts[host].move) = (false, 0)
+        hosts[host].staysDown = false
+        hosts[host].move = 0
         trace.note(now, host, 44, hosts[host].incarnation, "IS NEW: \(hosts[host].node)")
         queue.plan(.boot(host: host), at: now + 1)
     }
@@ -109,7 +110,8 @@ extension World {
     /// Gives a member as many labels as the decree has room for.
     private mutating func fill(_ state: ClusterState, by member: Member, on leader: Int) {
         var next = state
-        (next.askedBy, next.lastRequest) = (hosts[leader].node.name, RequestID(0))
+        next.askedBy = hosts[leader].node.name
+        next.lastRequest = RequestID(0)
         var left = plan.limits.room - next.encoded.count - faultDice.below(4)
         var labels: [Label] = []
         while left >= 8, left < 2000 {

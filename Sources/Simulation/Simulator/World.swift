@@ -118,7 +118,8 @@ struct World {
     init(_ plan: Plan, setup: JobSetup? = nil) {
         self.plan = plan
         links = plan.links
-        (self.setup, jobDice) = (setup ?? JobSetup(plan), Dice(seed: plan.seed, 11))
+        self.setup = setup ?? JobSetup(plan)
+        jobDice = Dice(seed: plan.seed, 11)
         cuts = Array(repeating: Array(repeating: 0, count: plan.hosts), count: plan.hosts)
         installation = Installation(plan)
         faultDice = Dice(seed: plan.seed, 3)

@@ -15,7 +15,8 @@ struct SeedRange: ExpressibleByArgument {
         guard let first = parts.first.flatMap({ UInt64($0) }),
             let last = parts.last.flatMap({ UInt64($0) }), parts.count <= 2, first <= last
         else { return nil }
-        (self.first, self.last) = (first, last)
+        self.first = first
+        self.last = last
     }
 }
 

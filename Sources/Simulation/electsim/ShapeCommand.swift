@@ -86,7 +86,9 @@ struct ShapeCommand: ParsableCommand {
             lossPPM: loss,
             lease: lease
         )
-        (shape.heartbeat, shape.silence, shape.down) = (heartbeat ?? shape.heartbeat, silence, down)
+        shape.heartbeat = heartbeat ?? shape.heartbeat
+        shape.silence = silence
+        shape.down = down
         let outcome = shape.play(failures: members > 2 ? failures : 0)
         if members > 2 {
             say(

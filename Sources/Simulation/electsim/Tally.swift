@@ -113,6 +113,9 @@ struct Tally {
         self.hash = hash
         let lists = fields.dropFirst(2).map { $0.split(separator: " ").compactMap { Int($0) } }
         for (path, number) in zip(Self.numbers, lists[0]) { self[keyPath: path] = number }
-        (reached, excused, waived, failovers) = (lists[1], lists[2], lists[3], lists[4])
+        reached = lists[1]
+        excused = lists[2]
+        waived = lists[3]
+        failovers = lists[4]
     }
 }

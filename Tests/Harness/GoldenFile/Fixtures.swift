@@ -99,7 +99,8 @@ public enum Sample {
     /// A decree with a longer lease in force than the set one.
     public static let longerLease: Decree = {
         var state = next.state
-        (state.settings.leaseMilliseconds, state.settings.configuredLeaseMilliseconds) = (1200, 500)
+        state.settings.leaseMilliseconds = 1200
+        state.settings.configuredLeaseMilliseconds = 500
         return Decree(state, digest: ToyDigest.self)
     }()
 

@@ -161,11 +161,14 @@ extension Layout.Line {
         case .text:
             return ["\(start) \(hex(value))  # \(name) \"\(text(value))\""]
         case .node:
-            let (key, called) = (value.prefix(32), value.dropFirst(32))
+            let key = value.prefix(32)
+            let called = value.dropFirst(32)
             return ["\(start) \(hex(key)) \(hex(called))  # \(name) \(text(called))"]
         case .numbered:
-            let (count, node) = (value.prefix(8), value.dropFirst(8))
-            let (key, called) = (node.prefix(32), node.dropFirst(32))
+            let count = value.prefix(8)
+            let node = value.dropFirst(8)
+            let key = node.prefix(32)
+            let called = node.dropFirst(32)
             return [
                 "\(start) \(hex(count)) \(hex(key)) \(hex(called))"
                     + "  # \(name) \(number(count)).\(text(called))"

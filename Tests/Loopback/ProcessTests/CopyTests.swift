@@ -20,7 +20,8 @@ extension ProcessTests {
             let original = try #require(
                 cluster.hosts.prefix(3).first { $0.name != first.leader }
             )
-            let (leader, copy) = (try cluster[first.leader ?? ""], try cluster["n4"])
+            let leader = try cluster[first.leader ?? ""]
+            let copy = try cluster["n4"]
             // No decree may say that the host is down, even on a slow machine. The first of
             // the two copies that gets the decree would write it, and the other would then be
             // an older image.
@@ -56,7 +57,8 @@ extension ProcessTests {
         func copiedLeader() throws {
             let cluster = try Cluster(["n1", "n2", "n3", "n4"], founders: 3, lease: .expiring)
             let first = try cluster.startAll()
-            let (original, copy) = (try cluster[first.leader ?? ""], try cluster["n4"])
+            let original = try cluster[first.leader ?? ""]
+            let copy = try cluster["n4"]
             let others = cluster.hosts.prefix(3).filter { $0.name != original.name }
             // Copy the files while the host leads. Nothing changes now, so nothing is written, and
             // the copy is complete.

@@ -40,7 +40,8 @@ extension ProcessTests {
         @Test("founders with different lists all say which host differs, and how")
         func differentLists() throws {
             let cluster = try Cluster()
-            let (same, other) = (cluster.hosts.prefix(2), cluster.hosts[2])
+            let same = cluster.hosts.prefix(2)
+            let other = cluster.hosts[2]
             for host in same { #expect(try host.runInit().status == 0) }
             let words = ["init", "--config", other.configuration]
             let more = ["--member", "n9=127.0.0.1:9"]

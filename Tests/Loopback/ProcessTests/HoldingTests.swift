@@ -99,7 +99,8 @@ extension ProcessTests {
                 throw Failure("the hold outlives its lease")
             }
             #expect(reply.epoch == old.epoch)
-            let (now, page) = (UInt64(BootClock.now()), try host.pageFields())
+            let now = UInt64(BootClock.now())
+            let page = try host.pageFields()
             let third = (page.validUntil - page.writtenAt) / 3
             #expect((page.validUntil - third..<page.validUntil).contains(now))
             #expect(try unread.next(timeout: .milliseconds(50)) == nil, "its `held` is outdated")

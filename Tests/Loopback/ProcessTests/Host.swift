@@ -210,7 +210,9 @@ final class Program {
     ) throws {
         let path = name.contains("/") ? name : "\(Self.directory)/\(name)"
         command = ([name] + arguments).joined(separator: " ")
-        (input, output, errors) = (try Pipe(), try Pipe(), try Pipe())
+        input = try Pipe()
+        output = try Pipe()
+        errors = try Pipe()
         var actions = unsafe posix_spawn_file_actions_t()
         unsafe posix_spawn_file_actions_init(&actions)
         defer { unsafe posix_spawn_file_actions_destroy(&actions) }
@@ -319,7 +321,8 @@ final class Pipe {
         guard unsafe socketpair(AF_UNIX, kind, 0, &ends) == 0 else {
             throw Failure("no pipe: error \(errno)")
         }
-        (ours, theirs) = (ends[0], ends[1])
+        ours = ends[0]
+        theirs = ends[1]
     }
 
     deinit {

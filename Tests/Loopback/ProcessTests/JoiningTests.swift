@@ -108,7 +108,8 @@ extension ProcessTests {
         func nameInUse() throws {
             let cluster = try Cluster(["n1", "n2"], founders: 1)
             let first = try cluster.startAll()
-            let (n1, other) = (try cluster["n1"], try cluster["n2"])
+            let n1 = try cluster["n1"]
+            let other = try cluster["n2"]
             try other.join(n1, name: "n1")
             let sentence = "the name n1 is in use by a host with another key; give this one another"
             #expect(try n1.program?.says(sentence) == true)
@@ -121,7 +122,8 @@ extension ProcessTests {
         func approved() throws {
             let cluster = try Cluster(["n1", "n2"], founders: 1)
             _ = try cluster.startAll()
-            let (n1, other) = (try cluster["n1"], try cluster["n2"])
+            let n1 = try cluster["n1"]
+            let other = try cluster["n2"]
             #expect(try n1.run("electctl", ["set", "admission=approve"]).status == 0)
             try other.join(n1)
             let sentence = "n2 was not announced; run 'electctl add n2' on a member"
@@ -193,7 +195,8 @@ extension ProcessTests {
         func wrongKey() throws {
             let cluster = try Cluster(["n1", "n2"], founders: 1)
             let first = try cluster.startAll()
-            let (n1, other) = (try cluster["n1"], try cluster["n2"])
+            let n1 = try cluster["n1"]
+            let other = try cluster["n2"]
             let key = "\(cluster.directory)/other.key"
             #expect(try other.run("electctl", ["key", "generate", key]).status == 0)
             try other.join(n1, key: key)

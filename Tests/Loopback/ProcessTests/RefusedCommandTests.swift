@@ -183,7 +183,8 @@ extension ProcessTests {
             let cluster = try Cluster(["db1"])
             let host = try cluster["db1"]
             try host.writeConfiguration(more: "[Cluster]\nJoin=\(host.listen)")
-            var (place, cluster9f3c) = ("", "")
+            var place = ""
+            var cluster9f3c = ""
             for row in try RefusalRow.table("files") {
                 if row.place != place {
                     place = row.place
@@ -227,7 +228,8 @@ struct RefusalRow {
         let data = try Data(contentsOf: URL(filePath: path).standardized)
         let lines = String(decoding: data, as: UTF8.self).split(separator: "\n").map(String.init)
         var rows: [RefusalRow] = []
-        var (place, status) = ("", Int32(5))
+        var place = ""
+        var status = Int32(5)
         for line in lines where !line.hasPrefix("#") {
             if line.hasPrefix("If ") {
                 let words = String(line.dropFirst("If ".count).dropLast())

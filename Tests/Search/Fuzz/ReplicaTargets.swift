@@ -129,7 +129,8 @@ extension FuzzTarget {
                 [UInt8(start)]
                     + (0..<30).flatMap { step -> [UInt8] in
                         let number = start * steps + step
-                        let (high, low) = (UInt8(number >> 8 & 255), UInt8(number & 255))
+                        let high = UInt8(number >> 8 & 255)
+                        let low = UInt8(number & 255)
                         return [UInt8(step % 8), high, low, 255, 255, 0, 0, 1]
                     }
             }
@@ -139,8 +140,11 @@ extension FuzzTarget {
             let scenes = Rehearsal.played.scenes
             var host = HostUnderTest(scenes[Int(input.byte()) % scenes.count])
             while !input.isEmpty {
-                let (kind, number, place) = (input.byte(), input.word(), input.word())
-                let (value, time) = (input.byte(), input.word())
+                let kind = input.byte()
+                let number = input.word()
+                let place = input.word()
+                let value = input.byte()
+                let time = input.word()
                 host.pass(.microseconds(Int64(time)))
                 switch kind % 8 {
                 case 0, 1, 2, 3: host.hear(number, value, at: place)
@@ -164,7 +168,10 @@ private struct HostUnderTest {
     private var slot: Slot = 0
     private var epoch: UInt64 = 0
 
-    init(_ scene: Rehearsal.Scene) { (replica, now) = (scene.replica, scene.now) }
+    init(_ scene: Rehearsal.Scene) {
+        replica = scene.replica
+        now = scene.now
+    }
 
     private mutating func step(_ input: Input) {
         let effects = replica.step(input, at: now)
@@ -173,7 +180,8 @@ private struct HostUnderTest {
             demand(writing == nil, "\(record.id) while another is written")
             demand(record.promised >= promised, "promised \(record.promised) after \(promised)")
             demand((record.decided?.slot ?? 0) >= slot, "back to \(record) from slot \(slot)")
-            (promised, slot) = (record.promised, record.decided?.slot ?? 0)
+            promised = record.promised
+            slot = record.decided?.slot ?? 0
             writing = record
         }
         for envelope in effects.messages {

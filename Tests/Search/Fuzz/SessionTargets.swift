@@ -195,10 +195,12 @@ private struct Insider {
     /// Sends a handshake datagram with an arbitrary Noise message.
     func sendNoise(_ noise: [UInt8], as kind: DatagramKind) {
         var insider = self
-        var (size, indices) = (DatagramSize.message1, [UInt32(5)])
+        var size = DatagramSize.message1
+        var indices = [UInt32(5)]
         if kind == .message2 { indices = [pair.alpha.openings[0].attempt.localIndex, 5] }
         if kind == .message3 {
-            (size, indices) = (DatagramSize.message3, [pair.alpha.halfOpen[0].localIndex])
+            size = DatagramSize.message3
+            indices = [pair.alpha.halfOpen[0].localIndex]
         }
         let start = Self.start(kind, indices)
         let room = size - start.count - HandshakeKey.proofBytes
@@ -242,7 +244,9 @@ extension FuzzTarget {
             var reassembly = Reassembly()
             var now = Instant.zero
             while !input.isEmpty {
-                let (number, length, place) = (input.byte(), input.word(), input.word())
+                let number = input.byte()
+                let length = input.word()
+                let place = input.word()
                 let surplus = Int(Int8(bitPattern: input.byte()))
                 now = now + .milliseconds(input.word())
                 let rest = max(0, length - place * Fragment.chunkBytes)

@@ -20,7 +20,8 @@ struct MovingTextTests {
 
     @Test("an updated text equals a new text of the same status")
     func moves() {
-        let (before, after) = (Samples.status, later(by: 250_000_000))
+        let before = Samples.status
+        let after = later(by: 250_000_000)
         #expect(before.moments.count > 1)
         #expect(before.differsOnlyInMoments(from: after))
         var json = before.movingJSON

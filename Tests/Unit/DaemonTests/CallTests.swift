@@ -60,7 +60,8 @@ struct ChangeTests {
     )
     func noLeaderInTime(outcome: Outcome) throws {
         let server = try SocketUnderTest()
-        (server.answer, server.outcomeSoFar) = (FakeElectd.Samples.answer(.unsure), outcome)
+        server.answer = FakeElectd.Samples.answer(.unsure)
+        server.outcomeSoFar = outcome
         for (reason, error) in [
             ("electing", "io.electd.TimedOut"), ("genesis", "io.electd.Unsure"),
         ] {
@@ -98,7 +99,8 @@ struct ChangeTests {
         let server = try SocketUnderTest()
         let text =
             "paused for another 56s: only db1, which led last, may lead; next: start it, or run 'electctl resume'"
-        (server.answer, server.reason) = (FakeElectd.Samples.answer(.unsure), ("paused", text))
+        server.answer = FakeElectd.Samples.answer(.unsure)
+        server.reason = ("paused", text)
         let caller = try server.connect()
         try caller.send(Call(.transfer(Transfer(to: "db3"))))
         for seconds in 1...2 { server.control?.expire(at: .now() + .seconds(seconds)) }

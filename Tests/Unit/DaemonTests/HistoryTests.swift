@@ -60,7 +60,9 @@ struct HistoryTests {
         -> Decree
     {
         var state = Samples.decree(slot: slot).state
-        (state.epoch, state.cause, state.reason) = (epoch, cause, reason)
+        state.epoch = epoch
+        state.cause = cause
+        state.reason = reason
         return Decree(state, digest: SHA256Digest.self)
     }
 

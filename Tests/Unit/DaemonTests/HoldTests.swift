@@ -200,7 +200,10 @@ struct HoldTests {
 
     @Test("no deadline is left if the lease ends while a hand-over waits for units")
     func leaseEndsDuringTheWait() throws {
-        change { ($0.unitsMayRun, $0.handsOver) = (true, true) }
+        change {
+            $0.unitsMayRun = true
+            $0.handsOver = true
+        }
         change { $0.answer = FakeElectd.Samples.answer(.unsure) }
         #expect(server.jobs.deadline == .never)
         change { $0.unitsMayRun = false }
@@ -213,7 +216,10 @@ struct HoldTests {
     )
     func failedDemotion(isStopping: Bool) throws {
         if isStopping { server.jobs.stop() }
-        change { ($0.unitsMayRun, $0.handsOver) = (true, true) }
+        change {
+            $0.unitsMayRun = true
+            $0.handsOver = true
+        }
         holder.close()
         try server.settle()
         change { $0.hasFailedDemotion = true }

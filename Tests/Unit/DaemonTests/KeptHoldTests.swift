@@ -22,7 +22,8 @@ struct KeptHoldTests {
     /// Gives this host a lease of 300 s, from now or from an earlier time.
     private func renew(epoch: UInt64 = 6, at time: Instant = .now()) {
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: epoch)
-        (server.publishedAt, server.answer.validUntil) = (time, UInt64(time + .seconds(300)))
+        server.publishedAt = time
+        server.answer.validUntil = UInt64(time + .seconds(300))
         server.followJobs()
     }
 

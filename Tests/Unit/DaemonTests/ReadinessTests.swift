@@ -32,7 +32,8 @@ import Testing
             for time: UInt64? = nil,
             from connection: UInt64 = 1
         ) {
-            let (failure, time) = (isReady ? nil : "a b", time.map(Span.milliseconds))
+            let failure = isReady ? nil : "a b"
+            let time = time.map(Span.milliseconds)
             readiness.take(name, failure: failure, for: time, from: connection, at: now)
             pass(0)
         }

@@ -89,7 +89,8 @@ struct RecordWriterTests {
         var writer = try RecordWriter(to: disk)
         disk.gate.withLock { _ in
             writer.write(record(2))
-            let (outcomes, isBusy) = (writer.takeOutcomes(), writer.isBusy)
+            let outcomes = writer.takeOutcomes()
+            let isBusy = writer.isBusy
             #expect(outcomes.isEmpty)
             #expect(isBusy)
         }

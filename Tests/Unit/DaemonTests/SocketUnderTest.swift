@@ -61,7 +61,9 @@ final class SocketUnderTest: ControlHost {
             case .warn(let text) where text.contains("did not let go"): overdue += 1
             case .ask(.update(let job)) where job.isHeld != heldWords.last ?? false:
                 heldWords.append(job.isHeld)
-            case .ask(.abort): (aborts, handsOver) = (aborts + 1, false)
+            case .ask(.abort):
+                aborts = aborts + 1
+                handsOver = false
             case .ask(.stop): hasStopped = true
             default: break
             }
@@ -143,7 +145,8 @@ final class SocketUnderTest: ControlHost {
         switch request {
         case .command(let ask, let retriesIfPostponed):
             commands.append(ask.command)
-            (lastForce, wasPatient) = (ask.force, retriesIfPostponed)
+            lastForce = ask.force
+            wasPatient = retriesIfPostponed
         case .abandon(let id):
             abandoned.append(id)
             control?.answered(id, outcomeSoFar)

@@ -13,7 +13,8 @@ struct SpinBrakeTests {
         "a deadline that stays in the past is reported once, and the loop sleeps until it is gone"
     )
     func stuck() {
-        var (brake, reports) = (SpinBrake(), 0)
+        var brake = SpinBrake()
+        var reports = 0
         let times = (0..<1000).map { _ in brake.wakeTime(for: .zero, at: now) { reports += 1 } }
         #expect(reports == 1)
         #expect(times.count { $0 <= now } < SpinBrake.limit)

@@ -212,7 +212,8 @@ struct StatusReportTests {
         #expect(status.text.contains("'electctl join' here"))
         // The other returning host makes a majority, but this one does not vote.
         var returned = view(decree, reachable: 2)
-        (returned.members[2].isOfOtherCluster, returned.abstains) = (true, true)
+        returned.members[2].isOfOtherCluster = true
+        returned.abstains = true
         let silent = report.status(answer(.unsure, decree), returned, sequence: 0, at: .zero)
         #expect(silent.text.hasPrefix("not voting: db3 now in another cluster; next: "))
         // It has learned the old members from another host that the recovery has left behind.

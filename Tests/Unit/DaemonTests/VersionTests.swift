@@ -98,7 +98,8 @@ struct VersionTests {
 extension String {
     /// The number of times that `part` occurs.
     fileprivate func components(_ part: String) -> Int {
-        var (count, rest) = (0, self[...])
+        var count = 0
+        var rest = self[...]
         while let range = rest.firstRange(of: part) {
             count += 1
             rest = rest[range.upperBound...]

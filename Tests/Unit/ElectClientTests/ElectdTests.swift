@@ -56,7 +56,8 @@ struct ElectdTests {
             }
         }
         var electd = try Electd(socket: daemon.socket)
-        let (answer, info) = (try electd.status(), try electd.info())
+        let answer = try electd.status()
+        let info = try electd.info()
         #expect(answer == status && info.version == "0.1.0")
         let transfer = try electd.transfer(to: "db3", timeout: .milliseconds(60_500))
         #expect(transfer == TransferReply(from: "db2", to: "db3", epoch: 419))

@@ -31,7 +31,8 @@ struct HoldTests {
         "a program is told when it holds leadership, when to let go, and when the hand-over was cancelled"
     )
     func words() throws {
-        let (held, letGo) = (word(.held), word(.letGo))
+        let held = word(.held)
+        let letGo = word(.letGo)
         let daemon = try FakeDaemon(in: directory.path) { _, _ in
             [step(held), step(letGo), step(held)]
         }
@@ -43,7 +44,8 @@ struct HoldTests {
 
     @Test("letGo closes the connection, and the next claim uses another")
     func lettingGo() throws {
-        let (letGo, next) = (word(.letGo), word(.held, epoch: 5))
+        let letGo = word(.letGo)
+        let next = word(.held, epoch: 5)
         // It serves one connection at a time, so the first must close before the second is served.
         let daemon = try FakeDaemon(in: directory.path) { connection, _ in
             connection == 0 ? [step(letGo)] : [step(next)]
@@ -56,7 +58,8 @@ struct HoldTests {
 
     @Test("after a lost lease the claim is repeated on the same connection")
     func lost() throws {
-        let (lost, next) = (word(.lost), word(.held, epoch: 5))
+        let lost = word(.lost)
+        let next = word(.held, epoch: 5)
         let calls = Mutex(0)
         let daemon = try FakeDaemon(in: directory.path) { connection, _ in
             let count = calls.withLock { count in
@@ -72,7 +75,8 @@ struct HoldTests {
 
     @Test("a restart of electd is one gap, and then the claim is repeated")
     func restart() throws {
-        let (before, after) = (word(.held), word(.held))
+        let before = word(.held)
+        let after = word(.held)
         let daemon = try FakeDaemon(in: directory.path) { connection, _ in
             connection == 0 ? [step(before), .close] : [step(after)]
         }

@@ -46,7 +46,8 @@ struct LeasePageReaderTests {
 
     @Test("the example of electd-status(5) writes only for work that began under the present epoch")
     func example() throws {
-        let (path, order) = (try page(try fields(.leader)), "an order")
+        let path = try page(try fields(.leader))
+        let order = "an order"
         var written: [(String, UInt64)] = []
         func LeasePageReader() throws -> ElectClient.LeasePageReader { try .init(path: path) }
         func write(_ order: String, epoch: UInt64) { written.append((order, epoch)) }
@@ -77,10 +78,9 @@ struct LeasePageReaderTests {
         let afterTheEnd = ended.leads()
         #expect(!afterTheEnd)
         var reader = try LeasePageReader(path: page(try fields(.leader)))
-        let (short, long, longest) = (
-            reader.leads(guard: 500_000_000_000), reader.leads(guard: 600_000_000_000),
-            reader.leads(guard: .max)
-        )
+        let short = reader.leads(guard: 500_000_000_000)
+        let long = reader.leads(guard: 600_000_000_000)
+        let longest = reader.leads(guard: .max)
         #expect(short && !long && !longest)
     }
 
@@ -118,7 +118,8 @@ struct LeasePageReaderTests {
     @Test("a page that stays half written means that this host does not lead")
     func odd() throws {
         var reader = try LeasePageReader(path: page(try fields(.leader), sequence: 3))
-        let (leads, all) = (reader.leads(), reader.read())
+        let leads = reader.leads()
+        let all = reader.read()
         #expect(!leads && all == nil)
     }
 
@@ -166,7 +167,8 @@ struct LeasePageReaderTests {
     @Test("root follows no link in place of another user's page", .enabled(if: geteuid() == 0))
     func link() throws {
         try directory.replace("real", with: fields(.leader).page(sequence: 2))
-        let (lease, own) = (directory.path + "/lease", directory.path + "/own")
+        let lease = directory.path + "/lease"
+        let own = directory.path + "/own"
         #expect(unsafe symlink("real", lease) == 0)
         #expect(unsafe symlink("real", own) == 0)
         _ = try LeasePageReader(path: lease)

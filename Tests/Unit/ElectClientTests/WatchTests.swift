@@ -33,7 +33,9 @@ struct WatchTests {
 
     @Test("the first notice is a snapshot, the others are events")
     func events() throws {
-        let (first, second, third) = (snapshot(12), event(13), event(14))
+        let first = snapshot(12)
+        let second = event(13)
+        let third = event(14)
         let daemon = try FakeDaemon(in: directory.path) { _, _ in [first.1, second.1, third.1] }
         #expect(
             try notices(3, daemon) == [
@@ -45,7 +47,9 @@ struct WatchTests {
 
     @Test("when electd restarts there is one gap, then a snapshot again")
     func restart() throws {
-        let (before, after, next) = (snapshot(12), snapshot(3), event(4))
+        let before = snapshot(12)
+        let after = snapshot(3)
+        let next = event(4)
         let daemon = try FakeDaemon(in: directory.path) { connection, _ in
             switch connection {
             case 0: [before.1, .close]
@@ -64,7 +68,9 @@ struct WatchTests {
 
     @Test("a skipped number is a gap, and the next event is not lost")
     func skipped() throws {
-        let (first, second, third) = (snapshot(12), event(15), event(16))
+        let first = snapshot(12)
+        let second = event(15)
+        let third = event(16)
         let daemon = try FakeDaemon(in: directory.path) { _, _ in [first.1, second.1, third.1] }
         #expect(
             try notices(4, daemon) == [
@@ -81,9 +87,8 @@ struct WatchTests {
         let first = snapshot(12)
         let daemon = try FakeDaemon(in: directory.path) { _, _ in [first.1] }
         var watch = try Watch(socket: daemon.socket)
-        let (one, two) = (
-            try watch.next(timeout: .seconds(60)), try watch.next(timeout: .milliseconds(1))
-        )
+        let one = try watch.next(timeout: .seconds(60))
+        let two = try watch.next(timeout: .milliseconds(1))
         #expect(one == .snapshot(first.0.status))
         #expect(two == nil)
     }
@@ -131,7 +136,8 @@ struct ChangesTests {
 
     @Test("a loop gets the snapshot, then each event")
     func events() async throws {
-        let (first, second) = (reply(12, kind: WatchReply.snapshot), reply(13, kind: "leads"))
+        let first = reply(12, kind: WatchReply.snapshot)
+        let second = reply(13, kind: "leads")
         let daemon = try FakeDaemon(in: directory.path) { _, _ in
             [first, second].map { .send($0.reply(continues: true)) }
         }

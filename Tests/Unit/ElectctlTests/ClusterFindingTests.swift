@@ -12,7 +12,8 @@ struct ClusterFindingTests {
 
     init() {
         for at in status.members.indices {
-            (status.members[at].role, status.members[at].priority) = (.voter, 100)
+            status.members[at].role = .voter
+            status.members[at].priority = 100
             status.members[at].drained = false
         }
     }

@@ -193,7 +193,8 @@ struct DoctorHereTests {
         figures.companion = "inactive"
         #expect(words(figures.examined()) == ["unit-not-running", "unit-companion"])
         // Without a unit there is nothing to start.
-        (figures.units, figures.report.lines) = ([], [])
+        figures.units = []
+        figures.report.lines = []
         #expect(figures.examined().findings.isEmpty)
     }
 

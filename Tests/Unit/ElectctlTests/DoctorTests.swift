@@ -85,7 +85,8 @@ struct DoctorTests {
 
     @Test("a key file that has another key than the running electd is found")
     func changedKey() throws {
-        let (file, credentials) = (try TemporaryDirectory(), try TemporaryDirectory())
+        let file = try TemporaryDirectory()
+        let credentials = try TemporaryDirectory()
         func write(_ byte: UInt8, in directory: TemporaryDirectory) throws -> String {
             let key = try #require(ClusterKey(bytes: [UInt8](repeating: byte, count: 32)))
             let path = try directory.replace("cluster.key", with: Array(key.base64Text.utf8))
@@ -256,7 +257,8 @@ struct DoctorTests {
         )
         let sentence = "electd.conf:8: Lease= has no effect, because the cluster has lease=2s"
         #expect(found.findings.contains { $0.sentence == sentence })
-        (status.members[0].role, status.members[0].waitsFor) = (.observer, .voter)
+        status.members[0].role = .observer
+        status.members[0].waitsFor = .voter
         #expect(examine(.success(try file("Role=voter")), status: status).findings.isEmpty)
     }
 
@@ -308,7 +310,10 @@ struct DoctorTests {
     @Test("only a missing path between two running observers is measured again")
     func pathBetweenObservers() {
         var members = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure)).members
-        for at in 1...2 { (members[at].role, members[at].reachable) = (.observer, true) }
+        for at in 1...2 {
+            members[at].role = .observer
+            members[at].reachable = true
+        }
         func isRepeated(_ hosts: MeasuredHost...) -> Bool {
             DaemonFigures.lacksPathBetweenObservers(hosts, of: members)
         }

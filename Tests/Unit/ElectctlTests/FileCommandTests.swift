@@ -60,7 +60,8 @@ struct FileCommandTests {
                 == "electctl: \(file) exists: a key is never overwritten; move it away first\nexit 5\n"
         )
         #expect(try Data(contentsOf: URL(filePath: file)) == made)
-        let (one, two) = (try electctl("key generate -"), try electctl("key generate -"))
+        let one = try electctl("key generate -")
+        let two = try electctl("key generate -")
         #expect(one != two && one.count == 52)
         #expect(
             try electctl("key generate --json \(file).2") == #"{"key_file":"\#(file).2"}"#

@@ -75,7 +75,9 @@ struct StatusPageTests {
         var (status, now) = status()
         for (name, role) in [("db4", nil), ("db5", .voter), ("db6", MemberRole.witness)] {
             var member = status.members[0]
-            (member.name, member.role, member.waitsFor) = (name, .observer, role)
+            member.name = name
+            member.role = .observer
+            member.waitsFor = role
             status.members.append(member)
         }
         #expect(page(status, at: now).contains("run 'electctl replace db3 --by db6'"))
@@ -97,7 +99,9 @@ struct StatusPageTests {
     func lastChange(cause: String, change: String, reason: String, sentence: String) {
         var (status, now) = status()
         var entry = Samples.history[1]
-        (entry.decree, entry.cause, entry.change) = (status.answer.decree, cause, change)
+        entry.decree = status.answer.decree
+        entry.cause = cause
+        entry.change = change
         entry.reason = reason.isEmpty ? nil : reason
         func line() -> String { status.page(at: now, Paint(isOn: false), newest: entry)[4] }
         entry.time = "2026-11-20T09:00:00Z"

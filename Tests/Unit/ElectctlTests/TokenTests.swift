@@ -65,7 +65,8 @@ struct TokenTests {
         if hasID { token.clusterID = ClusterID([UInt8](1...16)) }
         let text = Array(token.text.utf8)
         for at in Token.prefix.count..<text.count {
-            var (changed, shorter) = (text, text)
+            var changed = text
+            var shorter = text
             changed[at] = UInt8(ascii: text[at] == UInt8(ascii: "0") ? "1" : "0")
             shorter.remove(at: at)
             #expect(throws: Token.Fault.self) { try Token(in: changed) }

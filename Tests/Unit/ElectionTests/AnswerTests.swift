@@ -142,7 +142,8 @@ struct AnswerTests {
         #expect(fixture.host.records.last?.decided == request.accept.value)
         #expect(fixture.host.records.last?.accepted == nil)
         let told = said.filter { shown([$0.message.body]) == request.accept.value }
-        let (peer, third) = (CandidateFixture.peer, CandidateFixture.third)
+        let peer = CandidateFixture.peer
+        let third = CandidateFixture.third
         #expect(told.map(\.to) == (it.role.votes ? [peer, third] : [third, peer]), "voters first")
         let answer = fixture.host.answer
         #expect(answer.standing == .leader && answer.decree == request.accept.value)

@@ -27,7 +27,8 @@ import Testing
 
     @Test("a host whose ballots fail waits longer each time, up to a limit")
     func backOff() {
-        var (candidate, random) = (Candidate(), SplitMix64(seed: 1))
+        var candidate = Candidate()
+        var random = SplitMix64(seed: 1)
         var longest = Span.zero
         for _ in 0..<200 {
             candidate.nominated()

@@ -41,7 +41,8 @@ import Testing
     /// The state after the decree, unchanged.
     private var next: ClusterState {
         var state = rules.decided.state
-        (state.slot, state.previous) = (6, rules.decided.id)
+        state.slot = 6
+        state.previous = rules.decided.id
         return state
     }
 
@@ -92,7 +93,8 @@ import Testing
 
     @Test("voters without a live majority are refused, even with force")
     mutating func noQuorum() {
-        (hosts[2].isHeard, hosts[2].isReportNew) = (false, false)
+        hosts[2].isHeard = false
+        hosts[2].isReportNew = false
         for force in [false, true] {
             #expect(refusal(.remove(name: "n2"), force: force)?.isTemporary == false)
         }

@@ -63,7 +63,8 @@ import Testing
 
     @Test("rebuilt hosts get their places although they are many, and keep no new one out")
     func manyRebuilt() {
-        (stage.limits.strangers, stage.limits.newNames) = (2, 2)
+        stage.limits.strangers = 2
+        stage.limits.newNames = 2
         stage.limits.placeKept = .milliseconds(10_000)
         let rebuilt = ["n4", "n5", "n6", "n7"]
         stage.run("founded n1 n2 n3 " + rebuilt.map { "\($0):observer" }.joined(separator: " "))

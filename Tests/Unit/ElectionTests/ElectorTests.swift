@@ -96,7 +96,8 @@ struct ElectorTests {
             return ThreeVoters.willing(node, body)
         }
         candidate.pass(.milliseconds(500))
-        (counter.toOther, counter.toGreeter) = (0, 0)
+        counter.toOther = 0
+        counter.toGreeter = 0
         let heard = [HeardNumber(node: ThreeVoters.n2, number: 9)]
         // One heartbeat interval passes.
         for _ in 0..<100 {

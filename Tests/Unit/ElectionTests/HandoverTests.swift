@@ -47,7 +47,9 @@ import Testing
         var replica = try #require(stage["n1"].replica)
         replica.endRelease(at: replica.lastStep)
         #expect(replica.handover == (isChosen ? .endingJob(for: [.chosenDecree]) : .proposing))
-        var (renewed, abandoned, halted) = (replica, replica, replica)
+        var renewed = replica
+        var abandoned = replica
+        var halted = replica
         renewed.startBallot(at: replica.lastStep)
         abandoned.abandonBallots()
         halted.halt()
@@ -59,9 +61,8 @@ import Testing
     )
     func oldRelease() throws {
         var replica = try #require(stage["n1"].replica)
-        let (n2, release) = (
-            stage["n2"].member.id, Release(ballot: .zero, successor: nil, isUnfit: false)
-        )
+        let n2 = stage["n2"].member.id
+        let release = Release(ballot: .zero, successor: nil, isUnfit: false)
         replica.ask(n2, .release, .release(release), at: replica.lastStep)
         replica.handover = .endingJob(for: [.chosenDecree])
         _ = replica.step(.deadline, at: replica.lastStep)

@@ -26,7 +26,8 @@ import Testing
     @Test("a host with the key of a member runs on a copy of that member's state directory")
     func key() throws {
         stage.run("founded n1 n2 n3", "spare n9")
-        let (host, other) = (stage["n9"], stage["n3"])
+        let host = stage["n9"]
+        let other = stage["n3"]
         host.member.id = NodeID(name: "n9", key: other.member.id.key)
         host.record = Record(node: host.member.id, origin: .join)
         stage.run("start n9", "advance 100ms")

@@ -67,7 +67,8 @@ struct LeaseLengthTests {
 
         var writer = FieldWriter()
         longer.encode(into: &writer)
-        var (row, understood) = (FieldReader(writer.bytes), true)
+        var row = FieldReader(writer.bytes)
+        var understood = true
         #expect(try Settings(row, understood: &understood) == longer)
         var written: [UInt32] = []
         while let field = try row.next() {
@@ -126,7 +127,8 @@ struct LeaseLengthTests {
     @Test("a lease that is too short grows to the longest one, and then causes no more decrees")
     func longest() throws {
         var maintenance = Maintenance()
-        let (needed, now) = (Span.seconds(90), Instant.zero + .seconds(20))
+        let needed = Span.seconds(90)
+        let now = Instant.zero + .seconds(20)
         let first = maintenance.adapt(Settings(), needed: needed, afterBurst: false, at: now)
         let longer = try #require(first)
         #expect(longer.lease == .seconds(60))

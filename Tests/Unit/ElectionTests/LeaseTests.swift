@@ -228,8 +228,10 @@ struct LeaseTests {
         -> Decree
     {
         var state = fixture.decree.state
-        (state.slot, state.previous) = (slot, ToyDigest.digest([9]))
-        (state.epoch, state.leader) = (epoch, leader)
+        state.slot = slot
+        state.previous = ToyDigest.digest([9])
+        state.epoch = epoch
+        state.leader = leader
         return Decree(state, digest: ToyDigest.self)
     }
 

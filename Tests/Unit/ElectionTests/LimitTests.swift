@@ -22,11 +22,13 @@ struct LimitTests {
 
     @Test("a full log of commands no longer claims to know the slot that it has dropped")
     func fullCommandLog() {
-        var (log, last) = (CommandLog(), decided)
+        var log = CommandLog()
+        var last = decided
         for number in 1...UInt64(257) {
             #expect(log.isComplete(after: 5))
             var state = last.state
-            (state.slot, state.lastRequest) = (last.slot + 1, RequestID(number))
+            state.slot = last.slot + 1
+            state.lastRequest = RequestID(number)
             let next = Decree(state, digest: ToyDigest.self)
             log.note(next, after: last)
             last = next

@@ -55,8 +55,12 @@ struct LoneHost {
         at start: Instant = Self.start,
         others: @escaping Others = { _, _ in nil }
     ) {
-        (cluster, self.disk, self.others) = (record.decided?.cluster, disk, others)
-        (now, stored, me) = (start, record.id, record.node)
+        cluster = record.decided?.cluster
+        self.disk = disk
+        self.others = others
+        now = start
+        stored = record.id
+        me = record.node
         replica.transcript = Effects()
         step(
             .started(

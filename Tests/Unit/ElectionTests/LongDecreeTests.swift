@@ -34,7 +34,8 @@ import Testing
         // First a member without labels, then labels of up to 200 bytes, then one
         // that fills the rest.
         var filler = large(state.members.count)
-        (filler.addresses, filler.labels) = ([], [])
+        filler.addresses = []
+        filler.labels = []
         state.members.append(filler)
         let last = state.members.count - 1
         func fill(_ count: Int, _ at: Int) {

@@ -65,7 +65,8 @@ import Testing
         var places = exchange(1, with: 9)
         for at in whole.table.indices { whole.table[at].writeNumber += 1 }
         places += exchange(1, with: 9)
-        (members[9].role, whole.slot) = (.voter, 6)
+        members[9].role = .voter
+        whole.slot = 6
         places += exchange(1, with: 9)
         #expect(places == [nil, [0, 1, 2, 9], nil])
     }
@@ -113,7 +114,8 @@ import Testing
     mutating func olderImage() {
         var host = ThreeVoters.candidate { _, _ in nil }
         let own = TableChanges.Change(place: 1, entry: .init(writeNumber: 99, isHeard: true))
-        (whole.table, whole.tableVersion) = ([], 7)
+        whole.table = []
+        whole.tableVersion = 7
         whole.changes = TableChanges(since: 7, entries: [own])
         host.hear(.heartbeat(whole), slot: 5, from: ThreeVoters.n1)
         #expect(host.events.contains(.olderImage(told: 99, own: 9, by: ThreeVoters.n1)))

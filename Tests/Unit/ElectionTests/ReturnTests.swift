@@ -241,7 +241,8 @@ import Testing
     @Test("a new identity takes no decree of another cluster than the wanted one")
     func wantedCluster() throws {
         try loseMajority()
-        let (survivor, old) = (stage.hosts[0], stage.hosts[2])
+        let survivor = stage.hosts[0]
+        let old = stage.hosts[2]
         stage.run("wipe n2")
         let node = stage["n2"].member.id
         var recovered = Recovered(

@@ -13,7 +13,8 @@ import Testing
         var voter = VoterFixture(.voter, held: .own)
         var state = voter.proposal.state
         state.members[1].priority += 1
-        let (ballot, value) = (VoterFixture.promised, Decree(state, digest: ToyDigest.self))
+        let ballot = VoterFixture.promised
+        let value = Decree(state, digest: ToyDigest.self)
         let request = AcceptRequest(
             accept: Accept(ballot: ballot, slot: 6, value: value),
             sentAt: .zero,

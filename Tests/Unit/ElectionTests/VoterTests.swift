@@ -103,7 +103,8 @@ import Testing
             lease: Self.lease
         )
         func lease(_ voter: Voter, isFirst: Bool = false) -> Span? {
-            var (voter, recordState) = (voter, recordState)
+            var voter = voter
+            var recordState = recordState
             return voter.accept(request, isFirst: isFirst, &recordState, at: .zero)?.reply.lease
         }
         #expect(lease(voter) == Self.lease)

@@ -48,7 +48,8 @@ import Testing
     func stall(leads: Bool) {
         let host = JobHost(leads: leads)
         var settings = ReadySettings()
-        (settings.conditions, settings.isStrict) = ([.init(kind: .command, value: "x")], true)
+        settings.conditions = [.init(kind: .command, value: "x")]
+        settings.isStrict = true
         host.facts.files.hasJob = false
         host.jobs.configure(settings, leads: false, at: host.now)
         host.state("Command=x", for: .seconds(4))
@@ -102,7 +103,8 @@ import Testing
     func pause() {
         let host = JobHost(leads: true, runsUnits: true)
         host.pass(4000)
-        (host.facts.election.handsOver, host.facts.election.isPaused) = (true, true)
+        host.facts.election.handsOver = true
+        host.facts.election.isPaused = true
         host.step()
         #expect(host.requests.contains("abort") && !host.effects.contains(.write(nil, .unattended)))
     }

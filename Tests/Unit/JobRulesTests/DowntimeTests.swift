@@ -22,7 +22,8 @@ import Testing
 
         private func note(_ leader: Downtime.Leadership?, _ time: Int) {
             ended += downtime.note(leader, at: second(time)).map { period in
-                let (begin, end) = (period.begin - second(0), period.end - second(0))
+                let begin = period.begin - second(0)
+                let end = period.end - second(0)
                 let cause = period.cause?.kind.rawValue ?? "lost"
                 return
                     "\(period.lack) \(begin.wholeSeconds)-\(end.wholeSeconds) \(period.host) \(cause)"

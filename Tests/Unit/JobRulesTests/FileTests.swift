@@ -21,14 +21,17 @@ import Testing
         check(JobBlock.stopping, "stopping\n")
         check(JobBlock.stopped, "")
         var note = UnitNote(gate: 5)
-        (note.hasRun, note.end, note.cause) = (true, .init(start: 6, kind: .stopped), "c")
+        note.hasRun = true
+        note.end = .init(start: 6, kind: .stopped)
+        note.cause = "c"
         check(
             ["a": UnitNote(gate: 5), "b": note],
             "a 5 false false - - \nb 5 true false 6 true c\n"
         )
         note.listeners = .init(start: 7, addresses: [])
         check(["b": note], "b 5 true false 6 true c listeners 7\n")
-        (note.cause, note.listeners) = (nil, .init(start: 7, addresses: ["x", "y"]))
+        note.cause = nil
+        note.listeners = .init(start: 7, addresses: ["x", "y"])
         check(["b": note], "b 5 true false 6 true listeners 7 x y\n")
         #expect(CompanionProcess(id: 12).text == "12\n" && CompanionProcess(text: "12\n").id == 12)
         let names = [["handover"], ["handover", "stopping"], ["handover", "unattended"]]

@@ -15,7 +15,8 @@ struct FollowerUnitTests {
         seen.set = UnitSet([target: UnitFacts(needs: ["a.service"]), "a.service": UnitFacts()])
         seen.units = seen.set.facts.mapValues { _ in UnitState(active: "active", triedAt: 2) }
         seen.files.gates[.follower] = OpenGate(epoch: 0, since: 1)
-        (seen.environments, seen.files.environments) = ([.follower: "db1"], [.follower: "db1"])
+        seen.environments = [.follower: "db1"]
+        seen.files.environments = [.follower: "db1"]
         seen.isCurrent = true
         return seen
     }
@@ -53,8 +54,11 @@ struct FollowerUnitTests {
     @Test("a new leader kills a follower unit that does not stop, and waits for its end")
     func promoted() {
         var seen = following
-        (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .held)
-        (seen.environments, seen.files.gates, seen.units[target]) = ([.leader: ""], [:], nil)
+        seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 7)
+        seen.hold = .held
+        seen.environments = [.leader: ""]
+        seen.files.gates = [:]
+        seen.units[target] = nil
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(supervisor.step(seen, at: .zero) == [.stop("a.service", alone: false)])
         let later = supervisor.step(seen, at: .zero + JobTimeout.shortStop)

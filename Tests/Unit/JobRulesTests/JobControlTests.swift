@@ -81,7 +81,8 @@ import Testing
         host.jobs = JobControl(holdLimit: .zero)
         let effects = host.change { $0.state("electd:switch", "broken") }
         var job = LocalJob()
-        (job.unreadyReason, job.hasJob) = ("broken", true)
+        job.unreadyReason = "broken"
+        job.hasJob = true
         job.failures.preventsJob = true
         #expect(effects.prefix(2) == [.write(nil, nil), .ask(.update(job))])
         host.change { $0.jobs.close(1) }
@@ -99,13 +100,17 @@ import Testing
         )
         #expect(kind { $0.pass(4000) } == .unknown)
         #expect(
-            kind { ($0.facts.files.hasJob, $0.facts.election.jobExists) = (false, true) } == .absent
+            kind {
+                $0.facts.files.hasJob = false
+                $0.facts.election.jobExists = true
+            } == .absent
         )
         let run = FormerRun(leaseEnd: .never)
         #expect(kind { $0.jobs.follow(run, longestLease: .zero, at: $0.now) } == .unknown)
         host.pass(1000)
         var strict = ReadySettings()
-        (strict.conditions, strict.isStrict) = ([.init(kind: .command, value: "x")], true)
+        strict.conditions = [.init(kind: .command, value: "x")]
+        strict.isStrict = true
         host.facts.election.jobExists = false
         #expect(kind { $0.jobs.configure(strict, leads: false, at: $0.now) } == .failed)
         #expect(kind { $0.facts.election.isOff = true } == .off)

@@ -15,7 +15,8 @@ final class JobHost {
 
     init(leads: Bool = false, runsUnits: Bool = false) {
         if leads { facts.leadership = .here(.init(epoch: 1, writtenAt: now, validUntil: .never)) }
-        (facts.files.hasJob, facts.survivableOutage) = (true, .milliseconds(900))
+        facts.files.hasJob = true
+        facts.survivableOutage = .milliseconds(900)
         if runsUnits { facts.files.units = .running(["a.service"]) }
         step()
     }

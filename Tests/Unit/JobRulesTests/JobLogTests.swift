@@ -18,7 +18,8 @@ import Testing
     }
 
     private func history(of unit: String) -> JobHistory? {
-        var (log, states) = (log, ["app": UnitState(), "db": UnitState()])
+        var log = log
+        var states = ["app": UnitState(), "db": UnitState()]
         log.complete(&states)
         return states[unit]?.jobs
     }
@@ -81,7 +82,8 @@ import Testing
         arguments: [1, 2] as [UInt64]
     )
     func fatalReload(lastJob: UInt64) {
-        var (log, states) = (JobLog(), ["a": UnitState(active: "inactive")])
+        var log = JobLog()
+        var states = ["a": UnitState(active: "inactive")]
         log.noteState(of: "a", isDown: false, isReloading: true, job: 1)
         log.noteState(of: "a", isDown: false, isReloading: true, job: lastJob)
         log.noteState(of: "a", isDown: true, job: lastJob)
@@ -92,9 +94,8 @@ import Testing
 
     @Test("a stop job stays a stop although the service reloads while it waits")
     func reloadBeforeStop() {
-        var (log, states) = (
-            JobLog(), ["a": UnitState(active: "active", sub: "running", job: "stop")]
-        )
+        var log = JobLog()
+        var states = ["a": UnitState(active: "active", sub: "running", job: "stop")]
         log.noteState(of: "a", isDown: false, isReloading: true, job: 1)
         log.complete(&states)
         log.noteState(of: "a", isDown: true, job: 1)

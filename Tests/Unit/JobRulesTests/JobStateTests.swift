@@ -11,7 +11,8 @@ import Testing
     private func state(_ report: String, _ change: (inout JobFacts) -> Void = { _ in }) -> JobState
     {
         var facts = JobFacts()
-        (facts.epoch, facts.report) = (7, UnitReport(text: report))
+        facts.epoch = 7
+        facts.report = UnitReport(text: report)
         facts.hasJob = report.hasPrefix("target")
         change(&facts)
         return JobState(facts, at: now)
@@ -23,7 +24,8 @@ import Testing
 
     @Test("a failure outranks a stop, and a stop a start")
     func ranks() {
-        let (starts, stopped) = ("starting a", "missing b inactive stopped")
+        let starts = "starting a"
+        let stopped = "missing b inactive stopped"
         #expect(state(open("running a", "idle b")) == JobState(.running))
         #expect(
             state(open("running a no-process"))
@@ -40,7 +42,9 @@ import Testing
     @Test("a program that is slow to let go is named, and an aborted hand-over stays visible")
     func obstacles() {
         let blocked = state("") {
-            ($0.hasHolder, $0.handsOver, $0.slowHolders) = (true, true, "process 7 (app)")
+            $0.hasHolder = true
+            $0.handsOver = true
+            $0.slowHolders = "process 7 (app)"
         }
         #expect(blocked.kind == .stopping)
         #expect(blocked.reason == "hand-over; waiting for process 7 (app) to let go")
@@ -57,8 +61,10 @@ import Testing
     @Test("a masked member and a finished task are not a running job")
     func nothingRuns() {
         var seen = Observation()
-        var (target, masked) = (UnitFacts(), UnitFacts())
-        (target.needs, masked.load) = (["a.service", "b.service"], "masked")
+        var target = UnitFacts()
+        var masked = UnitFacts()
+        target.needs = ["a.service", "b.service"]
+        masked.load = "masked"
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked])
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 0)
         seen.units["b.service"] = UnitState(active: "active", sub: "running", job: "")
@@ -67,7 +73,8 @@ import Testing
         seen.units = [:]
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked, "b.service": masked])
         #expect(seen.targetLine.isEmpty)
-        (target.needs, target.dependents) = ([], ["disabled.service"])
+        target.needs = []
+        target.dependents = ["disabled.service"]
         seen.set = UnitSet([Side.leader.target: target])
         #expect(seen.targetLine.isEmpty)
         #expect(state(open("idle a")).kind == JobState.Kind.none)
@@ -112,7 +119,12 @@ import Testing
         #expect(state(ending) == JobState(.stopping, unit: "a"))
         #expect(state(ending + "\nstuck a waits").kind == .failed)
         #expect(state("target t") { $0.isOff = true } == JobState(.off))
-        #expect(state("") { ($0.isOff, $0.hasHolder) = (true, true) }.kind == .stopping)
+        #expect(
+            state("") {
+                $0.isOff = true
+                $0.hasHolder = true
+            }.kind == .stopping
+        )
         #expect(state("target t") { $0.handsOver = true }.kind == .stopping)
         #expect(state("target t") { $0.block = "no link" }.kind == .failed)
     }
@@ -120,15 +132,30 @@ import Testing
     @Test("the report of a silent companion proves nothing")
     func silent() {
         #expect(state(open("running a")) { $0.silence = "silent" }.kind == .unknown)
-        #expect(state("") { ($0.hasJob, $0.silence) = (true, "silent") }.kind == .unknown)
+        #expect(
+            state("") {
+                $0.hasJob = true
+                $0.silence = "silent"
+            }.kind == .unknown
+        )
     }
 
     @Test("without units, a program that holds the leadership is the job")
     func withoutUnits() {
-        #expect(state("") { ($0.hasHolder, $0.jobExists) = (true, true) }.kind == .running)
+        #expect(
+            state("") {
+                $0.hasHolder = true
+                $0.jobExists = true
+            }.kind == .running
+        )
         #expect(state("") { $0.awaitsHolders = true }.kind == .unknown)
         // The hand-over of such a leader rests on this state.
-        #expect(state("") { ($0.jobExists, $0.handsOver) = (true, true) }.kind == .absent)
+        #expect(
+            state("") {
+                $0.jobExists = true
+                $0.handsOver = true
+            }.kind == .absent
+        )
         #expect(state("") { $0.block = "no link" }.kind == .failed)
     }
 

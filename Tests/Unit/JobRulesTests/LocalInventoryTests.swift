@@ -35,8 +35,11 @@ import Testing
     @Test("a program that holds the leadership does not hide a failed address")
     func failedAddress() {
         var facts = JobFacts()
-        (facts.epoch, facts.hasJob, facts.jobExists) = (1, true, true)
-        (facts.lacksService, facts.hasHolder) = (true, true)
+        facts.epoch = 1
+        facts.hasJob = true
+        facts.jobExists = true
+        facts.lacksService = true
+        facts.hasHolder = true
         facts.report = UnitReport(
             text:
                 "target electd-leader.target 1\nmissing electd-address@a.service failed exit-code\n"
@@ -55,7 +58,8 @@ import Testing
         "an earlier statement counts for a new Program=, unless its program has gone, but never for a check"
     )
     func listedLater() {
-        var (readiness, settings) = (Readiness(), ReadySettings())
+        var readiness = Readiness()
+        var settings = ReadySettings()
         settings.conditions = [
             .init(kind: .program, value: "app"), .init(kind: .program, value: "gone"),
             .init(kind: .link, value: "eth0"),
@@ -72,7 +76,8 @@ import Testing
     @Test("a skipped helper is named, although the job runs")
     func skippedHelper() {
         var facts = JobFacts()
-        (facts.epoch, facts.hasJob) = (1, true)
+        facts.epoch = 1
+        facts.hasJob = true
         facts.report = UnitReport(text: "target t 1\nrunning a\nidle b skipped-helper\n")
         let state = JobState(facts, at: host.now)
         #expect(state.kind == .running && state.reason == "b is skipped by its condition")

@@ -8,7 +8,8 @@ import Testing
 /// A leader whose companion keeps its notes. Times of systemd are whole seconds here, and the gate
 /// has opened at 10.
 private struct Leader {
-    static let (target, job) = (Side.leader.target, "job.service")
+    static let target = Side.leader.target
+    static let job = "job.service"
     var seen = Observation()
     private var supervisor = Supervisor(holdLimit: .seconds(90))
     private var now = Instant.zero
@@ -21,8 +22,10 @@ private struct Leader {
             Self.job: UnitFacts(),
         ]
         change(&facts)
-        (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .held)
-        (seen.set, seen.isCurrent) = (UnitSet(facts), true)
+        seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 7)
+        seen.hold = .held
+        seen.set = UnitSet(facts)
+        seen.isCurrent = true
         seen.units = facts.mapValues { _ in UnitState(active: "active", sub: "running", job: "") }
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 10_000_000)
         seen.files.listed = seen.names(.leader)
@@ -36,8 +39,10 @@ private struct Leader {
         at left: UInt64 = 20
     ) {
         var state = UnitState(active: active, triedAt: started * 1_000_000)
-        (state.result, state.leftAt) = (result, left * 1_000_000)
-        (state.downAt, state.mainExit) = (state.leftAt, result == "success" ? .clean : .signal)
+        state.result = result
+        state.leftAt = left * 1_000_000
+        state.downAt = state.leftAt
+        state.mainExit = result == "success" ? .clean : .signal
         seen.units[unit] = state
     }
 
@@ -58,13 +63,19 @@ private struct Leader {
     /// Begins a hand-over, and calls it off. Returns the starts when the gate opens again.
     mutating func abortHandover(epoch: UInt64 = 7, isJobAllowed: Bool = true) -> [Supervisor.Action]
     {
-        (seen.hold, seen.isJobAllowed) = (.letGo, isJobAllowed)
+        seen.hold = .letGo
+        seen.isJobAllowed = isJobAllowed
         #expect(supervisor.step(seen, at: now).contains(.close(.leader)))
         let gate = OpenGate(epoch: epoch, since: 30_000_000)
-        (seen.hold, seen.files.gates, seen.files.opening) = (.held, [:], gate)
+        seen.hold = .held
+        seen.files.gates = [:]
+        seen.files.opening = gate
         seen.lease?.epoch = epoch
         seen.isJobAllowed = true
-        defer { (seen.files.gates[.leader], seen.files.opening) = (gate, nil) }
+        defer {
+            seen.files.gates[.leader] = gate
+            seen.files.opening = nil
+        }
         return starts(within: 0)
     }
 
@@ -160,7 +171,8 @@ struct OutageTests {
         let crash = UnitReport.Line(.missing, job, "failed signal")
         func state(_ lines: UnitReport.Line...) -> JobState {
             var facts = JobFacts()
-            (facts.epoch, facts.hasJob) = (1, true)
+            facts.epoch = 1
+            facts.hasJob = true
             facts.report = UnitReport([.init("a.target", is: .target(.open(epoch: 1)))] + lines)
             return JobState(facts, at: .zero)
         }

@@ -15,8 +15,10 @@ import Testing
     private var seen = Observation()
 
     init() {
-        (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .held)
-        (seen.environments, seen.isCurrent) = ([.leader: "7"], true)
+        seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 7)
+        seen.hold = .held
+        seen.environments = [.leader: "7"]
+        seen.isCurrent = true
         install(UnitFacts())
     }
 
@@ -25,7 +27,8 @@ import Testing
     }
 
     private mutating func runAll() {
-        (seen.files.listed, seen.files.gates) = ([target, a, b], [.leader: gate])
+        seen.files.listed = [target, a, b]
+        seen.files.gates = [.leader: gate]
         seen.files.environments = seen.environments
         for unit in [target, a, b] { seen.units[unit] = UnitState(active: "active", triedAt: 2) }
     }
@@ -61,18 +64,22 @@ import Testing
     @Test("after an aborted hand-over only the units that ran start again")
     mutating func abort() {
         runAll()
-        (seen.units[b], seen.hold) = (UnitState(triedAt: 2), .letGo)
+        seen.units[b] = UnitState(triedAt: 2)
+        seen.hold = .letGo
         seen.units[b]?.jobs.wasStopped = true
         let why = "this host is about to hand over leadership: stopping \(target) and its units"
         expect(.close(.leader), .stop(target, alone: false), .log(why))
-        (seen.files.gates, seen.files.opening, seen.hold) = ([:], gate, .held)
+        seen.files.gates = [:]
+        seen.files.opening = gate
+        seen.hold = .held
         expect(.open(.leader), .start(a), .startAlone(target), starting)
     }
 
     @Test("a gate of an earlier release gets its variables, and the upgrade is forgotten")
     mutating func upgrade() {
         runAll()
-        (seen.files.environments, seen.files.isUpgraded) = ([:], true)
+        seen.files.environments = [:]
+        seen.files.isUpgraded = true
         expect(.setEnvironment(.leader, "7"), .inherit([]))
     }
 
@@ -90,14 +97,17 @@ import Testing
 
     @Test("processes that a stopped unit has left get SIGTERM, and SIGKILL a second later")
     mutating func leftovers() {
-        (seen.files.listed, seen.hold, seen.units[a]) = ([a], .letGo, UnitState(hasProcesses: true))
+        seen.files.listed = [a]
+        seen.hold = .letGo
+        seen.units[a] = UnitState(hasProcesses: true)
         expect(.terminate(a))
         expect(.kill([a]), second: 1)
     }
 
     @Test("electd-switch exits without removing the list if a unit cannot be killed")
     mutating func unkillable() {
-        (seen.files.listed, seen.isEnding) = ([a], true)
+        seen.files.listed = [a]
+        seen.isEnding = true
         seen.units[a] = UnitState(active: "deactivating", job: "stop")
         expect()
         expect(.kill([a]), .warn("cannot end \(a): exiting anyway"), .exit, second: 16)
@@ -106,7 +116,8 @@ import Testing
     @Test("a failed demotion is logged, and objects to the hand-over")
     mutating func undemoted() {
         install(UnitFacts(isOneshot: true, remainsAfterExit: true, hasStopCommand: true))
-        (seen.files, seen.hold) = (SwitchState(listed: [a], markers: [a: .finished("1")]), .letGo)
+        seen.files = SwitchState(listed: [a], markers: [a: .finished("1")])
+        seen.hold = .letGo
         seen.units[a] = UnitState(
             active: "failed",
             lastStart: LastStart(id: "1", hasBegun: true, isUndone: false)
@@ -120,13 +131,15 @@ import Testing
 
     @Test("without listed units, electd-switch lets go and exits at once")
     mutating func down() {
-        (seen.hold, seen.isEnding) = (.letGo, true)
+        seen.hold = .letGo
+        seen.isEnding = true
         expect(.letGo, .exit)
     }
 
     @Test("a unit that runs on a follower is stopped, and reported once")
     mutating func stray() {
-        (seen.lease, seen.units[a]) = (nil, UnitState(active: "active"))
+        seen.lease = nil
+        seen.units[a] = UnitState(active: "active")
         expect(
             .warn("\(a) runs although this host does not lead: stopping it"),
             .stop(a, alone: false)
@@ -137,7 +150,8 @@ import Testing
     @Test("follower units start with their variables, and stop when the leader changes")
     mutating func follower() {
         let target = Side.follower.target
-        (seen.set, seen.lease) = (UnitSet([target: UnitFacts(needs: [a])]), nil)
+        seen.set = UnitSet([target: UnitFacts(needs: [a])])
+        seen.lease = nil
         seen.environments = [.follower: "db1"]
         expect(
             .setEnvironment(.follower, "db1"),
@@ -145,7 +159,8 @@ import Testing
             .start(target),
             .log("this host follows: starting \(target)")
         )
-        (seen.files.gates, seen.files.environments) = ([.follower: gate], [.follower: "db2"])
+        seen.files.gates = [.follower: gate]
+        seen.files.environments = [.follower: "db2"]
         expect(
             .close(.follower),
             .stop(target, alone: false),

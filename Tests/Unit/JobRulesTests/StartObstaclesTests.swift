@@ -39,9 +39,8 @@ import Testing
         "a host that shuts down is unready when its units have ended, and a leader a second later"
     )
     mutating func shutdown() {
-        (seen.units[Observation.shutdown], seen.files.listed) = (
-            UnitState(job: "start"), ["job.service"]
-        )
+        seen.units[Observation.shutdown] = UnitState(job: "start")
+        seen.files.listed = ["job.service"]
         #expect(obstacle() == nil)
         seen.files.listed = nil
         #expect(obstacle() == "this host is shutting down")
@@ -54,7 +53,8 @@ import Testing
         arguments: ["job.service", "data.mount"]
     )
     mutating func leftover(unit: String) {
-        (seen.units[unit], seen.files.listed) = (UnitState(active: "deactivating"), [unit])
+        seen.units[unit] = UnitState(active: "deactivating")
+        seen.files.listed = [unit]
         seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 1)
         #expect([obstacle(), obstacle(at: 60)] == [nil, nil])
         seen.lease = nil

@@ -13,7 +13,8 @@ struct SupervisorTests {
     /// A leader on which these members run.
     private func leading(_ members: [String: UnitFacts]) -> Observation {
         var seen = Observation()
-        (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .held)
+        seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 7)
+        seen.hold = .held
         seen.set = UnitSet(
             members.merging([target: UnitFacts(needs: members.keys.sorted())]) { $1 }
         )
@@ -32,7 +33,9 @@ struct SupervisorTests {
     @Test("the gate opens only if the lease is still there after it was prepared")
     func opening() {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.files, seen.units, seen.environments) = (SwitchState(), [:], [.leader: ""])
+        seen.files = SwitchState()
+        seen.units = [:]
+        seen.environments = [.leader: ""]
         #expect(step(seen).last == .prepare(epoch: 7))
         seen.files.opening = OpenGate(epoch: 7, since: 1)
         #expect(step(seen).prefix(2) == [.open(.leader), .start(target)])
@@ -47,7 +50,8 @@ struct SupervisorTests {
         var seen = leading(["a.service": UnitFacts()])
         seen.units[Observation.shutdown] = UnitState(job: "start")
         #expect(step(seen).first == .close(.leader))
-        (seen.files.gates, seen.isEnding) = ([:], true)
+        seen.files.gates = [:]
+        seen.isEnding = true
         seen.units["a.service"] = UnitState(active: "deactivating", job: "stop")
         var supervisor = Supervisor(holdLimit: .seconds(3))
         let actions = (0..<20).flatMap { supervisor.step(seen, at: second($0)) }
@@ -95,14 +99,17 @@ struct SupervisorTests {
         #expect(seen.states.map(\.kind) == [.running, .starting, .failedRun, .idle])
         seen.units["b.service"]?.result = "signal"
         #expect(seen.failure?.unit == "b.service")
-        (seen.units, seen.files) = ([:], SwitchState(markers: ["b.service": .begun]))
+        seen.units = [:]
+        seen.files = SwitchState(markers: ["b.service": .begun])
         #expect(seen.states.map(\.kind) == [.idle, .undemoted])
     }
 
     @Test("a companion that starts during a hand-over kills when electd would have told it to")
     func lateCompanionKills() {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.hold, seen.stopRequest, seen.files.gates) = (.none, .revocable, [:])
+        seen.hold = .none
+        seen.stopRequest = .revocable
+        seen.files.gates = [:]
         func firstKill(limit: Int) -> Int? {
             var supervisor = Supervisor(holdLimit: .seconds(limit))
             return (0..<9).first {
@@ -118,7 +125,9 @@ struct SupervisorTests {
     @Test("the list begins with the unit that delays a hand-over, not with one that waits for it")
     func culprit() {
         var seen = leading(["a.service": UnitFacts(), "b.service": UnitFacts()])
-        (seen.hold, seen.files.gates, seen.units[target]) = (.letGo, [:], nil)
+        seen.hold = .letGo
+        seen.files.gates = [:]
+        seen.units[target] = nil
         seen.units["a.service"]?.job = "stop"
         seen.units["b.service"] = UnitState(active: "deactivating", job: "stop")
         #expect(step(seen) == [.list(["b.service", "a.service"])])
@@ -128,7 +137,8 @@ struct SupervisorTests {
     @Test("a companion that starts during a hand-over stops the units without being asked")
     func lateCompanion() {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.hold, seen.stopRequest) = (.none, .revocable)
+        seen.hold = .none
+        seen.stopRequest = .revocable
         #expect(step(seen).prefix(2) == [.close(.leader), .stop(target, alone: false)])
     }
 
@@ -142,7 +152,9 @@ struct SupervisorTests {
     )
     func evidence(state: UnitState, detail: String) {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.hold, seen.files.gates, seen.files.listed) = (.letGo, [:], ["a.service"])
+        seen.hold = .letGo
+        seen.files.gates = [:]
+        seen.files.listed = ["a.service"]
         seen.units = ["a.service": state]
         #expect(!step(seen).contains(.list(nil)))
         #expect(seen.states == [.init(.stopping, "a.service", detail)])
@@ -155,7 +167,8 @@ struct SupervisorTests {
         var seen = leading([
             "a.service": UnitFacts(isOneshot: true, remainsAfterExit: true, hasStopCommand: true)
         ])
-        (seen.hold, seen.files.gates) = (.letGo, [:])
+        seen.hold = .letGo
+        seen.files.gates = [:]
         seen.units["a.service"]?.active = "activating"
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(supervisor.step(seen, at: .zero) == [])
@@ -167,7 +180,8 @@ struct SupervisorTests {
     )
     func shutdown() {
         var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts(before: ["a.service"])])
-        (seen.isEnding, seen.files.gates) = (true, [:])
+        seen.isEnding = true
+        seen.files.gates = [:]
         seen.units[Observation.shutdown] = UnitState(job: "start")
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(
@@ -175,7 +189,8 @@ struct SupervisorTests {
                 .stop(target, alone: true), .stop("a.service", alone: true),
             ]
         )
-        (seen.units[target], seen.units["a.service"]) = (nil, nil)
+        seen.units[target] = nil
+        seen.units["a.service"] = nil
         #expect(
             supervisor.step(seen, at: second(1)) == [
                 .stop("b.mount", alone: true), .list(["b.mount"]),
@@ -189,7 +204,9 @@ struct SupervisorTests {
         var seen = leading(["a.service": UnitFacts()])
         seen.units["a.service"] = UnitState(active: "activating", sub: "auto-restart-queued")
         #expect(step(seen) == [.start("a.service")])
-        (seen.hold, seen.files.gates, seen.units[target]) = (.letGo, [:], nil)
+        seen.hold = .letGo
+        seen.files.gates = [:]
+        seen.units[target] = nil
         #expect(step(seen) == [.stop("a.service", alone: false), .list(["a.service"])])
     }
 
@@ -225,7 +242,9 @@ struct SupervisorTests {
     @Test("a follower stops a stray unit, unless it ran before an upgrade")
     func strays() {
         var seen = leading(["a.service": UnitFacts()])
-        (seen.lease, seen.files, seen.units[target]) = (nil, SwitchState(), nil)
+        seen.lease = nil
+        seen.files = SwitchState()
+        seen.units[target] = nil
         #expect(step(seen).contains(.stop("a.service", alone: false)))
         seen.files.isUpgraded = true
         #expect(step(seen) == [.inherit(["a.service"])])

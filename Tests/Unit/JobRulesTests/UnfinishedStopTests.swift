@@ -10,12 +10,15 @@ struct UnfinishedStopTests {
     /// A leader that has closed the gate for a hand-over.
     private func stopping(_ facts: UnitFacts, _ state: UnitState) -> Observation {
         var seen = Observation()
-        (seen.lease, seen.hold) = (LeaseTimes(stopAt: .never, killAt: .never, epoch: 7), .letGo)
+        seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 7)
+        seen.hold = .letGo
         seen.set = UnitSet([
             Side.leader.target: UnitFacts(needs: ["a.service"]), "a.service": facts,
         ])
-        (seen.units, seen.files.listed) = (["a.service": state], ["a.service"])
-        (seen.environments, seen.isCurrent) = ([.leader: ""], true)
+        seen.units = ["a.service": state]
+        seen.files.listed = ["a.service"]
+        seen.environments = [.leader: ""]
+        seen.isCurrent = true
         return seen
     }
 

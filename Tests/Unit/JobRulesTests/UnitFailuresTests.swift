@@ -26,11 +26,13 @@ import Testing
 
     @Test("a service that keeps failing before it becomes active is in a crash loop")
     func neverActive() {
-        var (failures, seen) = (UnitFailures(moveAfter: .zero), Observation())
+        var failures = UnitFailures(moveAfter: .zero)
+        var seen = Observation()
         seen.set = UnitSet([
             Side.leader.target: UnitFacts(needs: ["job.service"]), "job.service": UnitFacts(),
         ])
-        (seen.files.gates[.leader], seen.isCurrent) = (OpenGate(epoch: 1, since: 0), true)
+        seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
+        seen.isCurrent = true
         let looping = (0..<8).filter { time in
             var state = UnitState(active: time < 6 ? "activating" : "active")
             state.restarts = UInt64(min(time, 5))
@@ -51,7 +53,8 @@ import Testing
         var failures = UnitFailures(moveAfter: .seconds(30))
         var seen = Observation()
         seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
-        (seen.isCurrent, seen.units["job.service"]) = (true, UnitState(active: "failed"))
+        seen.isCurrent = true
+        seen.units["job.service"] = UnitState(active: "failed")
         var pauses = [0]
         for time in stride(from: 0, to: 12_500, by: 30) {
             let isReady = failures.step(seen, at: .zero + .seconds(time)) == nil
@@ -67,7 +70,8 @@ import Testing
         var failures = UnitFailures(moveAfter: .seconds(moveAfter))
         var seen = Observation()
         seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
-        (seen.isCurrent, seen.units["job.service"]) = (true, UnitState(active: "failed"))
+        seen.isCurrent = true
+        seen.units["job.service"] = UnitState(active: "failed")
         seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
         for time in 1...2 { #expect(failures.step(seen, at: .zero + .seconds(time)) == nil) }
         let moves = moveAfter == 0 ? "0" : "4000000000"
@@ -90,7 +94,8 @@ import Testing
                 Side.leader.target: UnitFacts(needs: ["job.service"]),
                 "job.service": UnitFacts(isOneshot: isTask),
             ])
-            (seen.isCurrent, seen.files.gates[.leader]) = (true, OpenGate(epoch: 1, since: 0))
+            seen.isCurrent = true
+            seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
             return (0..<60).filter { time in
                 let restarts = UInt64(crashes.filter { $0 <= time }.count)
                 seen.units["job.service"] = UnitState(active: active, restarts: restarts)
@@ -113,15 +118,16 @@ import Testing
         hasOwnRestart: Bool = false,
         _ change: (Int, inout UnitState) -> Void
     ) -> [Int] {
-        var (failures, seen, facts) = (
-            UnitFailures(moveAfter: .seconds(10)), Observation(), UnitFacts()
-        )
+        var failures = UnitFailures(moveAfter: .seconds(10))
+        var seen = Observation()
+        var facts = UnitFacts()
         facts.hasOwnRestart = hasOwnRestart
         seen.set = UnitSet([
             Side.leader.target: UnitFacts(needs: ["job.service", "task.service"]),
             "job.service": facts, "task.service": UnitFacts(isOneshot: true),
         ])
-        (seen.isCurrent, seen.files.gates[.leader]) = (true, OpenGate(epoch: 1, since: 0))
+        seen.isCurrent = true
+        seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
         seen.units["task.service"] = UnitState(active: "activating")
         return (0..<200).filter { time in
             var state = UnitState(active: "active")
@@ -134,7 +140,10 @@ import Testing
     @Test("a leader is ready a second after a repair, even if the unit was stopped for it")
     func repaired() {
         let unready = unreadyInPause { time, state in
-            if time < 15 { (state.active, state.jobs.wasStopped) = ("failed", time > 12) }
+            if time < 15 {
+                state.active = "failed"
+                state.jobs.wasStopped = time > 12
+            }
         }
         #expect(unready == Array(10..<16))
     }
@@ -170,7 +179,8 @@ import Testing
     )
     func routine(hasOwnRestart: Bool) {
         let unready = unreadyInPause(hasOwnRestart: hasOwnRestart) {
-            ($1.restarts, $1.hasCompletedRun) = (UInt64($0 / 11), true)
+            $1.restarts = UInt64($0 / 11)
+            $1.hasCompletedRun = true
         }
         #expect(unready.isEmpty == hasOwnRestart)
     }

@@ -17,7 +17,8 @@ struct UnitSetTests {
             "c@1.service": UnitFacts(dependsOn: ["a.mount"]),
         ]
         #expect(Set(UnitSet(facts).unread).isSuperset(of: ["b@.service", "c@.service"]))
-        (facts["b@.service"], facts["c@.service"]) = (facts["b@1.service"], UnitFacts())
+        facts["b@.service"] = facts["b@1.service"]
+        facts["c@.service"] = UnitFacts()
         #expect(
             UnitSet(facts).missingGates.keys.sorted() == ["a.mount", "b@.service", "c@1.service"]
         )

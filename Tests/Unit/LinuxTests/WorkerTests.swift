@@ -33,7 +33,8 @@ struct WorkerTests {
         #expect(done.compactMap(\.error) == [failure])
         #expect(done[12].error == failure)
         #expect(done.allSatisfy { $0.duration >= .zero })
-        let (pending, busySince) = (worker.pending, worker.busySince)
+        let pending = worker.pending
+        let busySince = worker.busySince
         #expect(pending == 0)
         #expect(busySince == nil)
         #expect(worker.completions() == [])
@@ -50,7 +51,8 @@ struct WorkerTests {
         #expect(worker.completions() == [])
         let isAlive = worker.isAlive
         #expect(isAlive)
-        let (pending, busySince) = (worker.pending, worker.busySince)
+        let pending = worker.pending
+        let busySince = worker.busySince
         #expect(pending == 2)
         let since = try #require(busySince)
         #expect(since >= before)

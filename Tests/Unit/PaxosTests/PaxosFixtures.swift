@@ -17,7 +17,11 @@ func node(_ number: UInt8) -> NodeID {
     return NodeID(name: "n\(number)", key: key)
 }
 
-let (n1, n2, n3, n4, n5) = (node(1), node(2), node(3), node(4), node(5))
+let n1 = node(1)
+let n2 = node(2)
+let n3 = node(3)
+let n4 = node(4)
+let n5 = node(5)
 let three = Quorum(of: [n1, n2, n3])
 
 func ballot(_ round: UInt64, _ owner: NodeID) -> Ballot { Ballot(round: round, owner: owner) }

@@ -94,7 +94,8 @@ extension PaxosMadeSimpleTests {
         ]
         assembly.prepare(&duellists[0], at: [n1, n2, n3])
         for round in UInt64(2)...20 {
-            let (now, before) = (Int(round + 1) % 2, Int(round) % 2)
+            let now = Int(round + 1) % 2
+            let before = Int(round) % 2
             duellists[now] = Proposer(ballot: ballot(round, [n1, n2][now]))
             assembly.prepare(&duellists[now], at: [n1, n2, n3])
             assembly.accept(&duellists[before], "v\(before)", at: [n1, n2, n3])

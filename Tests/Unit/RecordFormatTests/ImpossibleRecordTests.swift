@@ -37,10 +37,8 @@ import Wire
     @Test("a record with an unknown origin, or with an accepted ballot but no value, is not read")
     func incomplete() {
         func error(origin: UInt8, hasAccepted: Bool) -> RecordError? {
-            let (node, ballot) = (
-                RecordSample.all[0].record.node,
-                Ballot(round: 1, owner: RecordSample.all[0].record.node)
-            )
+            let node = RecordSample.all[0].record.node
+            let ballot = Ballot(round: 1, owner: RecordSample.all[0].record.node)
             var row = FieldWriter()
             row.put(1, node.name)
             row.put(2, origin)

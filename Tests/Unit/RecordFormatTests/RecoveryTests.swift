@@ -12,7 +12,8 @@ import Testing
 
     @Test("an interrupted write leaves the old record or the new one")
     func torn() throws {
-        let (old, new) = (voter.numbered(8), voter.numbered(9))
+        let old = voter.numbered(8)
+        let new = voter.numbered(9)
         var slots = RecordSlots<ToyHash>(a: RecordID(8), b: RecordID(7))
         let write = slots.next(new)
         #expect(write.side == .b)
@@ -43,7 +44,8 @@ import Testing
     @Test("blocks that reach the disk in any order leave the old record or the new one")
     func shuffled() throws {
         var chance = SplitMix64(seed: firstSeed)
-        let (old, new) = (voter.numbered(8), voter.numbered(9))
+        let old = voter.numbered(8)
+        let new = voter.numbered(9)
         let bytes = RecordCopy.bytes(of: new, ToyHash.self)
         for _ in 0..<200 {
             var areas = Areas(voter.numbered(7), old)

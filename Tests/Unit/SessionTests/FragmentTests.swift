@@ -130,7 +130,8 @@ struct FragmentTests {
     @Test("new messages have different numbers")
     func numbers() {
         var town = SessionNetwork.pair()
-        let (alpha, beta) = (town.hosts[0].key, town.hosts[1].key)
+        let alpha = town.hosts[0].key
+        let beta = town.hosts[1].key
         let first = town.hosts[0].sessions.seal([1], to: beta, at: .zero).number
         #expect(town.hosts[0].sessions.seal([1], to: beta, at: .zero).number != first)
         #expect(town.hosts[1].sessions.seal([1], to: alpha, at: .zero).number != first)

@@ -157,7 +157,9 @@ struct GoldenTests {
     @Test("a tracked fragment and its receipt have the bytes of their files")
     func transfer() throws {
         var town = SessionNetwork.pair()
-        let (text, beta, now) = (Self.long + Self.long, town.hosts[1].key, town.now)
+        let text = Self.long + Self.long
+        let beta = town.hosts[1].key
+        let now = town.now
         let sealed = town.hosts[0].sessions.seal(
             [UInt8](text.utf8),
             number: 7,

@@ -73,9 +73,8 @@ struct PathTests {
     @Test("datagrams go to a member's latest address and to those in the decree")
     func roaming() {
         var town = SessionNetwork.pair()
-        let (home, away) = (
-            town.hosts[1].endpoint, SocketAddress(ipv4: (203, 0, 113, 5), port: 40_000)
-        )
+        let home = town.hosts[1].endpoint
+        let away = SocketAddress(ipv4: (203, 0, 113, 5), port: 40_000)
         #expect(town.hosts[0].sessions.endpoints(of: town.hosts[1].key) == [home])
         town.say("one", from: 1, to: 0)
         town.say("two", from: 1, to: 0)

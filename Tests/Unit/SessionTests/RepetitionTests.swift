@@ -77,7 +77,8 @@ struct RepetitionTests {
 
     @Test("an urgent repetition leaves at once, but only one")
     mutating func urgent() {
-        let (beta, now) = (network.hosts[1].key, network.now)
+        let beta = network.hosts[1].key
+        let now = network.now
         let copies = (0..<3).map { _ in
             network.hosts[0].sessions.seal(message, to: beta, isUrgent: true, at: now)
         }

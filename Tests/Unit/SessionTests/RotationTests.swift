@@ -198,7 +198,8 @@ struct RotationTests {
 
     @Test("the HMAC detects another key and any changed byte")
     func proof() {
-        let (old, new) = (HandshakeKey(Self.old), HandshakeKey(Self.new))
+        let old = HandshakeKey(Self.old)
+        let new = HandshakeKey(Self.new)
         var datagram = [UInt8](0..<100)
         old.addProof(to: &datagram)
         #expect(datagram.count == 116)

@@ -89,7 +89,8 @@ struct SilentAddressTests {
     @Test("an urgent message also goes to silent addresses")
     mutating func urgent() {
         _ = beat(35, alive: [])
-        let (beta, now) = (network.hosts[1].key, network.now)
+        let beta = network.hosts[1].key
+        let now = network.now
         #expect(network.hosts[0].sessions.seal([1], to: beta, at: now).outgoing.isEmpty)
         let sealed = network.hosts[0].sessions.seal([1], to: beta, isUrgent: true, at: now)
         #expect(sealed.outgoing.map(\.endpoint) == [first, second])

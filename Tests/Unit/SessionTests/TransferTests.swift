@@ -22,7 +22,8 @@ struct TransferTests {
         filler: UInt8 = 120
     ) {
         let message = [UInt8](repeating: filler, count: Sessions.messageBytesMax)
-        let (key, now) = (network.hosts[peer].key, network.now)
+        let key = network.hosts[peer].key
+        let now = network.now
         let sealed = network.hosts[0].sessions.seal(message, to: key, transfer: priority, at: now)
         network.post(sealed, by: 0)
     }

@@ -38,7 +38,8 @@ import Wire
         world.run()
         let newest = try #require(world.history.newest)
         var state = newest.state
-        (state.slot, state.cluster) = (newest.slot + 1, newest.cluster)
+        state.slot = newest.slot + 1
+        state.cluster = newest.cluster
         let other = Decree(state, digest: MixDigest.self)
         for (decree, ended, isWrong) in [(other, 0, false), (newest, 0, true), (other, -1, true)] {
             var world = world
@@ -155,7 +156,9 @@ import Wire
     @Test("after a disk was copied or restored, only the properties of R23 are checked")
     func beyond() {
         let world = World(Plan(seed: 1, nodes: 3, profile: .clones))
-        var (clone, rollback, before) = (world, world, world)
+        var clone = world
+        var rollback = world
+        var before = world
         for host in 0..<3 { _ = clone.start(host) }
         clone.clone(0)
         rollback.rollBack(0)

@@ -79,9 +79,8 @@ import Testing
     @Test("a vote before the last slot is chosen is reported, and so is the vote of a non-voter")
     func slots() {
         var history = GlobalHistory()
-        let (first, third) = (
-            decree(slot: 1, epoch: 1, leader: 0), decree(slot: 3, epoch: 1, leader: 0)
-        )
+        let first = decree(slot: 1, epoch: 1, leader: 0)
+        let third = decree(slot: 3, epoch: 1, leader: 0)
         for decree in [first, third] { history.note(decree) }
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
         let wrong = history.accepted(world.hosts[0].node, ballot, 3, third.id)
@@ -389,7 +388,8 @@ extension World {
     ) -> Decree {
         let members = hosts.filter { $0.index < plan.members && $0.index != left }.map { host in
             var member = host.member
-            (member.role, member.priority) = (.voter, 100)
+            member.role = .voter
+            member.priority = 100
             return member
         }
         return Decree(

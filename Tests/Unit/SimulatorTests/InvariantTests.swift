@@ -65,7 +65,8 @@ import Wire
 
     @Test("a ballot that is taken twice, or released before it is on disk, is reported")
     mutating func ballots() {
-        let (own, process) = (ballot(3, 0), world.start(0))
+        let own = ballot(3, 0)
+        let process = world.start(0)
         world.ballotsAreNew(own)
         #expect(broken { $0.ballotsAreNew(own) } == "ballotsAreNew")
         #expect(broken { $0.heldIsNotVoid(own, on: 0, process) } == "heldIsNotVoid")
@@ -79,14 +80,16 @@ import Wire
         [109, 110]
     )
     mutating func grants(memory: Int, disk: Int) {
-        let (own, end) = (ballot(3, 0), world.local(0) + .milliseconds(90))
+        let own = ballot(3, 0)
+        let end = world.local(0) + .milliseconds(90)
         world.hosts[2].counted = [
             CountedGrant(voter: node(2), ballot: own, cluster: 0, host: 0, boot: 0, until: end)
         ]
         world.hosts[2].record?.promised = own
         world.hosts[2].record?.maxLease = .milliseconds(disk)
         var state = world.start(2).replica.voterState
-        (state.promised, state.grantedTo) = (own, own.owner)
+        state.promised = own
+        state.grantedTo = own.owner
         state.grantUntil = world.local(2) + .milliseconds(memory)
         #expect(
             broken { $0.grantsBind(2, state) } == (min(memory, disk) < 110 ? "grantsBind" : nil)
@@ -99,7 +102,9 @@ import Wire
 
     @Test("a lease by a replaced decree is reported, although no other host leads")
     mutating func replaced() {
-        let (first, low, high) = (first, ballot(1, 0), ballot(3, 0))
+        let first = first
+        let low = ballot(1, 0)
+        let high = ballot(3, 0)
         #expect(broken { $0.pageIsBacked(by: first, [low]) } == nil)
         #expect(broken { $0.pageIsBacked(by: first, [high]) } == "pageIsBacked")
         world.hosts[0].page = world.page(.leader, epoch: 1, leader: 0)

@@ -67,9 +67,8 @@ import Testing
         var world = World(plan, setup: JobSetup(service, moveAfter: .seconds(4)))
         world.calmSince = 0
         world.pass(seconds: 6)
-        let (leader, since) = (
-            try #require(world.hosts.indices.first(where: world.runsJob)), world.now
-        )
+        let leader = try #require(world.hosts.indices.first(where: world.runsJob))
+        let since = world.now
         world.cause(event, on: leader)
         world.pass(seconds: 7)
         if event == "dependency-failure" {

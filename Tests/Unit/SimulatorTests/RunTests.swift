@@ -138,7 +138,8 @@ import Testing
     @Test("the job survives the stated silence, and each one that is a heartbeat longer is counted")
     func silence() throws {
         var shape = shape(trip: 1, sync: 1)
-        (shape.lease, shape.heartbeat) = (.milliseconds(10_000), .milliseconds(1000))
+        shape.lease = .milliseconds(10_000)
+        shape.heartbeat = .milliseconds(1000)
         shape.silence = shape.margin.silence
         #expect(shape.watchJob(for: .milliseconds(300_000))?.ended == 0)
         shape.silence = shape.silence + shape.heartbeat

@@ -48,11 +48,13 @@ import Testing
     @Test("a log-uniform number stays in its range and reaches both ends")
     func dice() {
         var dice = Dice(seed: 9, 1)
-        var (low, high) = (Int64.max, Int64.min)
+        var low = Int64.max
+        var high = Int64.min
         for _ in 0..<2000 {
             let pick = dice.pickLog(10...10_000)
             #expect((10...10_000).contains(pick))
-            (low, high) = (min(low, pick), max(high, pick))
+            low = min(low, pick)
+            high = max(high, pick)
         }
         #expect(low < 20)
         #expect(high > 6000)

@@ -119,7 +119,8 @@ struct MessageSample: CustomTestStringConvertible {
             .hello(
                 {
                     var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
-                    (hello.outlived, hello.generation) = ([Sample.db3], 9)
+                    hello.outlived = [Sample.db3]
+                    hello.generation = 9
                     return hello
                 }()
             )
@@ -130,7 +131,8 @@ struct MessageSample: CustomTestStringConvertible {
             .hello(
                 {
                     var hello = Hello(run: 7, writeNumber: 17, heard: [], versions: 1...1)
-                    (hello.generation, hello.apart) = (9, .milliseconds(90_000))
+                    hello.generation = 9
+                    hello.apart = .milliseconds(90_000)
                     return hello
                 }()
             )

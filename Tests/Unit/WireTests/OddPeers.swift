@@ -44,7 +44,8 @@ struct OddPeers {
             record.promised = Ballot(round: 4, owner: role == .leader ? me : Sample.db2)
             record.maxLease = .milliseconds(500)
         }
-        (decided, promised) = (record.decided, record.promised)
+        decided = record.decided
+        promised = record.promised
         var start = Recovered(
             record: record,
             member: Member(id: me),
@@ -101,7 +102,8 @@ struct OddPeers {
             say(reply.body, from: reply.from, bends: 6)
         case 13..<17: pass()
         case 17:
-            let (asked, force) = (command(), chance.below(2) == 0)
+            let asked = command()
+            let force = chance.below(2) == 0
             step(.asked(.command(Ask(id: request(), command: asked, force: force))))
         case 18: greet(anybody())
         case 19:
@@ -154,7 +156,9 @@ struct OddPeers {
         #expect(record.promised >= promised)
         #expect(record.decided?.slot ?? 0 >= decided?.slot ?? 0)
         #expect(record.decided?.epoch ?? 0 >= decided?.epoch ?? 0)
-        (decided, promised, accepted) = (record.decided, record.promised, record.accepted?.value)
+        decided = record.decided
+        promised = record.promised
+        accepted = record.accepted?.value
         writing.append(record.id)
     }
 

@@ -10,7 +10,9 @@ import Wire
     private static func decree(after base: Decree, _ change: (inout ClusterState) -> Void) -> Decree
     {
         var state = base.state
-        (state.cluster, state.slot, state.previous) = (base.cluster, base.slot + 1, base.id)
+        state.cluster = base.cluster
+        state.slot = base.slot + 1
+        state.previous = base.id
         change(&state)
         return Decree(state, digest: ToyDigest.self)
     }

@@ -91,7 +91,8 @@ extension Member {
     /// Decodes a member. Unknown fields are skipped, and set `understood` to false.
     public init(_ row: FieldReader, understood: inout Bool) throws(FieldError) {
         var row = row
-        var (id, role): (NodeID?, Role?) = (nil, nil)
+        var id: NodeID?
+        var role: Role?
         self.init(id: .nobody)
         while let field = try row.next() {
             switch field.tag {
@@ -151,7 +152,9 @@ extension ClusterState {
     static func decode(_ bytes: [UInt8]) throws(FieldError) -> (ClusterState, Bool) {
         var row = FieldReader(bytes)
         var understood = true
-        var (slot, epoch, leader): (Slot?, UInt64?, NodeID?) = (nil, nil, nil)
+        var slot: Slot?
+        var epoch: UInt64?
+        var leader: NodeID?
         var state = ClusterState(
             cluster: nil,
             slot: 0,
@@ -197,7 +200,9 @@ extension ClusterState {
         guard let slot else { throw .missing(tag: Tag.slot) }
         guard let epoch else { throw .missing(tag: Tag.epoch) }
         guard let leader else { throw .missing(tag: Tag.leader) }
-        (state.slot, state.epoch, state.leader) = (slot, epoch, leader)
+        state.slot = slot
+        state.epoch = epoch
+        state.leader = leader
         return (state, understood)
     }
 }
@@ -262,7 +267,8 @@ extension Announcement {
 
     init(_ row: FieldReader, understood: inout Bool) throws(FieldError) {
         var row = row
-        var (name, role): (String?, Role?) = (nil, nil)
+        var name: String?
+        var role: Role?
         while let field = try row.next() {
             switch field.tag {
             case Tag.name: name = try field.text(atMost: NodeID.nameLimit)
@@ -290,7 +296,8 @@ extension Pause {
 
     init(_ row: FieldReader, understood: inout Bool) throws(FieldError) {
         var row = row
-        var (milliseconds, since): (UInt64?, Slot?) = (nil, nil)
+        var milliseconds: UInt64?
+        var since: Slot?
         while let field = try row.next() {
             switch field.tag {
             case Tag.milliseconds: milliseconds = try field.number()

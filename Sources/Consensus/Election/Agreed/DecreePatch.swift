@@ -18,7 +18,9 @@ public struct DecreePatch: Hashable, Sendable {
     }
 
     public init(base: Slot, result: DecreeID, steps: [Step]) {
-        (self.base, self.result, self.steps) = (base, result, steps)
+        self.base = base
+        self.result = result
+        self.steps = steps
     }
 
     /// Returns nil if the patch does not fit the base, or if the result is too long or has another
@@ -45,7 +47,10 @@ public struct PatchBase: Hashable, Sendable {
     public let slot: Slot
     public let bytes: [UInt8]
 
-    public init(_ decree: Decree) { (slot, bytes) = (decree.slot, decree.bytes) }
+    public init(_ decree: Decree) {
+        slot = decree.slot
+        bytes = decree.bytes
+    }
 }
 
 extension DecreePatch {
@@ -71,7 +76,8 @@ extension DecreePatch {
     private mutating func describe(_ new: RawField, by old: RawField) {
         if new.bytes == old.bytes { return copy(old.bytes) }
         let head = zip(new.value, old.value).prefix { $0 == $1 }.count
-        let (newRest, oldRest) = (new.value.dropFirst(head), old.value.dropFirst(head))
+        let newRest = new.value.dropFirst(head)
+        let oldRest = old.value.dropFirst(head)
         let tail = zip(newRest.reversed(), oldRest.reversed()).prefix { $0 == $1 }.count
         insert(new.bytes.prefix(RawField.headerLength))
         copy(old.value.prefix(head))
@@ -108,7 +114,9 @@ private struct RawField {
     var value: ArraySlice<UInt8> { bytes.dropFirst(Self.headerLength) }
 
     static func all(in decree: [UInt8]) -> [RawField] {
-        var (reader, rest, fields) = (FieldReader(decree), decree[...], [RawField]())
+        var reader = FieldReader(decree)
+        var rest = decree[...]
+        var fields = [RawField]()
         while let field = try? reader.next() {
             fields.append(RawField(bytes: rest.prefix(headerLength + field.count)))
             rest = rest.dropFirst(headerLength + field.count)

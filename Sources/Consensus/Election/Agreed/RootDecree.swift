@@ -67,8 +67,10 @@ extension Record {
         guard highest < Ballot.heardLimit else { throw .noEpochLeft }
         let epoch = Self.firstEpoch(above: highest, wallClock: wallClock)
         guard epoch < Ballot.heardLimit else { throw .noEpochLeft }
-        (survivor.role, survivor.asked) = (.voter, nil)
-        (survivor.isUp, survivor.isDrained) = (true, false)
+        survivor.role = .voter
+        survivor.asked = nil
+        survivor.isUp = true
+        survivor.isDrained = false
         survivor.priority = max(1, survivor.priority)
         var state = old
         state.cluster = nil
@@ -82,11 +84,15 @@ extension Record {
             // Its old identity belongs to the old cluster. It is down until a new
             // one takes its place.
             var other = member
-            (other.asked, other.role) = (member.asked ?? member.role, .observer)
-            (other.isUp, other.isDrained) = (false, false)
+            other.asked = member.asked ?? member.role
+            other.role = .observer
+            other.isUp = false
+            other.isDrained = false
             return other
         }
-        (state.cause, state.askedBy, state.lastRequest) = (.recovered, node.name, nil)
+        state.cause = .recovered
+        state.askedBy = node.name
+        state.lastRequest = nil
         state.pause = nil
         return state
     }
@@ -98,7 +104,8 @@ extension Record {
     /// stays below 2⁵³, which programs that read JSON numbers as doubles need. The lower half has
     /// the time within the period, and leaves room for 2³¹ elections.
     private static func firstEpoch(above highest: UInt64, wallClock: UInt64) -> UInt64 {
-        let (period, within) = (min(wallClock >> 21, 1 << 21), (wallClock % (1 << 21)) << 9)
+        let period = min(wallClock >> 21, 1 << 21)
+        let within = (wallClock % (1 << 21)) << 9
         let next = (highest >> 32) + 1
         // A recovery that must borrow the next period stays below those that are made in it.
         return period < next ? next << 32 | within : period << 32 | 1 << 30 | within

@@ -87,7 +87,8 @@ public struct Settings: Hashable, Sendable {
     var withConfiguredLease: Settings? {
         guard let lease = configuredLeaseMilliseconds else { return nil }
         var settings = self
-        (settings.leaseMilliseconds, settings.configuredLeaseMilliseconds) = (lease, nil)
+        settings.leaseMilliseconds = lease
+        settings.configuredLeaseMilliseconds = nil
         return settings
     }
 

@@ -53,15 +53,24 @@ struct Candidate: Hashable, Sendable {
     }
 
     /// A majority has served this host's ballot.
-    mutating func succeeded() { (setbacks, contest) = (0, Contest()) }
+    mutating func succeeded() {
+        setbacks = 0
+        contest = Contest()
+    }
 
     /// Cancels the back-off, because a decree from another node names this host as the leader
     /// (R18, release; R21, successor).
-    mutating func nominated() { (backoffUntil, contest) = (.zero, Contest()) }
+    mutating func nominated() {
+        backoffUntil = .zero
+        contest = Contest()
+    }
 
     mutating func leaderHeard() {
         slowestAnswer = .zero
-        (departedLeader, successor, setbacks, contest) = (nil, nil, 0, Contest())
+        departedLeader = nil
+        successor = nil
+        setbacks = 0
+        contest = Contest()
         resignation = nil
     }
 
@@ -72,7 +81,10 @@ struct Candidate: Hashable, Sendable {
     /// Notes that the leader's process seems to be gone. It has sent no Release, so its lease must
     /// still expire before another host is elected.
     mutating func leaderCrashed(_ node: NodeID) {
-        if departedLeader != node { (departedLeader, departureCause) = (node, .expired) }
+        if departedLeader != node {
+            departedLeader = node
+            departureCause = .expired
+        }
         if successor == node { backoffUntil = .zero }
     }
 
@@ -87,7 +99,8 @@ struct Candidate: Hashable, Sendable {
         } else {
             backoffUntil = .zero
         }
-        (successor, contest) = (release.successor, Contest())
+        successor = release.successor
+        contest = Contest()
     }
 
     /// Notes that this host has given up its leadership. It may lead again, but lets the other
@@ -132,7 +145,9 @@ struct Candidate: Hashable, Sendable {
 
     mutating func forgetIncidentals(promised: Ballot, at now: Instant) {
         note(promised)
-        (setbacks, slowestAnswer, contactRetry) = (0, .zero, ContactRetry(due: .never))
+        setbacks = 0
+        slowestAnswer = .zero
+        contactRetry = ContactRetry(due: .never)
         if backoffUntil <= now { backoffUntil = .zero }
         if pause.until <= now { pause.until = .zero }
     }
@@ -155,12 +170,18 @@ struct ContactRetry: Hashable, Sendable {
 
     mutating func postpone(until end: Instant) { due = max(due, end) }
 
-    mutating func asked(next: Instant) { (due, hasAsked) = (next, true) }
+    mutating func asked(next: Instant) {
+        due = next
+        hasAsked = true
+    }
 
     /// Postpones the next contact, because a leader was heard. Returns whether the caller should
     /// stop retransmitting its canvasses.
     mutating func leaderHeard(next: Instant, isResting: Bool) -> Bool {
-        defer { (due, hasAsked) = (next, hasAsked && !isResting) }
+        defer {
+            due = next
+            hasAsked = hasAsked && !isResting
+        }
         return hasAsked && isResting
     }
 

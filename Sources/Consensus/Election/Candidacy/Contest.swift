@@ -19,7 +19,8 @@ struct Contest: Hashable, Sendable {
     mutating func newBallot(isOwn: Bool, lease: Span, transferTime: Span, at now: Instant) {
         if hasBegun { room = Backoff(from: lease, to: transferTime).delay(after: room) }
         if isOwn { ownBallots = min(ownBallots + 1, 6) }
-        (hasBegun, end) = (true, now + room)
+        hasBegun = true
+        end = now + room
     }
 }
 

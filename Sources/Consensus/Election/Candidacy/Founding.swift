@@ -18,7 +18,8 @@ struct Founding: Hashable, Sendable {
     init<Hash: DigestFunction>(_ record: Record, _: Hash.Type) {
         origin = record.origin
         guard record.decided == nil, case .bootstrap(let list) = origin else { return }
-        (self.list, digest) = (list, list.digest(Hash.self))
+        self.list = list
+        digest = list.digest(Hash.self)
     }
 
     var names: [String] { list?.names ?? [] }
@@ -51,7 +52,8 @@ struct Founding: Hashable, Sendable {
     /// the other needs.
     func answers(to canvass: Canvassing, own: Member) -> (members: [Member], at: Instant)? {
         guard let list else { return nil }
-        var (members, complete) = ([Member](), canvass.since)
+        var members = [Member]()
+        var complete = canvass.since
         for name in list.entries.map(\.name) {
             if name == own.id.name {
                 members.append(own)
@@ -130,7 +132,8 @@ extension Replica {
     /// Whether the sender may found the cluster with this host. If its list or its founders do not
     /// fit, it is sent a refusal.
     mutating func isFoundedBy(_ request: PrepareRequest) -> Bool {
-        let (ballot, node) = (request.prepare.ballot, request.prepare.ballot.owner)
+        let ballot = request.prepare.ballot
+        let node = request.prepare.ballot.owner
         guard isFounder, request.prepare.slot == 1, let genesis = request.genesis else {
             return false
         }

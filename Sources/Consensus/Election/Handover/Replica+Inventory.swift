@@ -70,7 +70,8 @@ extension Replica {
         guard isMember(node), let at = place(of: node), peers[at].copies.run == update.run else {
             return
         }
-        let (topic, version) = (update.topic, update.version)
+        let topic = update.topic
+        let version = update.version
         if version > peers[at].inventory.received[topic] {
             peers[at].inventory.received[topic] = version
             peers[at].inventory.lists[topic] = update.items

@@ -26,7 +26,8 @@ struct HeardJob: Hashable, Sendable {
     /// changes, so that they do not jitter with the delay of each heartbeat.
     init?(_ heartbeat: Heartbeat, after last: HeardJob?, at now: Instant) {
         guard let job = heartbeat.job else { return nil }
-        (sent, state) = (job, job)
+        sent = job
+        state = job
         if let last, last.sent == job {
             state = last.state
         } else {

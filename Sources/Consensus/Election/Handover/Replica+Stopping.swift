@@ -67,7 +67,8 @@ extension Replica {
             heard: [],
             versions: own.versions
         )
-        (last.isReady, last.isStopping) = (isReady, true)
+        last.isReady = isReady
+        last.isStopping = true
         for node in electorate where node != me && isMember(me) { send(to: node, .hello(last)) }
         halt()
         tell(.stopped)

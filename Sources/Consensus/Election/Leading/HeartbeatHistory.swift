@@ -56,6 +56,9 @@ struct HeartbeatHistory: Hashable, Sendable {
     }
 
     mutating func begin() {
-        (answeredAt, heardAt, streak, lastBeat) = (nil, nil, 0, 0)
+        answeredAt = nil
+        heardAt = nil
+        streak = 0
+        lastBeat = 0
     }
 }

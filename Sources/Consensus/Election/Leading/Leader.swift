@@ -76,7 +76,8 @@ struct Leader: Hashable, Sendable {
 
     mutating func beginRestart(grace: Span, until end: Instant, at now: Instant) {
         guard (restarting?.until ?? now) <= now else { return }
-        (restarting, nextHeartbeat) = (Restarting(grace: grace, since: now, until: end), now)
+        restarting = Restarting(grace: grace, since: now, until: end)
+        nextHeartbeat = now
     }
 
     /// Schedules an immediate heartbeat once the longer lease for a restart has been granted. It
@@ -91,7 +92,9 @@ struct Leader: Hashable, Sendable {
     }
 
     mutating func forgetIncidentals(at now: Instant) {
-        (demand, renewal, joins) = (LeaseDemand(), Renewal(), JoinBurst())
+        demand = LeaseDemand()
+        renewal = Renewal()
+        joins = JoinBurst()
         if nextHeartbeat <= now { nextHeartbeat = .zero }
     }
 
@@ -117,7 +120,10 @@ struct Leader: Hashable, Sendable {
 
     mutating func abortTransition(at now: Instant) { transition?.abort(at: now) }
 
-    private mutating func endProposal() { (proposal, transition) = (nil, nil) }
+    private mutating func endProposal() {
+        proposal = nil
+        transition = nil
+    }
 
     // Ballots.
 

@@ -27,9 +27,11 @@ struct LeaseDemand: Hashable, Sendable {
     ///   lease, because voters first write its length to disk.
     mutating func failed(by settings: Settings, needed: Span, trial: Span, at now: Instant) {
         guard now >= countsFrom else { return }
-        (failures, countsFrom) = (failures + 1, now + settings.heartbeat)
+        failures = failures + 1
+        countsFrom = now + settings.heartbeat
         guard failures >= Self.failureLimit else { return }
-        (failures, countsFrom) = (0, now + trial)
+        failures = 0
+        countsFrom = now + trial
         let asked = max(length ?? .zero, settings.lease)
         length = Backoff(from: needed, to: Self.longest).delay(after: asked)
     }
@@ -58,7 +60,9 @@ struct JoinBurst: Hashable, Sendable {
         let joined = state.members.count - old.members.count
         guard joined > 0 else { return }
         count = now - lastAt > Self.memory ? joined : count + joined
-        (lastAt, busyAt, isTried) = (now, now, false)
+        lastAt = now
+        busyAt = now
+        isTried = false
     }
 
     mutating func noteSlowNetwork(at now: Instant) { busyAt = now }

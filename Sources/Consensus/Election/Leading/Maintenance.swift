@@ -42,7 +42,8 @@ struct Maintenance: Hashable, Sendable {
 
     mutating func begin(epoch: UInt64, at now: Instant) {
         if self.epoch != epoch { self = Maintenance() }
-        (self.epoch, since) = (epoch, now)
+        self.epoch = epoch
+        since = now
     }
 
     mutating func hurry(at now: Instant) { due = now }
@@ -59,7 +60,8 @@ struct Maintenance: Hashable, Sendable {
     mutating func batchView(hasChanged: Bool, at now: Instant) -> Bool {
         let first = viewChangedAt.take() ?? now
         guard hasChanged, now - first < Self.viewBatch else { return hasChanged }
-        (viewChangedAt, due) = (first, first + Self.viewBatch)
+        viewChangedAt = first
+        due = first + Self.viewBatch
         return false
     }
 

@@ -24,11 +24,15 @@ public struct TableChanges: Hashable, Sendable {
         public var entry: Heartbeat.TableEntry
 
         public init(place: Int, entry: Heartbeat.TableEntry) {
-            (self.place, self.entry) = (place, entry)
+            self.place = place
+            self.entry = entry
         }
     }
 
-    public init(since: UInt64, entries: [Change]) { (self.since, self.entries) = (since, entries) }
+    public init(since: UInt64, entries: [Change]) {
+        self.since = since
+        self.entries = entries
+    }
 }
 
 /// The leader's table, and how much of it each member has.
@@ -67,12 +71,16 @@ struct SentTable: Hashable, Sendable {
                         changedForAllIn: next
                     )
             }
-            (ballot, slot, version) = (heartbeat.ballot, heartbeat.slot, next)
+            ballot = heartbeat.ballot
+            slot = heartbeat.slot
+            version = next
         }
         for (at, entry) in heartbeat.table.enumerated() where entry != rows[at].entry {
             rows[at].entry.writeNumber = entry.writeNumber
             if rows[at].votes || rows[at].entry != entry { rows[at].changedForAllIn = next }
-            (rows[at].entry, rows[at].changedIn, version) = (entry, next, next)
+            rows[at].entry = entry
+            rows[at].changedIn = next
+            version = next
         }
     }
 
@@ -138,8 +146,10 @@ struct HeardTable: Hashable, Sendable {
             return nil
         }
         if slot != heartbeat.slot { nodes = members.map(\.id) }
-        (ballot, slot) = (heartbeat.ballot, heartbeat.slot)
-        (version, entries) = (heartbeat.tableVersion, table)
+        ballot = heartbeat.ballot
+        slot = heartbeat.slot
+        version = heartbeat.tableVersion
+        entries = table
         return table
     }
 

@@ -13,9 +13,13 @@ struct RecentWorst: Hashable, Sendable {
     mutating func note(_ sample: Span, at now: Instant) {
         let age = now - since
         if age >= Self.period * 2 {
-            (since, present, previous) = (now, .zero, .zero)
+            since = now
+            present = .zero
+            previous = .zero
         } else if age >= Self.period {
-            (since, present, previous) = (since + Self.period, .zero, present)
+            since = since + Self.period
+            previous = present
+            present = .zero
         }
         present = max(present, sample)
     }

@@ -24,7 +24,10 @@ struct Renewal: Hashable, Sendable {
 
     var isOpen: Bool { renewedAt < began }
 
-    mutating func begin(timeout: Span, at now: Instant) { (began, retryAt) = (now, now + timeout) }
+    mutating func begin(timeout: Span, at now: Instant) {
+        began = now
+        retryAt = now + timeout
+    }
 
     mutating func granted(by voter: NodeID, sentAt: Instant, of quorum: Quorum) {
         if let at = replies.firstIndex(where: { $0.voter == voter }) {
@@ -77,7 +80,8 @@ extension Replica {
     /// grant are considered. Otherwise the short round trip of a nearby voter that is down would
     /// cause retries while a distant voter's reply is still in transit.
     func renewalTimeout(at now: Instant) -> Span {
-        let (quorum, lease) = (renewingVoters, usualLease)
+        let quorum = renewingVoters
+        let lease = usualLease
         var timeouts = [RoundTrip.shortest]
         for voter in quorum.voters where voter != me {
             guard let last = leader.renewal.lastGranted(by: voter), now - last < lease,

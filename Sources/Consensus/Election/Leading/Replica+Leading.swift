@@ -88,8 +88,8 @@ extension Replica {
         case .stop: state.cause = .stop
         case .unfit: state.cause = .unhealthy
         case .steppedDown:
-            (state.cause, state.reason) =
-                (.transfer, "abdicated: electd-switch could not end the units")
+            state.cause = .transfer
+            state.reason = "abdicated: electd-switch could not end the units"
         }
         state.leader = me
         state.epoch += 1
@@ -234,7 +234,8 @@ extension Replica {
     }
 
     private func heartbeat(under ballot: Ballot, by decided: Decree, at now: Instant) -> Heartbeat {
-        let (answer, jobExists) = (answer(at: now), jobExists)
+        let answer = answer(at: now)
+        let jobExists = jobExists
         let window = settings.livenessWindow
         return Heartbeat(
             ballot: ballot,

@@ -64,7 +64,8 @@ extension Replica {
     private mutating func changeView(_ state: inout ClusterState, at now: Instant) -> Bool {
         var changed: [Int] = []
         for at in state.members.indices where state.members[at].id != me {
-            let (node, isUp) = (state.members[at].id, state.members[at].isUp)
+            let node = state.members[at].id
+            let isUp = state.members[at].isUp
             if isUp ? isMissed(node, at: now) : isBack(node, at: now) { changed.append(at) }
         }
         guard maintenance.batchView(hasChanged: !changed.isEmpty, at: now) else { return false }

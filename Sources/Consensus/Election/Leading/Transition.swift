@@ -27,7 +27,8 @@ struct Transition: Hashable, Sendable {
     private var stage: Stage
 
     init(to decree: Decree, askingUntil end: Instant) {
-        (self.decree, stage) = (decree, .asking(until: end))
+        self.decree = decree
+        stage = .asking(until: end)
     }
 
     var deadline: Instant { if case .asking(let end) = stage { end } else { .never } }

@@ -17,7 +17,8 @@ struct Refused: Error, Hashable {
     var isTemporary = false
 
     init(_ sentence: String, isTemporary: Bool = false) {
-        (self.sentence, self.isTemporary) = (sentence, isTemporary)
+        self.sentence = sentence
+        self.isTemporary = isTemporary
     }
 }
 
@@ -217,7 +218,8 @@ struct ChangeRules {
             throw Refused("\(other) is a voter itself; remove \(name) instead")
         }
         var member = state.members[from]
-        (member.role, member.asked) = (state.members[at].role, nil)
+        member.role = state.members[at].role
+        member.asked = nil
         member.priority = state.members[at].priority
         state.members[at] = member
         state.members.remove(at: from)
@@ -251,10 +253,14 @@ struct ChangeRules {
         let at = try Self.find(name, in: state)
         var member = state.members[at]
         let was = member
-        if let role = change.role { (member.role, member.asked) = (role, nil) }
+        if let role = change.role {
+            member.role = role
+            member.asked = nil
+        }
         if let priority = change.priority { member.priority = priority }
         if let addresses = change.addresses {
-            (member.addresses, member.learnedAddress) = (addresses, nil)
+            member.addresses = addresses
+            member.learnedAddress = nil
         }
         member.labels = change.labels(after: member.labels)
         if let objection = member.objection { throw Refused(objection) }
@@ -384,7 +390,8 @@ struct ChangeRules {
         guard state.voters != decided.state.voters else { return }
         func heard(_ quorum: Quorum) -> Int { quorum.voters.count { health(of: $0).isHeard } }
         let new = Quorum(of: state.voters)
-        let (count, needed) = (new.voters.count, new.needed)
+        let count = new.voters.count
+        let needed = new.needed
         let answer = new.voters.count { health(of: $0).isLive }
         let mayCome = heard(new)
         guard answer >= needed else {

@@ -102,7 +102,10 @@ struct CommandQueue: Hashable, Sendable {
     /// if the decree has carried it out. Otherwise another proposer's value was chosen first, and
     /// the command goes back into the queue.
     mutating func settle(by decree: Decree) -> Order? {
-        if !proposesPendingValue { (hasChosen, needsDecree) = (true, false) }
+        if !proposesPendingValue {
+            hasChosen = true
+            needsDecree = false
+        }
         guard let order = inHand else { return nil }
         inHand = nil
         if decree.state.lastRequest == order.id { return order }
@@ -122,7 +125,12 @@ struct CommandQueue: Hashable, Sendable {
     /// Empties the queue when this host gives up its ballots, and returns the commands that still
     /// need an answer.
     mutating func removeAll() -> [Order] {
-        defer { (waiting, inHand, hasChosen, needsDecree) = ([], nil, false, false) }
+        defer {
+            waiting = []
+            inHand = nil
+            hasChosen = false
+            needsDecree = false
+        }
         return waiting + (inHand.map { [$0] } ?? [])
     }
 

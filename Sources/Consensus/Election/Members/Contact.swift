@@ -25,7 +25,9 @@ package struct Contact: Hashable, Sendable {
     package var isOnDemand = false
 
     package init(node: NodeID?, addresses: [String], learned: String? = nil) {
-        (self.node, self.addresses, self.learned) = (node, addresses, learned)
+        self.node = node
+        self.addresses = addresses
+        self.learned = learned
     }
 
     /// - Parameters:

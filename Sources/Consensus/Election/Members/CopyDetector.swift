@@ -31,7 +31,9 @@ struct CopyDetector: Hashable, Sendable {
     /// certain.
     mutating func wrote(_ number: UInt64, in run: UInt64? = nil, at now: Instant) {
         guard number > writeNumber else { return }
-        (writeNumber, writeHeardAt, writeRun) = (number, now, run)
+        writeNumber = number
+        writeHeardAt = now
+        writeRun = run
     }
 
     /// The run that sent the peer's last message; nil if that is not certain.
@@ -52,7 +54,8 @@ struct CopyDetector: Hashable, Sendable {
         defer { wrote(hello.writeNumber, in: hello.run, at: now) }
         guard let last = run, last != hello.run else {
             if run == nil { runSince = now }
-            (run, greetedOver) = (hello.run, session)
+            run = hello.run
+            greetedOver = session
             return false
         }
         // If the handshake is older than the present run, the greeting proves nothing: it may
@@ -71,7 +74,9 @@ struct CopyDetector: Hashable, Sendable {
         }
         replacedRuns.append(last)
         if replacedRuns.count > 8 { replacedRuns.removeFirst() }
-        (run, runSince, greetedOver) = (hello.run, now, session)
+        run = hello.run
+        runSince = now
+        greetedOver = session
         return isBack
     }
 
@@ -86,6 +91,9 @@ struct CopyDetector: Hashable, Sendable {
     }
 
     mutating func forgetIncidentals() {
-        (runSince, session, writeHeardAt, greetedOver) = (.zero, .zero, .zero, .zero)
+        runSince = .zero
+        session = .zero
+        writeHeardAt = .zero
+        greetedOver = .zero
     }
 }

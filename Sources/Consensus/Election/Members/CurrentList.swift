@@ -13,7 +13,8 @@ struct CurrentList: Hashable, Sendable {
     private var announcedUntil = Instant.zero
 
     mutating func announced(_ slot: Slot, until end: Instant, onDisk: Decree?) {
-        (announcedSlot, announcedUntil) = (slot, end)
+        announcedSlot = slot
+        announcedUntil = end
         stored(onDisk)
     }
 

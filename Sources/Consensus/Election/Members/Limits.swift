@@ -28,10 +28,15 @@ extension ClusterState {
     /// leader, the settings and the drain flags. It grows only with members and announcements.
     fileprivate var load: Int {
         var state = self
-        (state.leader, state.askedBy, state.lastRequest) = (.nobody, "", nil)
-        (state.cluster, state.settings, state.pause) = (nil, Settings(), nil)
+        state.leader = .nobody
+        state.askedBy = ""
+        state.lastRequest = nil
+        state.cluster = nil
+        state.settings = Settings()
+        state.pause = nil
         for at in members.indices {
-            (state.members[at].isDrained, state.members[at].asked) = (false, nil)
+            state.members[at].isDrained = false
+            state.members[at].asked = nil
         }
         return state.encoded.count
     }

@@ -46,8 +46,11 @@ struct OpenCommand: Hashable, Sendable {
     private var postponement: String?
 
     init(_ ask: Ask, members: [Member]?, retriesIfPostponed: Bool, in slot: Slot) {
-        (id, self.ask, self.members) = (ask.id, ask, members)
-        (self.retriesIfPostponed, clearedThrough) = (retriesIfPostponed, slot)
+        id = ask.id
+        self.ask = ask
+        self.members = members
+        self.retriesIfPostponed = retriesIfPostponed
+        clearedThrough = slot
     }
 
     /// The result to report if this host stops waiting now, without a final answer from a leader.
@@ -79,7 +82,8 @@ struct OpenCommand: Hashable, Sendable {
             ticket: ticket,
             mayBeProposed: mayBeProposed ?? false
         )
-        (ask.command, stage) = (command, .sent)
+        ask.command = command
+        stage = .sent
     }
 
     mutating func rest(until end: Instant) { stage = .resting(until: end) }
@@ -91,7 +95,10 @@ struct OpenCommand: Hashable, Sendable {
     /// Schedules another attempt, under a new number, after a temporary refusal. The refused
     /// attempt can never take effect, so its `copy` is forgotten.
     mutating func postpone(because why: String, in slot: Slot, until end: Instant) {
-        (ask.id, copy, clearedThrough, postponement) = (ask.id.nextAttempt, nil, slot, why)
+        ask.id = ask.id.nextAttempt
+        copy = nil
+        clearedThrough = slot
+        postponement = why
         rest(until: end)
     }
 }

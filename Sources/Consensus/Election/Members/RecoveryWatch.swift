@@ -56,12 +56,14 @@ struct RecoveryWatch: Hashable, Sendable {
 
     /// This host has been frozen. It may have missed a whole outage, and a recovery.
     mutating func thawed(doubtingUntil end: Instant, at now: Instant) {
-        (adriftAt, doubtsUntil) = (min(adriftAt, now), max(doubtsUntil, end))
+        adriftAt = min(adriftAt, now)
+        doubtsUntil = max(doubtsUntil, end)
     }
 
     mutating func led(until end: Instant, lease: Span, at now: Instant) {
         guard doubtsUntil <= now else { return }
-        (adriftAt, waitUntil) = (max(adriftAt, end + Self.longTime(lease: lease)), .zero)
+        adriftAt = max(adriftAt, end + Self.longTime(lease: lease))
+        waitUntil = .zero
         if let survivor { outlive(survivor) }
     }
 
@@ -75,16 +77,25 @@ struct RecoveryWatch: Hashable, Sendable {
 
     mutating func met(_ node: NodeID, lease: Span, at now: Instant) {
         guard survivor == nil, !outlived.contains(node) else { return }
-        (survivor, metAt, abstains) = (node, now, isAdrift(at: now))
+        survivor = node
+        metAt = now
+        abstains = isAdrift(at: now)
         haltsFrom = max(now, doubtsUntil) + max(lease * 2, .milliseconds(1000))
     }
 
     mutating func outlive(_ node: NodeID) {
         if !outlived.contains(node) { outlived.append(node) }
-        if survivor == node { (survivor, abstains, doubtsUntil) = (nil, false, .zero) }
+        if survivor == node {
+            survivor = nil
+            abstains = false
+            doubtsUntil = .zero
+        }
     }
 
-    mutating func forgetIncidentals() { (adriftAt, waitUntil) = (.never, .zero) }
+    mutating func forgetIncidentals() {
+        adriftAt = .never
+        waitUntil = .zero
+    }
 }
 
 extension Replica {

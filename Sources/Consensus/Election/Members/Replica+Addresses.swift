@@ -13,7 +13,8 @@ struct ObservedAddress: Hashable, Sendable {
     private(set) var ownLocation: String?
 
     mutating func heard(from address: String?, at now: Instant) {
-        (location, isHomeSince) = (address, address == nil ? isHomeSince ?? now : nil)
+        location = address
+        isHomeSince = address == nil ? isHomeSince ?? now : nil
     }
 
     /// Records the address from which the peer hears this host. The text is validated, because it

@@ -191,7 +191,8 @@ extension Replica {
         commands.all[at].send(.resume, to: me, epoch: state.epoch, with: ticket)
         retransmitOldest()
         if state.reason == nil { state.askedBy = me.name }
-        (state.pause, state.lastRequest) = (nil, commands.all[at].ask.id)
+        state.pause = nil
+        state.lastRequest = commands.all[at].ask.id
     }
 
     /// Refuses a `resume` that cannot succeed here. Without a leader, a host can end a pause only

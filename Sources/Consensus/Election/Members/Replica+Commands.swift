@@ -140,7 +140,8 @@ extension Replica {
     ) throws(Refused) -> ClusterState {
         guard isMember(order.from) else {
             // A host that asks to leave may have missed that it was removed or forgotten.
-            let (name, state) = (order.from.name, decided.state)
+            let name = order.from.name
+            let state = decided.state
             if order.ask.command == .remove(name: name), state.member(named: name) == nil,
                 !state.announced.contains(where: { $0.name == name })
             {
@@ -154,7 +155,8 @@ extension Replica {
         guard let members = order.members else {
             return try rules.change(state, by: order.ask.command, force: order.ask.force)
         }
-        (state.members, state.cause) = (members, .settings)
+        state.members = members
+        state.cause = .settings
         return try rules.checked(state, force: order.ask.force)
     }
 

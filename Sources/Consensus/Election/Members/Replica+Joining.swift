@@ -32,7 +32,8 @@ struct Joiner: Hashable, Sendable {
         let old = state.members[at].labels
         state.members[at].id = member.id
         if !member.addresses.isEmpty { state.members[at].addresses = member.addresses }
-        (state.members[at].isUp, state.members[at].learnedAddress) = (true, nil)
+        state.members[at].isUp = true
+        state.members[at].learnedAddress = nil
         if !state.members[at].wantsVote { state.members[at].asked = nil }
         state.cause = .replaced
         state.askedBy = member.id.name
@@ -53,8 +54,13 @@ extension Join {
     /// records the voting role that it wants.
     var newMember: Member {
         var new = member
-        if member.role.votes { (new.asked, new.role) = (member.role, .observer) }
-        (new.isUp, new.isDrained, new.learnedAddress) = (true, false, nil)
+        if member.role.votes {
+            new.asked = member.role
+            new.role = .observer
+        }
+        new.isUp = true
+        new.isDrained = false
+        new.learnedAddress = nil
         return new
     }
 }
@@ -94,7 +100,11 @@ struct Joining: Hashable, Sendable {
     /// is newer.
     mutating func ask(by decided: Decree, interval: Span, at now: Instant) -> NodeID {
         let others = decided.quorum.voters.filter { $0 != decided.leader }
-        defer { (attempts, askedAt, nextAt) = (attempts + 1, now, now + interval) }
+        defer {
+            attempts = attempts + 1
+            askedAt = now
+            nextAt = now + interval
+        }
         return ([decided.leader] + others)[attempts % (others.count + 1)]
     }
 
@@ -105,7 +115,9 @@ struct Joining: Hashable, Sendable {
 
     /// Asks again at once, because a new decree may name another leader, or this host.
     mutating func restart(isMember: Bool) {
-        (attempts, nextAt, wasMember) = (0, .zero, wasMember || isMember)
+        attempts = 0
+        nextAt = .zero
+        wasMember = wasMember || isMember
     }
 }
 
@@ -116,7 +128,10 @@ struct RepeatedNotice: Hashable, Sendable {
 
     /// Returns whether to report the sentence: it is a new one, or the interval has passed.
     mutating func note(_ sentence: String, at now: Instant) -> Bool {
-        if text != sentence { (text, reportedAt) = (sentence, nil) }
+        if text != sentence {
+            text = sentence
+            reportedAt = nil
+        }
         return reportedAt.note(now, after: .reportInterval)
     }
 }

@@ -68,7 +68,8 @@ extension ClusterState {
     }
 
     mutating func promote(_ at: Int) {
-        (members[at].role, members[at].asked) = (members[at].asked ?? .observer, nil)
+        members[at].role = members[at].asked ?? .observer
+        members[at].asked = nil
     }
 
     /// The indices of the waiting members that could be promoted to this role, after a voter that

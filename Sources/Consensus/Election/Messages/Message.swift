@@ -159,7 +159,8 @@ public struct Canvass: Hashable, Sendable {
     public var names: [String]
 
     public init(list: Digest? = nil, names: [String] = []) {
-        (self.list, self.names) = (list, names)
+        self.list = list
+        self.names = names
     }
 }
 
@@ -553,6 +554,9 @@ public struct InventoryUpdate: Hashable, Sendable {
 
     public init(run: UInt64, topic: Inventory.Topic, version: UInt64, items: [Inventory.Item] = [])
     {
-        (self.run, self.topic, self.version, self.items) = (run, topic, version, items)
+        self.run = run
+        self.topic = topic
+        self.version = version
+        self.items = items
     }
 }

@@ -38,7 +38,8 @@ struct RecordState: Hashable, Sendable {
     }
 
     init(written: UInt64 = 0, decided: Decree? = nil) {
-        (self.written, self.decided) = (written, decided)
+        self.written = written
+        self.decided = decided
         heldBy = Array(repeating: written, count: Part.allCases.count)
     }
 
@@ -69,12 +70,15 @@ struct RecordState: Hashable, Sendable {
 
     mutating func begin(_ record: Record, at now: Instant) {
         invariant(record.id == due, "\(record.id) is written while \(self)")
-        (writing, began) = (record, now)
+        writing = record
+        began = now
     }
 
     mutating func stored(_ id: RecordID, at now: Instant) {
         invariant(id == writing?.id, "\(id) is stored while \(self)")
-        (written, decided, writing) = (id.number, writing?.decided, nil)
+        written = id.number
+        decided = writing?.decided
+        writing = nil
         syncTimes.append(min(now - began, RoundTrip.longestSample))
         if syncTimes.count > 3 { syncTimes.removeFirst() }
         recentSync.note(now - began, at: now)
@@ -124,7 +128,9 @@ struct RecordState: Hashable, Sendable {
     mutating func dropMessages() { messages = [] }
 
     mutating func forgetIncidentals() {
-        (began, syncTimes, recentSync) = (.zero, [], RecentWorst())
+        began = .zero
+        syncTimes = []
+        recentSync = RecentWorst()
         for at in messages.indices { messages[at].what.forgetIncidentals() }
     }
 }

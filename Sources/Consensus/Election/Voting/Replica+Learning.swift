@@ -88,7 +88,8 @@ extension Replica {
             invariant(decree.epoch >= ours.epoch, "epoch \(decree.epoch) after \(ours.epoch)")
         }
         if learner.decided?.leader == me, decree.leader != me { publishing.mayCease(.succeeded) }
-        let (before, isForgotten) = (learner.decided?.state, isForgotten(by: decree))
+        let before = learner.decided?.state
+        let isForgotten = isForgotten(by: decree)
         let newest = learner.decided
         guard learner.learn(decree) else { return }
         commandLog.note(decree, after: newest)

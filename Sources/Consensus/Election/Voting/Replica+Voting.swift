@@ -33,7 +33,8 @@ extension Replica {
     }
 
     mutating func handlePrepare(_ request: PrepareRequest, from node: NodeID, at now: Instant) {
-        let (ballot, slot) = (request.prepare.ballot, request.prepare.slot)
+        let ballot = request.prepare.ballot
+        let slot = request.prepare.slot
         guard ballot.owner == node, isAwake else { return }
         if learner.decided == nil {
             guard isFoundedBy(request) else { return }
@@ -59,7 +60,8 @@ extension Replica {
     }
 
     mutating func handleAccept(_ request: AcceptRequest, from node: NodeID, at now: Instant) {
-        let (ballot, decree) = (request.accept.ballot, request.accept.value)
+        let ballot = request.accept.ballot
+        let decree = request.accept.value
         guard ballot.owner == node, request.accept.slot == decree.slot, isAwake else { return }
         guard decree.slot == voter.slot else { return }
         // This host must accept a decree that its own record reports. Otherwise it would propose

@@ -78,7 +78,9 @@ struct Voter: Hashable, Sendable {
         _ recordState: inout RecordState,
         at now: Instant
     ) -> Answer<AcceptedReply>? {
-        let (ballot, was, had) = (request.accept.ballot, promised, acceptor.accepted)
+        let ballot = request.accept.ballot
+        let was = promised
+        let had = acceptor.accepted
         guard case .accepted(let accepted) = acceptor.receive(request.accept) else { return nil }
         note(ballot, was: was, &recordState)
         if acceptor.accepted != had { recordState.changed(.accepted) }

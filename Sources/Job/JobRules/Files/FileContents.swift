@@ -75,7 +75,8 @@ extension [String: UnitNote]: FileContents {
             let words = String(line).words
             guard words.count >= 6, let gate = UInt64(words[1]) else { continue }
             var note = UnitNote(gate: gate)
-            (note.hasRun, note.isDaemon) = (words[2] == "true", words[3] == "true")
+            note.hasRun = words[2] == "true"
+            note.isDaemon = words[3] == "true"
             note.end = UInt64(words[4]).map {
                 .init(start: $0, kind: .init(rawValue: words[5]) ?? .failed)
             }

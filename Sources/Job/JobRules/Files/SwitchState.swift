@@ -7,7 +7,10 @@ package struct OpenGate: Equatable {
     /// When the gate opened, in microseconds of `CLOCK_MONOTONIC`.
     package var since: UInt64
 
-    package init(epoch: UInt64, since: UInt64) { (self.epoch, self.since) = (epoch, since) }
+    package init(epoch: UInt64, since: UInt64) {
+        self.epoch = epoch
+        self.since = since
+    }
 }
 
 /// The containers that are known to have been started by leader units. They run outside the control

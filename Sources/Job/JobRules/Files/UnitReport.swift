@@ -10,7 +10,8 @@ package struct UnitReport: Equatable, Sendable {
         package var statement: Statement
 
         package init(_ unit: String, is statement: Statement) {
-            (self.unit, self.statement) = (unit, statement)
+            self.unit = unit
+            self.statement = statement
         }
     }
 

@@ -14,7 +14,8 @@ package struct AddressNote: Equatable {
     static let unknown = UInt64.max
 
     package init(endsBy: Instant = .zero, digest: UInt64 = 0) {
-        (self.endsBy, self.digest) = (endsBy, digest)
+        self.endsBy = endsBy
+        self.digest = digest
     }
 
     /// Returns 0 for no addresses. `Hasher` would give another result after a restart.

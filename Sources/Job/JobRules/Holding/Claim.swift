@@ -82,7 +82,9 @@ struct Claim {
 
     init(_ connection: UInt64, _ method: Method, address: String? = nil) {
         self.address = address
-        (self.connection, self.method, awaitsReply) = (connection, method, method != .holdAddress)
+        self.connection = connection
+        self.method = method
+        awaitsReply = method != .holdAddress
     }
 
     private var isWaiting: Bool { phase == .waiting }
@@ -91,7 +93,10 @@ struct Claim {
     /// Whether a hand-over waits for this program.
     var delays: Bool { phase == .held || until != nil }
 
-    mutating func callAgain(at now: Instant) { (awaitsReply, askedAt) = (true, now) }
+    mutating func callAgain(at now: Instant) {
+        awaitsReply = true
+        askedAt = now
+    }
 
     mutating func lose() { if !isWaiting { phase = .lost } }
 
@@ -99,12 +104,14 @@ struct Claim {
         let old = phase
         if terms.lease?.epoch != epoch { lose() }
         if let lease = terms.lease, phase != .lost {
-            (phase, epoch) = (next(terms, at: now), lease.epoch)
+            phase = next(terms, at: now)
+            epoch = lease.epoch
         }
         guard awaitsReply, !isWaiting else { return }
         var news = HoldNews(state: phase == .held ? .held : .letGo, epoch: epoch)
         if phase == .lost {
-            (news.state, isOver) = (.lost, true)
+            news.state = .lost
+            isOver = true
         } else if method == .keepHold, let lease = terms.lease {
             guard addTimes(to: &news, lease, at: now, &effects) else { return }
             awaitsReply = false

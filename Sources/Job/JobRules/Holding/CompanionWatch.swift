@@ -46,17 +46,24 @@ package struct CompanionWatch {
     mutating func take(failure: String?, moveAfter: Span?, from sender: UInt64, at now: Instant) {
         self.moveAfter = moveAfter
         if failure == nil, sender == connection { validUntil = now + JobTimeout.companionReport }
-        (connection, self.failure, hasLeft) = (sender, failure, false)
+        connection = sender
+        self.failure = failure
+        hasLeft = false
     }
 
     mutating func close(_ closed: UInt64) {
-        if closed == connection { (connection, failure, hasLeft) = (nil, nil, true) }
+        if closed == connection {
+            connection = nil
+            failure = nil
+            hasLeft = true
+        }
     }
 
     /// Returns why this host is not ready; nil if it is.
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) -> String? {
         let end = validUntil ?? now + JobTimeout.companionReport
-        (validUntil, isSilent) = (end, end <= now)
+        validUntil = end
+        isSilent = end <= now
         missingSince = facts.files.hasJob && isSilent ? missingSince ?? now : nil
         deadline = facts.files.hasJob ? missingSince ?? end : .never
         if let missingSince, staysLeader, facts.files.units.isGateOpen {

@@ -11,7 +11,9 @@ extension JobControl {
         package var validUntil: Instant
 
         package init(epoch: UInt64, writtenAt: Instant, validUntil: Instant) {
-            (self.epoch, self.writtenAt, self.validUntil) = (epoch, writtenAt, validUntil)
+            self.epoch = epoch
+            self.writtenAt = writtenAt
+            self.validUntil = validUntil
         }
     }
 

@@ -52,7 +52,9 @@ package struct JobControl {
 
     /// - Parameter block: The contents of the file `blocked`, if the previous run has left one.
     package init(host: String = "this host", holdLimit: Span, block: JobBlock? = nil) {
-        (self.host, self.holdLimit, self.block) = (host, holdLimit, block)
+        self.host = host
+        self.holdLimit = holdLimit
+        self.block = block
     }
 
     /// The latest time for the next step. A change of the facts needs a step at once.
@@ -165,7 +167,9 @@ package struct JobControl {
         let dueBlock: JobBlock? = isBlocked(facts) ? (local.isHeld ? .stopping : .stopped) : nil
         let dueRequest = dueStopRequest(facts)
         guard block != dueBlock || stopRequest != dueRequest || writeAt <= now else { return nil }
-        (block, stopRequest, writeAt) = (dueBlock, dueRequest, .never)
+        block = dueBlock
+        stopRequest = dueRequest
+        writeAt = .never
         return [.write(block, stopRequest)]
     }
 
@@ -185,12 +189,16 @@ package struct JobControl {
     /// on whether it has the job. This rule precedes `followHolders`, so that the latest timer runs
     /// are passed on before the hand-over can proceed.
     private mutating func announceReadiness(_ facts: Facts) -> [Effect]? {
-        let (reason, failures) = (readiness.cause, readiness.failures)
+        let reason = readiness.cause
+        let failures = readiness.failures
         let isRecovering = readiness.isRecovering
         return update {
             $0.isRecovering = isRecovering
-            ($0.unreadyReason, $0.hasJob) = (reason, facts.files.hasJob)
-            ($0.failures, $0.units, $0.timers) = (failures, facts.files.leaderUnits, facts.timers)
+            $0.unreadyReason = reason
+            $0.hasJob = facts.files.hasJob
+            $0.failures = failures
+            $0.units = facts.files.leaderUnits
+            $0.timers = facts.timers
         }
     }
 
@@ -204,7 +212,8 @@ package struct JobControl {
                     holdLimit: holdLimit,
                     report: facts.files.report
                 )
-                (abortedHandover, unitTimer) = (why, nil)
+                abortedHandover = why
+                unitTimer = nil
                 return [.warn(why), .ask(.abort(why))]
             }
             if units == .stepDown {
@@ -294,11 +303,17 @@ package struct JobControl {
         let triesAgain = !readiness.reasons.isEmpty || facts.election.isInTransition
         if facts.lease == nil || !triesAgain { abortedHandover = nil }
         var job = JobFacts()
-        if let lease = facts.lease { (job.epoch, job.report) = (lease.epoch, facts.files.report) }
-        (job.hasJob, job.jobExists) = (facts.files.hasJob, facts.election.jobExists)
+        if let lease = facts.lease {
+            job.epoch = lease.epoch
+            job.report = facts.files.report
+        }
+        job.hasJob = facts.files.hasJob
+        job.jobExists = facts.election.jobExists
         job.lacksService = facts.election.lacksService
-        (job.isOff, job.handsOver) = (facts.election.isOff, wantsHandover(facts))
-        (job.slowHolders, job.abortedHandover) = (slowHolders.names, abortedHandover)
+        job.isOff = facts.election.isOff
+        job.handsOver = wantsHandover(facts)
+        job.slowHolders = slowHolders.names
+        job.abortedHandover = abortedHandover
         job.hasHolder = claims.contains { $0.delays && $0.connection != facts.companion }
         job.awaitsHolders = former.reconnectBy != nil
         job.silence = readiness.companion.trouble

@@ -114,7 +114,8 @@ package struct Readiness {
             let grace = condition.kind == .program ? ReadySettings.grace : new.validity
             statements.append(Statement(name: condition.name, until: now + grace))
         }
-        (settings, configuredAt) = (new, now)
+        settings = new
+        configuredAt = now
         let all = statements + unlisted
         statements = all.filter { counts($0.name) }
         unlisted = all.filter { !counts($0.name) && $0.isOfConnectedProgram }
@@ -147,7 +148,10 @@ package struct Readiness {
         }
         statements.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
         var statement = Statement(name: name, connection: connection, failure: failure)
-        if let time { (statement.connection, statement.until) = (nil, now + time) }
+        if let time {
+            statement.connection = nil
+            statement.until = now + time
+        }
         if counts(name) { return statements.append(statement) }
         unlisted.removeAll { $0.connection == connection && $0.name == name }
         let hasRoom =
@@ -213,7 +217,8 @@ package struct Readiness {
     private mutating func expire(tolerance: Span?, at now: Instant) {
         for (index, old) in statements.enumerated() where old.until <= now && !old.isLate {
             guard let tolerance, old.failure == nil else { continue }
-            (statements[index].until, statements[index].isLate) = (now + tolerance, true)
+            statements[index].until = now + tolerance
+            statements[index].isLate = true
         }
         statements.removeAll { $0.until <= now || ($0.isLate && tolerance == nil) }
     }

@@ -23,11 +23,16 @@ struct RecentFailures {
         // back-off.
         if present != nil, !new.isSubset(of: failures) {
             let isRelapse = grewAt.map { now - $0 < Readiness.memory } ?? false
-            (wait, grewAt) = (Backoff.recovery.delay(after: isRelapse ? wait : .zero), now)
+            wait = Backoff.recovery.delay(after: isRelapse ? wait : .zero)
+            grewAt = now
         }
-        if new != present { (present, deadline) = (new, now + wait) }
+        if new != present {
+            present = new
+            deadline = now + wait
+        }
         if staysLeader || deadline <= now || failures.isSubset(of: new) {
-            (failures, deadline) = (new, .never)
+            failures = new
+            deadline = .never
         } else {
             failures = failures.union(new)
         }

@@ -51,7 +51,8 @@ struct UnitWait {
     let awaitsPrograms: Bool
 
     var decision: Decision {
-        let (undemoted, verdict) = (state.undemoted, state.verdict)
+        let undemoted = state.undemoted
+        let verdict = state.verdict
         if isDaemonStopping {
             // Waiting cannot repair a failed demotion, and the daemon's shutdown cannot be aborted.
             if !undemoted.isEmpty { return isUnattended ? .letLeaseExpire : .release }

@@ -61,7 +61,8 @@ extension Observation {
     /// How long electd-switch waits before it starts the unit; nil if it should leave the unit
     /// alone.
     func delayBeforeStart(of unit: String, _ side: Side) -> Span? {
-        let (state, facts) = (self[unit], set[unit])
+        let state = self[unit]
+        let facts = set[unit]
         if state.hasLostRestart { return .zero }
         guard facts.load == "loaded", let downReason = downReason(of: unit, side) else {
             return nil

@@ -7,7 +7,10 @@ package struct DropIn: Equatable {
     package var name: String
     package var text: String
 
-    package init(name: String, text: String) { (self.name, self.text) = (name, text) }
+    package init(name: String, text: String) {
+        self.name = name
+        self.text = text
+    }
 
     /// A target that the leader's services require, and that fails to start while they must stop.
     /// This blocks automatic restarts, for which systemd checks no conditions. Its unit file has

@@ -80,7 +80,9 @@ package struct GuardRules {
         unattendedSince = isUnattended ? unattendedSince ?? now : nil
         let retraction: [Action] = !isUnattended && askAt.take() != nil ? [.retract] : []
         guard hasListedUnits, lease == nil else {
-            (killAt, killAgainAt, hasStopped) = (lease?.killAt, .zero, false)
+            killAt = lease?.killAt
+            killAgainAt = .zero
+            hasStopped = false
             guard hasListedUnits, isUnattended, askAt ?? now <= now,
                 now + Self.busLimit < killAt ?? .zero
             else { return retraction }

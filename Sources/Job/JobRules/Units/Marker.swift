@@ -50,7 +50,9 @@ extension Observation {
     }
 
     private func dueMarker(of unit: String) -> Marker? {
-        let (old, state, start) = (files.markers[unit], self[unit], self[unit].lastStart)
+        let old = files.markers[unit]
+        let state = self[unit]
+        let start = self[unit].lastStart
         let isOpen = files.gates[.leader] != nil
         guard set[unit].isPromotion else {
             // If the unit file is gone, systemd can no longer run the demotion. Keep the marker

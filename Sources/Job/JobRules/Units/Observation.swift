@@ -61,7 +61,9 @@ package struct UnitState: Equatable {
     package var lastStart = LastStart()
 
     package init(active: String = "inactive", sub: String = "dead", job: String = "") {
-        (self.active, self.sub, self.job) = (active, sub, job)
+        self.active = active
+        self.sub = sub
+        self.job = job
     }
 
     package subscript<Value>(dynamicMember path: WritableKeyPath<Details, Value>) -> Value {

@@ -74,7 +74,8 @@ extension Observation {
     }
 
     private func statement(on unit: String, _ side: Side) -> UnitReport.Statement {
-        let (state, facts) = (self[unit], set[unit])
+        let state = self[unit]
+        let facts = set[unit]
         guard files.gates[side] != nil else { return statement(behindClosedGate: unit, side) }
         if isMasked(unit), set[side].members.contains(unit) { return .masked }
         guard set[side].expected.contains(unit), facts.load != "masked" else {

@@ -94,7 +94,8 @@ package struct Supervisor {
     /// Returns the actions that are due. If there are any, the caller must perform them, observe
     /// again, and take another step.
     package mutating func step(_ seen: Observation, at now: Instant) -> [Action] {
-        (actions, isPolling) = ([], false)
+        actions = []
+        isPolling = false
         attempts = attempts.filter { now < $1 + JobTimeout.unitRetry }
         terminatedAt = terminatedAt.filter { seen[$0.key].isDown && seen[$0.key].hasProcesses }
         endingSince = seen.isEnding ? endingSince ?? now : nil
@@ -125,7 +126,8 @@ package struct Supervisor {
     /// guard and the daemon know only the units in the file `units`, so that file must exist
     /// whenever the leader's gate is open.
     private func assertSafeOrder(after seen: Observation) {
-        var (isListed, isOpen) = (seen.files.listed != nil, seen.files.gates[.leader] != nil)
+        var isListed = seen.files.listed != nil
+        var isOpen = seen.files.gates[.leader] != nil
         for action in actions {
             switch action {
             case .list(let units):
@@ -184,8 +186,11 @@ package struct Supervisor {
             actions += groups.map { .startAlone($0) }
         }
         actions.append(.log("this host leads under epoch \(gate.epoch): starting \(target)"))
-        (attempts, deadSince) = ([.start(.leader): now], [:])
-        (stoppingSince, ranBefore, stoppedBefore) = (nil, [], nil)
+        attempts = [.start(.leader): now]
+        deadSince = [:]
+        stoppingSince = nil
+        ranBefore = []
+        stoppedBefore = nil
     }
 
     /// Whether a new leader should stop waiting for this follower unit. A busy mount cannot be
@@ -291,13 +296,15 @@ package struct Supervisor {
             if !seen.files.hasObjected { actions.append(.object(failed)) }
         } else {
             actions += [.list(nil), .clearDemotion]
-            (stoppingSince, ranBefore) = (nil, [])
+            stoppingSince = nil
+            ranBefore = []
         }
         if seen.hold == .letGo { actions.append(.letGo) }
     }
 
     private mutating func updateMarkers(_ seen: inout Observation) {
-        let (old, due) = (seen.files.markers, seen.dueMarkers)
+        let old = seen.files.markers
+        let due = seen.dueMarkers
         for unit in Set(old.keys).union(due.keys).sorted() where old[unit] != due[unit] {
             actions.append(.mark(unit, due[unit]))
         }
@@ -359,7 +366,8 @@ package struct Supervisor {
                 .setEnvironment(.follower, environment), .open(.follower), .start(target),
                 .log("this host follows: starting \(target)"),
             ]
-            (attempts, deadSince) = ([.start(.follower): now], [:])
+            attempts = [.start(.follower): now]
+            deadSince = [:]
         }
     }
 
@@ -375,7 +383,8 @@ package struct Supervisor {
         }
         let notes = seen.dueNotes
         if notes != seen.files.notes { actions.append(.note(notes)) }
-        var (due, waiting) = ([String](), [String: Instant]())
+        var due = [String]()
+        var waiting = [String: Instant]()
         for unit in seen.all(side) {
             guard let delay = seen.delayBeforeStart(of: unit, side) else { continue }
             let since = deadSince[unit] ?? now

@@ -62,7 +62,10 @@ package struct UnitFailures {
     /// Returns why this host is not ready; nil if it is.
     package mutating func step(_ seen: Observation, at now: Instant) -> String? {
         if seen.files.gates[.leader] != gate {
-            (gate, restarts, series, healthySince) = (seen.files.gates[.leader], [:], nil, nil)
+            gate = seen.files.gates[.leader]
+            restarts = [:]
+            series = nil
+            healthySince = nil
             runsAgain = false
             if gate != nil { judged = nil }
         }
@@ -133,7 +136,10 @@ package struct UnitFailures {
         healthySince = isHealthy ? healthySince ?? now : nil
         // The short delay gives a hand-over time to begin if a unit restarts at once after a crash.
         if now - (healthySince ?? now) >= JobTimeout.unitRetry, !isLooping { runsAgain = true }
-        if now - (healthySince ?? now) >= memory { (verdict, healthySince) = (nil, nil) }
+        if now - (healthySince ?? now) >= memory {
+            verdict = nil
+            healthySince = nil
+        }
     }
 
     /// Detects a crash loop. After two short runs in a row, the unit is reported as failed even

@@ -56,7 +56,8 @@ package struct UnitNote: Equatable {
     /// The same note for a gate that has opened again.
     func carried(to new: OpenGate) -> UnitNote {
         var note = self
-        (note.gate, note.hasRun) = (new.since, true)
+        note.gate = new.since
+        note.hasRun = true
         return note
     }
 }
@@ -82,7 +83,8 @@ extension Observation {
         var note = UnitNote(gate: gate.since)
         if let old = files.notes[unit], old.gate == gate.since { note = old }
         if let end = note.end, end.start != state.triedAt, state.job != "start" {
-            (note.end, note.cause) = (nil, nil)
+            note.end = nil
+            note.cause = nil
         }
         // Record the cause while the stop job is still queued. The job may have to wait for other
         // units, and by then the dependency that caused it may be running again.
@@ -96,9 +98,11 @@ extension Observation {
             // Check `hadProcesses` only once for each start, because a later reload of the unit
             // looks as if a process had exited.
             if note.end == nil, state.hadProcesses { note.isDaemon = true }
-            (note.end, note.cause) = (.init(start: state.triedAt, kind: .exited), nil)
+            note.end = .init(start: state.triedAt, kind: .exited)
+            note.cause = nil
         } else if !state.isDown {
-            (note.end, note.cause) = (nil, nil)
+            note.end = nil
+            note.cause = nil
         } else if note.end?.kind != .stopped || state.jobs.lostDependency {
             let kind = kindOfEnd(of: unit, side, note)
             let hasCause = kind == .stopped || (kind == .unobserved && note.end == nil)
@@ -113,7 +117,8 @@ extension Observation {
     }
 
     private func listeners(of unit: String, after old: UnitNote.Listeners?) -> UnitNote.Listeners? {
-        let (start, wanted) = (self[unit].triedAt, self[unit].listenAddresses)
+        let start = self[unit].triedAt
+        let wanted = self[unit].listenAddresses
         guard self[unit].active == "active" else { return nil }
         if let old, old.start == start {
             return .init(start: start, addresses: old.addresses.intersection(wanted))
@@ -179,7 +184,8 @@ extension Observation {
     /// Whether this unit ended by itself and took down another one, which has `BindsTo=` on it, and
     /// whose stop has come back to this unit. That stop cancels the restart, and looks deliberate.
     private func hasCausedOwnStop(_ unit: String, _ side: Side) -> Bool {
-        let (state, target) = (self[unit], set[side].target)
+        let state = self[unit]
+        let target = set[side].target
         guard state.active != "active", !state.jobs.wasStoppedWhileDown else { return false }
         let isJobStopped = isTargetStopped(side) && self[target].jobs.earlierStops.isEmpty
         // For the target, the order is proof enough: when an administrator stops it, it goes down first.

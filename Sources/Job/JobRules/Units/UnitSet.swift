@@ -157,7 +157,9 @@ package func search(
     from roots: [String],
     next: (String) -> [String]
 ) -> (units: [String], parents: [String: String]) {
-    var (queue, seen, parents) = (roots, Set(roots), [String: String]())
+    var queue = roots
+    var seen = Set(roots)
+    var parents = [String: String]()
     var index = 0
     while index < queue.count {
         for unit in next(queue[index]).sorted() where seen.insert(unit).inserted {

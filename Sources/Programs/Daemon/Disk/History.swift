@@ -105,7 +105,8 @@ struct History: ~Copyable {
             }
             leaderChange = entry
         }
-        (last, newest) = (decree.state, entry)
+        last = decree.state
+        newest = entry
         let json = entry.json
         lines.append(json)
         noted.append((entry, now))
@@ -121,7 +122,10 @@ struct History: ~Copyable {
     /// A line could not be written, so the next write replaces the whole file. Returns true the
     /// first time.
     mutating func lose() -> Bool {
-        defer { (needsRewriting, hasLostLines) = (true, true) }
+        defer {
+            needsRewriting = true
+            hasLostLines = true
+        }
         return !hasLostLines
     }
 

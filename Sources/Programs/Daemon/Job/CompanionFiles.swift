@@ -53,7 +53,10 @@ struct CompanionFiles: ~Copyable {
     ) {
         let isPollDue = pollAt <= now
         let readsAll = hasChanged || isPollDue
-        if readsAll { (isWatched, hasChanged) = (changes.clear(), false) }
+        if readsAll {
+            isWatched = changes.clear()
+            hasChanged = false
+        }
         let hasNewConnections = connections != self.connections
         if hasNewConnections {
             let companion = text(of: .pid).flatMap { CompanionProcess(text: $0).id }

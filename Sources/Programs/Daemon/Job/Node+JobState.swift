@@ -30,7 +30,8 @@ extension Node {
 
     /// Logs each new difference between the units of the hosts.
     func reportMissingUnits() {
-        let (old, new) = (jobReporter.missingUnits, missingUnits)
+        let old = jobReporter.missingUnits
+        let new = missingUnits
         guard new != old else { return }
         jobReporter.missingUnits = new
         writeFiles(at: .now())
@@ -40,7 +41,8 @@ extension Node {
     /// Publishes a change of the state, and logs each outage that has ended.
     func reportJobState() {
         let now = Instant.now()
-        let (answer, state) = (replica.answer(at: now), replica.jobState(at: now))
+        let answer = replica.answer(at: now)
+        let state = replica.jobState(at: now)
         let leader = answer.standing == .unsure ? nil : answer.decree?.leader
         let leadership = leader.map {
             Downtime.Leadership(
@@ -52,7 +54,8 @@ extension Node {
         }
         let ended = jobReporter.downtime.note(leadership, at: now)
         for period in ended { report(period, at: now) }
-        let (old, new) = (jobReporter.shown, (state, leader, replica.membersWithoutJob))
+        let old = jobReporter.shown
+        let new = (state, leader, replica.membersWithoutJob)
         guard new != old || !ended.isEmpty else { return }
         jobReporter.shown = new
         writeFiles(at: now)

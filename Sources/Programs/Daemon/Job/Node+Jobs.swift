@@ -60,11 +60,13 @@ extension Node {
             process: { control?.process(of: $0) },
             at: now
         )
-        (facts.files, facts.companion) = (companion.files, companion.connection)
+        facts.files = companion.files
+        facts.companion = companion.connection
         facts.timers = updateTimerRuns()
         let warning: JobEnd.Warning = settings.stopGuard.map { .stopGuard($0) } ?? .standard
         let margin = JobMargin(lease: lease, heartbeat: clusterSettings.heartbeat, warning)
-        (facts.survivableOutage, facts.moveAfter) = (margin.silence, settings.moveAfter)
+        facts.survivableOutage = margin.silence
+        facts.moveAfter = settings.moveAfter
         facts.program = describeProgram
         return facts
     }
@@ -94,7 +96,8 @@ extension Node {
 
     /// Reports changes of the readiness of all members.
     func reportReadiness() {
-        let (old, reasons) = (reporter.readiness, jobs.readiness.reasons)
+        let old = reporter.readiness
+        let reasons = jobs.readiness.reasons
         let new = ReportedReadiness(reasons: reasons, unready: replica.unreadyMembers)
         guard new != old else { return }
         reporter.readiness = new

@@ -12,7 +12,9 @@ struct Timer {
     let fire: ((Instant) -> Void)?
 
     init(_ owner: String, deadline: @escaping () -> Instant?, fire: ((Instant) -> Void)? = nil) {
-        (self.owner, self.deadline, self.fire) = (owner, deadline, fire)
+        self.owner = owner
+        self.deadline = deadline
+        self.fire = fire
     }
 
     func isDue(at now: Instant) -> Bool { deadline() ?? .never <= now }

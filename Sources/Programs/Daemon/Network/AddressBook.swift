@@ -99,7 +99,9 @@ struct AddressBook {
                     entry.found = [address]
                     if address.scope != 0 { entry.dueAt = now + Self.refresh }
                 } else {
-                    (entry.isName, entry.found, entry.dueAt) = (true, stored[text] ?? [], now)
+                    entry.isName = true
+                    entry.found = stored[text] ?? []
+                    entry.dueAt = now
                     searchAt = searchAt ?? now + Self.searchInterval
                 }
                 entries.append(entry)

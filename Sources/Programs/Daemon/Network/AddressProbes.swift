@@ -47,7 +47,8 @@ struct AddressProbes {
         targets.indices.filter { !targets[$0].isAnswered }.map { at in
             lastSentAt = max(now, lastSentAt) + Span(nanoseconds: 1)
             targets[at].sentAt = targets[at].sentAt.suffix(Self.probesMax - 1) + [lastSentAt]
-            let (probe, target) = (Probe(sentAt: lastSentAt, prompts: false), targets[at])
+            let probe = Probe(sentAt: lastSentAt, prompts: false)
+            let target = targets[at]
             let bytes =
                 target.isFullSize ? probe.encoded(length: Sessions.wholeBytesMax) : probe.encoded
             return (bytes, target.node, target.address)

@@ -37,7 +37,9 @@ struct StoredKeys: Equatable {
     private static let separator = [UInt8](repeating: 0, count: ClusterKey.length)
 
     init(_ ring: KeyRing, replaced: [[UInt8]] = [], leftOut: [PublicKey] = []) {
-        (self.ring, self.replaced, self.leftOut) = (ring, replaced, leftOut)
+        self.ring = ring
+        self.replaced = replaced
+        self.leftOut = leftOut
     }
 
     /// The stored keys, with the first key of the key file in front if it is new.
@@ -96,7 +98,8 @@ struct StoredKeys: Equatable {
     mutating func replaceOldKeys() {
         let old = ring.keys.dropFirst().map { SHA256Digest.checksum($0.bytes) }
         replaced = Array((old + replaced).prefix(Self.replacedMax))
-        (ring, leftOut) = (KeyRing(ring.first), [])
+        ring = KeyRing(ring.first)
+        leftOut = []
     }
 
     func write(in directory: borrowing Directory) throws(SystemError) {
@@ -278,7 +281,8 @@ extension Node {
     @discardableResult
     private func use(_ key: ClusterKey, without leftOut: [PublicKey]) -> Bool {
         var keys = clusterKeys
-        (keys.ring, keys.leftOut) = (keys.ring.using(key), leftOut)
+        keys.ring = keys.ring.using(key)
+        keys.leftOut = leftOut
         guard keys != clusterKeys else { return false }
         replaceKeys(keys)
         return true
@@ -297,7 +301,8 @@ extension Node {
     }
 
     private func replaceKeys(_ keys: StoredKeys) {
-        (replacedKeys, leftOut) = (keys.replaced, keys.leftOut)
+        replacedKeys = keys.replaced
+        leftOut = keys.leftOut
         network.replaceRing(keys.ring, at: .now())
         connect(at: .now())
         // The disk may be slow, so the worker writes.

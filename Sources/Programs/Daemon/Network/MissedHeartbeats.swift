@@ -16,7 +16,9 @@ struct MissedHeartbeats {
     private(set) var deadline: Instant?
 
     mutating func heard(_ node: NodeID, interval: Span, at now: Instant) {
-        (leader, reminded, deadline) = (node, nil, now + interval * 2)
+        leader = node
+        reminded = nil
+        deadline = now + interval * 2
     }
 
     /// Returns the node that gets a datagram now, once in each interval.

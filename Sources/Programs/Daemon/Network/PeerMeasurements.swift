@@ -66,7 +66,10 @@ struct PeerMeasurements {
             peers = []
             nextRound = now
         }
-        if own { (ownUntil, expectedSlot) = (now + Self.ownSpan, 0) }
+        if own {
+            ownUntil = now + Self.ownSpan
+            expectedSlot = 0
+        }
         until = max(until, ownUntil, now + Self.promptedSpan)
         return until
     }

@@ -154,7 +154,8 @@ struct Sockets {
                 if let old = route.sender { ports[old].peer = nil }
                 route.sender = listener.flatMap { sender(beside: $0, to: address) }
             }
-            (route.listener, route.checkAt) = (listener, now + Self.checkInterval)
+            route.listener = listener
+            route.checkAt = now + Self.checkInterval
             routes[address] = route
         }
         return route.sender ?? route.listener

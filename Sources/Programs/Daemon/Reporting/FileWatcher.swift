@@ -96,7 +96,8 @@ struct FileWatcher {
         guard checkAt <= now, results.begin() else { return nil }
         interval = Backoff(from: Self.intervalMin, to: Self.intervalMax).delay(after: interval)
         checkAt = now + interval
-        let (files, results) = (files, results)
+        let files = files
+        let results = results
         return { () throws(SystemError) in results.end(files.map { $0.check() }) }
     }
 

@@ -92,7 +92,8 @@ struct LeasePage: ~Copyable {
         let answer = Answer(standing: .leader, decree: decided, validUntil: deadline)
         var expected = Self.fields(answer, as: .leader, of: identity, at: Instant(found.writtenAt))
         guard found.clock.agrees(with: expected.clock) else { return nil }
-        (expected.timeNamespace, expected.clockShift) = (found.timeNamespace, found.clockShift)
+        expected.timeNamespace = found.timeNamespace
+        expected.clockShift = found.clockShift
         return found == expected && now < deadline ? deadline : nil
     }
 

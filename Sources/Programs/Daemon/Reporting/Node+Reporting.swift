@@ -55,7 +55,9 @@ final class KnownReply {
     let bytes: [UInt8]
 
     init(_ answer: Answer, _ reply: LeaderReply) {
-        (self.answer, self.reply, bytes) = (answer, reply, reply.reply())
+        self.answer = answer
+        self.reply = reply
+        bytes = reply.reply()
     }
 }
 
@@ -92,9 +94,11 @@ extension Node {
     func publish() {
         let now = Instant.now()
         let before = reporter.publisher.published
-        let (answer, renewedAt) = (replica.answer(at: now), replica.renewedAt)
+        let answer = replica.answer(at: now)
+        let renewedAt = replica.renewedAt
         if answer.standing != .unsure {
-            (reporter.sureUntil, reporter.successorDue) = (answer.validUntil, nil)
+            reporter.sureUntil = answer.validUntil
+            reporter.successorDue = nil
         }
         reporter.renewals.note(answer, renewedAt: renewedAt, at: now)
         guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {

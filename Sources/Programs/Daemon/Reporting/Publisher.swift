@@ -110,7 +110,8 @@ struct Publisher: ~Copyable {
             && (answer.validUntil - writtenAt) / 8 <= now - writtenAt
         guard answer != published || answer.standing == .leader && isOld else { return false }
         page.write(answer, at: now)
-        (writtenAt, self.renewedAt) = (now, renewedAt)
+        writtenAt = now
+        self.renewedAt = renewedAt
         defer { published = answer }
         return AnswerKey(answer) != AnswerKey(published)
     }
@@ -124,7 +125,8 @@ struct Publisher: ~Copyable {
         filesWrittenAt = now
         do throws(SystemError) {
             try files.write(status, in: directory)
-            (trouble, hasOutdatedFiles) = (nil, false)
+            trouble = nil
+            hasOutdatedFiles = false
             return nil
         } catch {
             // The old answer must not stay. Removing it needs no space, and may free enough.

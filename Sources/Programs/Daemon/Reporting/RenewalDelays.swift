@@ -28,7 +28,8 @@ struct RenewalDelays {
         }
         last = (decree.epoch, renewedAt, renewedAt + interval)
         guard let due = before, due <= now else { return }
-        let (delay, hour) = (now - due, now.nanoseconds / Self.hour)
+        let delay = now - due
+        let hour = now.nanoseconds / Self.hour
         histogram.note(delay)
         guard delay <= max(Self.outage, settings.lease) else { return }
         if hourly.last?.hour != hour { hourly = hourly.suffix(24) + [(hour, .zero)] }

@@ -61,9 +61,8 @@ extension ControlServer {
         }
         let obstacle = command.slot == nil ? lastingObstacle() : nil
         let givesUp = isLate || (obstacle != nil && command.wasBlocked)
-        (command.checkAt, command.wasBlocked) = (
-            now + PendingCommand.checkInterval, obstacle != nil
-        )
+        command.checkAt = now + PendingCommand.checkInterval
+        command.wasBlocked = obstacle != nil
         if givesUp { command.obstacle = obstacle ?? .timedOut(Self.timedOutText) }
         connection.waitsFor = .command(command)
         guard givesUp else { return }

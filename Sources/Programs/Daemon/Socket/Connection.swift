@@ -122,7 +122,8 @@ final class Connection {
                 lineEndedAt = splitter.endsWithLine ? now : nil
                 return .nothing
             }
-            (incompleteSince, lineEndedAt) = (nil, nil)
+            incompleteSince = nil
+            lineEndedAt = nil
             do throws(CallFault) {
                 return .call(try decoder.decodeAny(frame))
             } catch {

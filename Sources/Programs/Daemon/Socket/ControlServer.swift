@@ -149,7 +149,8 @@ final class ControlServer {
             switch connection.waitsFor {
             case .none:
                 // The previous call may have been oneway, and then nothing would close the connection.
-                (connection.isEnding, connection.isOneway) = (true, false)
+                connection.isEnding = true
+                connection.isOneway = false
                 say(connection.incompleteCall.reply(), to: connection)
             case .findings(_, let reply): finish(connection, reply())
             case .command(let command): checkCommand(command, of: connection, at: now)
@@ -354,7 +355,8 @@ extension ControlServer {
     }
 
     private func objection(to connection: Connection) -> String? {
-        let (count, most) = (connections.count, SocketLimit.connections)
+        let count = connections.count
+        let most = SocketLimit.connections
         let ofUser = connections.count { $0.user == connection.user }
         if count < most, ofUser < Self.connectionsOfUser { return nil }
         if count < most + Self.reserve, mayChange(connection.stream) { return nil }

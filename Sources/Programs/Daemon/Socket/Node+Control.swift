@@ -69,7 +69,8 @@ extension Node: ControlHost {
             announced: announced,
             pauseLeft: view.pauseLeft.map { UInt64(clamping: $0.millisecondsUp) }
         )
-        (reply.membersUntil, reply.unready) = (status.membersUntil, status.unready)
+        reply.membersUntil = status.membersUntil
+        reply.unready = status.unready
         return reply
     }
 

@@ -137,7 +137,8 @@ final class Reload {
             node.say(.error, "the configuration was not reloaded: the old one stays in force")
             return false
         }
-        let (old, current) = (settings.configuration, read.configuration)
+        let old = settings.configuration
+        let current = read.configuration
         let credential = environment.credentialsDirectory.map { "\($0)/cluster.key" }
         let isOtherFile = read.key != settings.key
         settings = read

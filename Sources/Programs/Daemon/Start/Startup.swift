@@ -188,7 +188,8 @@ struct Startup {
             ),
             seed: random.next()
         )
-        (node.replacedKeys, node.leftOut) = (keys.replaced, keys.leftOut)
+        node.replacedKeys = keys.replaced
+        node.leftOut = keys.leftOut
         node.recallKeyChange()
         if keys.ring.first != settings.key {
             node.warn(

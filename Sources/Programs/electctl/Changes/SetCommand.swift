@@ -65,7 +65,8 @@ struct SetCommand: ParsableCommand {
                 throw Failure(.failure, "another command has set jobs=on")
             }
             if status.job?.kind == .off { return }
-            let (waited, state) = (Instant.now() - began, status.job?.text ?? status.text)
+            let waited = Instant.now() - began
+            let state = status.job?.text ?? status.text
             if let limit, Duration(waited) >= limit {
                 throw Failure(.timedOut, "jobs=off is set, but the job may still run: \(state)")
             }

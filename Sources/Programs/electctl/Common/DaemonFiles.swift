@@ -36,7 +36,8 @@ extension Configuration {
     }
 
     private static func isSameFile(_ one: String, _ other: String) -> Bool {
-        var (first, second) = (stat(), stat())
+        var first = stat()
+        var second = stat()
         guard unsafe stat(one, &first) == 0, unsafe stat(other, &second) == 0 else {
             return one == other
         }

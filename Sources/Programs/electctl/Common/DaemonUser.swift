@@ -17,7 +17,8 @@ struct DaemonUser {
         guard geteuid() == 0, unsafe stat(directory, &found) == 0, found.st_uid != 0 else {
             return nil
         }
-        (user, group) = (found.st_uid, found.st_gid)
+        user = found.st_uid
+        group = found.st_gid
     }
 
     func owns(directory: String) -> Bool {

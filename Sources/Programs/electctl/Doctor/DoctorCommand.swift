@@ -80,13 +80,17 @@ struct DaemonFigures {
         if Self.lacksPathBetweenObservers(measured.hosts, of: try electd.status().members) {
             measured = try electd.measure()
         }
-        (hosts, setup) = (measured.hosts, measured.setup)
+        hosts = measured.hosts
+        setup = measured.setup
         status = try electd.status()
         timing = try electd.timing()
     }
 
     init(hosts: [MeasuredHost], status: Status, timing: TimingReply, setup: Setup? = nil) {
-        (self.hosts, self.status, self.timing, self.setup) = (hosts, status, timing, setup)
+        self.hosts = hosts
+        self.status = status
+        self.timing = timing
+        self.setup = setup
     }
 
     /// Observers connect to each other only on demand. Over a long distance, their handshakes can
@@ -114,7 +118,8 @@ struct DaemonFigures {
 extension Diagnosis {
     init(_ file: Result<Configuration, ConfigurationError>, _ figures: DaemonFigures) {
         let configuration = try? file.get()
-        let (status, timing) = (figures.status, figures.timing)
+        let status = figures.status
+        let timing = figures.timing
         examinations = [examine(file, status: status)]
         if figures.setup != nil || configuration != nil {
             examinations.append(

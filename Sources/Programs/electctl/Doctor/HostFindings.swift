@@ -128,9 +128,9 @@ enum ClockRate {
     private static func readings() -> (raw: Int64, boot: Int64) {
         var best = (gap: Int64.max, raw: Int64(0), boot: Int64(0))
         for _ in 0..<5 {
-            let (before, boot, after) = (
-                BootClock.unslewed(), BootClock.now(), BootClock.unslewed()
-            )
+            let before = BootClock.unslewed()
+            let boot = BootClock.now()
+            let after = BootClock.unslewed()
             if after - before < best.gap { best = (after - before, (before + after) / 2, boot) }
         }
         return (best.raw, best.boot)

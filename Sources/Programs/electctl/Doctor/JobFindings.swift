@@ -17,7 +17,9 @@ struct JobFinding: Finding, Equatable {
         // Without a leader, the finding about the leader is enough.
         guard let host = job.host else { return nil }
         if job.cannotMove {
-            (word, isFault, sentence) = ("job-cannot-move", true, job.sentence(at: now))
+            word = "job-cannot-move"
+            isFault = true
+            sentence = job.sentence(at: now)
             step = "remove that obstacle on \(host), which then tries the hand-over again"
             return
         }
@@ -28,14 +30,16 @@ struct JobFinding: Finding, Equatable {
         case .absent: isFault = now - Instant(nanoseconds: job.since) >= Self.absence
         case .unknown: isFault = job.unit != nil
         }
-        (word, sentence) = ("job-\(job.state)", job.sentence(at: now))
+        word = "job-\(job.state)"
+        sentence = job.sentence(at: now)
         step =
             job.unit.map { "run 'journalctl -u \($0)' on \(host)" }
             ?? "run 'electctl status' on \(host)"
     }
 
     init(lacking names: [String]) {
-        (word, isFault) = ("job-not-installed", false)
+        word = "job-not-installed"
+        isFault = false
         sentence =
             "the job is not installed on \(names.joined(separator: ", ")), so it cannot move there"
         step = "install and enable its units there, or run 'electctl set \(names[0]) priority=0'"
@@ -47,11 +51,13 @@ struct JobFinding: Finding, Equatable {
         let repair = "run 'systemctl edit electd-leader.target'"
         let line = "add Wants=\(missing.unit) to [Unit], which survives package upgrades"
         if runsOnThisFollower {
-            (word, isFault) = ("job-unit-on-follower", true)
+            word = "job-unit-on-follower"
+            isFault = true
             sentence = "\(missing.sentence), and runs here although this host does not lead"
             step = "stop it here, then \(repair) and \(line)"
         } else {
-            (word, isFault) = ("job-unit-missing", false)
+            word = "job-unit-missing"
+            isFault = false
             sentence = "\(missing.sentence), so electd neither starts nor stops it there"
             step = "unless that is intended, \(repair) there and \(line)"
         }

@@ -25,7 +25,8 @@ struct LateRenewal: Finding, Equatable {
             )
             return lease.millisecondsUp > timing.lease && UInt64(margin.silence / 2) >= delay
         }
-        (self.delay, self.limit) = (delay, limit)
+        self.delay = delay
+        self.limit = limit
     }
 
     var word: String {

@@ -17,7 +17,10 @@ struct ReportedUnit: Finding {
     /// Returns nil if there is nothing to say about the line.
     init?(_ line: UnitReport.Line) {
         if [.target, .member, .running, .idle, .failing].contains(line.kind) { return nil }
-        (kind, unit, detail, statement) = (line.kind, line.unit, line.detail, line.statement)
+        kind = line.kind
+        unit = line.unit
+        detail = line.detail
+        statement = line.statement
     }
 
     var word: String {

@@ -26,7 +26,8 @@ struct KeyFile {
     }
 
     init(_ path: String, copy: String? = nil) {
-        (self.path, self.copy) = (path, copy)
+        self.path = path
+        self.copy = copy
         isSecret = path == Self.ownCredential
     }
 

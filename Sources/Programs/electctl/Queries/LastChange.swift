@@ -44,7 +44,8 @@ extension HistoryEntry {
     private var memberEvent: String? {
         let words = change.split(separator: " ", maxSplits: 1)
         guard words.count == 2, cause != "settings" else { return nil }
-        let (name, event) = (words[0], words[1])
+        let name = words[0]
+        let event = words[1]
         return switch event {
         case "down": "\(name) stopped answering"
         case "stopped": "electd was stopped on \(name)"

@@ -37,7 +37,8 @@ struct MemberWatch {
 
 /// Events carry each list. A renewal is not an event, so electd is asked when the list would expire.
 func watchMembers(at socket: String) throws(Failure) {
-    var (members, until) = (MemberWatch(), Instant.zero)
+    var members = MemberWatch()
+    var until = Instant.zero
     /// Of the newest status; nil before the first.
     var sequence: UInt64?
     do throws(ClientError) {

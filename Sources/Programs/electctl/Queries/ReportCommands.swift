@@ -155,7 +155,8 @@ extension TimingReply {
         }
         var sums = [["AT WORST", "TIME", "MADE UP OF"]]
         for bound in bounds { sums.append([bound.name, milliseconds(bound.time), bound.formula]) }
-        let (above, below) = (table(seen, isNumber: [1, 2, 3]), table(sums, isNumber: [1]))
+        let above = table(seen, isNumber: [1, 2, 3])
+        let below = table(sums, isNumber: [1])
         let lines: [String] =
             [
                 "Settings  lease \(lease) ms, heartbeat \(heartbeat) ms, drift \(drift) ppm", "",

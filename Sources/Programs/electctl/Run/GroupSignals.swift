@@ -30,7 +30,8 @@ struct GroupSignals {
     private static func startSleeper() -> Int32? {
         var launch = Launch(["sleep", "2147483647"])
         launch.streams = (nil, nil, nil)
-        (launch.signalAtParentEnd, launch.keepsBlockedSignals) = (SIGKILL, true)
+        launch.signalAtParentEnd = SIGKILL
+        launch.keepsBlockedSignals = true
         return try? launch.start()
     }
 

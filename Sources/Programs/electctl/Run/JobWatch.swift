@@ -102,7 +102,9 @@ struct JobWatch: ~Copyable {
         let addresses = try AddressGuard()
         let signals = try SignalSource(Self.passed + [SIGCHLD])
         let timer = try BootTimer()
-        (self.command, self.socket, self.tenure) = (command, socket, tenure)
+        self.command = command
+        self.socket = socket
+        self.tenure = tenure
         self.page = page
         self.hold = consume hold
         self.record = record
@@ -266,7 +268,8 @@ struct JobWatch: ~Copyable {
             while let news = try Children.next() {
                 guard news.process == record.process else { continue }
                 if let status = news.status {
-                    (record.process, record.status) = (0, status)
+                    record.process = 0
+                    record.status = status
                 } else if hasTerminal, let electctl {
                     // The shell gets the terminal back when electctl stops too.
                     kill(electctl, SIGSTOP)

@@ -26,12 +26,14 @@ extension HostSetup {
                 "\(name) is prepared: start '\(command)', and repeat this command to see how many "
                 + "hosts may fail"
         }
-        let (began, limit) = (Instant.now(), options.timeout ?? .seconds(30))
+        let began = Instant.now()
+        let limit = options.timeout ?? .seconds(30)
         var reported = ""
         while true {
             let waited = Instant.now() - began
             let isLate = limit != .zero && waited >= limit
-            let (status, state) = (configuration.status(), try configuration.hostState())
+            let status = configuration.status()
+            let state = try configuration.hostState()
             if let status, let state, status.answer.role != .unsure, state.member != nil,
                 isLate || status.isSettled(state)
             {

@@ -44,7 +44,8 @@ struct HostSetup: ~Copyable {
         if let objection = files.copyObjection { throw Failure(.refused, objection) }
         let found = files.configuration
         let directory = try Self.takeLock(beside: found.clusterKeyPath)
-        let (state, keys) = (try found.hostState(), try found.clusterKeys())
+        let state = try found.hostState()
+        let keys = try found.clusterKeys()
         self.options = options
         self.files = files
         self.state = state

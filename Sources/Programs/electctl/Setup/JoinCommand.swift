@@ -81,7 +81,8 @@ struct JoinCommand: ParsableCommand {
             if earlier.places[.nodeName] != nil { options.name = options.name ?? earlier.nodeName }
             if !earlier.addresses.isEmpty { options.address = options.address ?? earlier.addresses }
             if role == nil {
-                (witness, observer) = (earlier.role == .witness, earlier.role == .observer)
+                witness = earlier.role == .witness
+                observer = earlier.role == .observer
             }
         }
         try files.stop(Service(reading: options.file))
@@ -114,7 +115,8 @@ struct JoinCommand: ParsableCommand {
                 "this host is prepared to create a cluster; to join one instead, run 'electctl leave' first"
             )
         }
-        let (own, wanted) = (host.state?.clusterID, token.clusterID)
+        let own = host.state?.clusterID
+        let wanted = token.clusterID
         if own != nil, own == wanted, host.lacks(token.keys) {
             try host.contradict(
                 "this host has another key than the token of its cluster; if the token is current, "

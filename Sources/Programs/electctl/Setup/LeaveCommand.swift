@@ -107,7 +107,8 @@ struct LeaveCommand: ParsableCommand {
     /// electd exits by itself when a majority of the remaining voters holds the decree (R22,
     /// leaving).
     private func waitForExit(_ files: SetupFiles) throws(Failure) {
-        let (began, limit) = (Instant.now(), timeoutOption.timeout ?? .seconds(30))
+        let began = Instant.now()
+        let limit = timeoutOption.timeout ?? .seconds(30)
         while files.isInUse {
             if limit != .zero, Instant.now() - began >= limit {
                 throw Failure(

@@ -106,7 +106,8 @@ struct SetupFiles {
         let own = [dropIn, mainFile].filter(isOwn)
         let all = Self.stateFiles.map { "\(statePath)/\($0)" } + [configuration.clusterKeyPath]
         do throws(SystemError) {
-            var (count, found) = (1, [String]())
+            var count = 1
+            var found = [String]()
             while (all + own).contains(where: { (try? FileIdentity("\($0).left.\(count)")) != nil })
             {
                 count += 1

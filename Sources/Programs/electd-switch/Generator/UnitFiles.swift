@@ -55,7 +55,8 @@ struct UnitFiles {
             guard facts[unit] == nil, aliases[unit] == nil, Self.isUnit(unit) else { continue }
             let text = texts[unit] ?? UnitText(files: files(of: unit))
             let read = facts(of: unit, text)
-            (texts[unit], facts[unit]) = (text, read)
+            texts[unit] = text
+            facts[unit] = read
             queue += read.needs + read.dependents + read.after
         }
         readMounts(contents(of: "\(root)/etc/fstab") ?? "")

@@ -29,7 +29,8 @@ struct ControlGroups {
     }
 
     private static func all(below roots: [String]) -> [(unit: String, path: String)] {
-        var (slices, found) = (roots, [(unit: String, path: String)]())
+        var slices = roots
+        var found = [(unit: String, path: String)]()
         while let slice = slices.popLast() {
             for name in entries(of: slice, onlyDirectories: true) {
                 // systemd escapes names that look like files of the kernel: `_memory.service`.

@@ -14,7 +14,9 @@ extension LastStart {
     init(_ values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
         func hasSucceeded(_ command: BusValue) -> Bool {
-            let (ignoresFailure, code, status) = (command[2].number == 1, command[8], command[9])
+            let ignoresFailure = command[2].number == 1
+            let code = command[8]
+            let status = command[9]
             return code.number == CLD_EXITED
                 && (status.number == 0 || ignoresFailure
                     || value("SuccessExitStatus")[0].list.contains(status))

@@ -46,7 +46,10 @@ struct LeaseWatch: ~Copyable {
             var electd = try? Electd(socket: "\(runtime)/electd.sock")
         else { return }
         electd.timeout = Duration(UnitWatch.limit)
-        if let new = try? electd.status() { (status, clusterID) = (new, fields.clusterID) }
+        if let new = try? electd.status() {
+            status = new
+            clusterID = fields.clusterID
+        }
         askAt = .now() + .milliseconds(50)
     }
 

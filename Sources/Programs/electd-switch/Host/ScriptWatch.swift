@@ -42,7 +42,8 @@ struct ScriptWatch {
             ["running", "exited"].contains(seen[unit].sub) || seen[unit].active == "reloading"
         }
         let scripts = seen.set.leader.expected.filter { unit in
-            let (facts, state) = (seen.set[unit], seen[unit])
+            let facts = seen.set[unit]
+            let state = seen[unit]
             let mayHaveDaemon =
                 state.sub == "running" || (state.sub == "exited" && daemons[unit] != nil)
             return facts.isScript && !facts.hasPIDFile && facts.restart != "no" && mayHaveDaemon

@@ -17,11 +17,16 @@ struct StuckProcesses {
             seen[$0].active == "deactivating" || seen[$0].isDown && seen[$0].hasProcesses
         }
         if ending.isEmpty {
-            return (lines, waiting, pollAt) = ([], [], now + Self.pollInterval / 2)
+            lines = []
+            waiting = []
+            pollAt = now + Self.pollInterval / 2
+            return
         }
         guard pollAt <= now else { return }
         let before = waiting
-        (lines, waiting, pollAt) = ([], [], now + Self.pollInterval)
+        lines = []
+        waiting = []
+        pollAt = now + Self.pollInterval
         for unit in ending {
             let threads = ControlGroups(of: [unit]).waiting
             waiting += threads

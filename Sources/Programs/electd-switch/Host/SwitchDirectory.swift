@@ -28,7 +28,8 @@ struct SwitchDirectory: ~Copyable {
     var state: SwitchState {
         var state = SwitchState()
         state.listed = read(.units)
-        (state.markers, state.containers) = (markers, containers)
+        state.markers = markers
+        state.containers = containers
         state.isFenced = has(.fenced)
         state.hasObjected = has(.undemoted)
         state.isUpgraded = has(.upgraded)
@@ -42,7 +43,8 @@ struct SwitchDirectory: ~Copyable {
             state.environments[side] = read(side.environment)
             state.gates[side] = read(side.gate)
         }
-        (state.opening, state.notes) = (read(.opening), read(.notes) ?? [:])
+        state.opening = read(.opening)
+        state.notes = read(.notes) ?? [:]
         return state
     }
 

@@ -38,11 +38,13 @@ extension UnitFacts {
             dependents = dependents.filter { $0.template != template } + [template]
         }
         dependsOn = names(Self.stopsWith)
-        (needs, neededBy) = (names(Self.starts), names(Self.startedBy))
+        needs = names(Self.starts)
+        neededBy = names(Self.startedBy)
         requires = names(["Requires", "Requisite", "BindsTo"])
         boundTo = value("BindsTo").texts
         triggeredBy = value("TriggeredBy").texts
-        (before, after) = (value("Before").texts, value("After").texts)
+        before = value("Before").texts
+        after = value("After").texts
         dropIns = value("DropInPaths").texts.map(\.fileName)
         conditions = value("Conditions").list
             .filter { $0[0].text == "ConditionPathExists" && $0[1].number + $0[2].number == 0 }

@@ -19,12 +19,14 @@ extension UnitState.Details {
     init(_ values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
         func time(_ name: String) -> UInt64 { value("\(name)TimestampMonotonic").number }
-        let (code, status) = (value("ExecMainCode").number, value("ExecMainStatus"))
+        let code = value("ExecMainCode").number
+        let status = value("ExecMainStatus")
 
         self.init()
         // systemd 257 checks no condition at an automatic restart.
         triedAt = max(time("Condition"), time("InactiveExit"))
-        (leftAt, downAt) = (time("ActiveExit"), time("InactiveEnter"))
+        leftAt = time("ActiveExit")
+        downAt = time("InactiveEnter")
         if time("Condition") > time("InactiveExit") {
             if value("AssertResult").number == 0 { refusal = .assertion }
             if value("ConditionResult").number == 0 { refusal = .condition }
@@ -32,7 +34,8 @@ extension UnitState.Details {
         restarts = value("NRestarts").number
         result = values["Result"]?.text ?? result
         if result == "exec-condition" { refusal = .condition }
-        let (exitedAt, wasActive) = (time("ExecMainExit"), time("Condition") < leftAt)
+        let exitedAt = time("ExecMainExit")
+        let wasActive = time("Condition") < leftAt
         if exitedAt > time("Condition") {
             let isClean =
                 result == "success" || (result == "exit-code" && status.number == 0 && wasActive)

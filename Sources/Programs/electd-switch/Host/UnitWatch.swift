@@ -84,7 +84,8 @@ struct UnitWatch: ~Copyable {
 
     mutating func start(_ unit: String, alone: Bool = false) {
         try? bus?.start(unit, alone: alone)
-        (areStatesStale, readAt) = (true, .now())
+        areStatesStale = true
+        readAt = .now()
     }
 
     mutating func restart(_ unit: String) {
@@ -113,7 +114,10 @@ struct UnitWatch: ~Copyable {
         bus?.setLimit(limit)
         containers = files.containers
         if files.gates != gates {
-            (gates, details, lastStarts, areStatesStale) = (files.gates, [:], [:], true)
+            gates = files.gates
+            details = [:]
+            lastStarts = [:]
+            areStatesStale = true
             completed = []
             log.keepOnly([])
         }
@@ -122,7 +126,8 @@ struct UnitWatch: ~Copyable {
             error = nil
             return isCurrent
         } catch {
-            (self.error, areStatesStale) = (error, true)
+            self.error = error
+            areStatesStale = true
             return false
         }
     }
@@ -137,7 +142,9 @@ struct UnitWatch: ~Copyable {
         }
         if !hasWork, !set.leader.units.isEmpty, probeAt <= .now() {
             probeAt = .now() + Self.probeInterval
-            (details, lastStarts, areStatesStale) = ([:], [:], true)
+            details = [:]
+            lastStarts = [:]
+            areStatesStale = true
         }
         try readEvents()
         guard hasWork else {
@@ -167,7 +174,9 @@ struct UnitWatch: ~Copyable {
     }
 
     private mutating func forget() {
-        (facts, newcomers, isSetStale) = ([:], [], true)
+        facts = [:]
+        newcomers = []
+        isSetStale = true
         details = details.filter { !$0.key.isSocket }
     }
 
@@ -229,7 +238,9 @@ struct UnitWatch: ~Copyable {
             generation == 0 || watched.contains(unit) || watched.contains(unit.template)
                 || neighbours.contains(unit)
         else { return false }
-        (details[unit], lastStarts[unit], areStatesStale) = (nil, nil, true)
+        details[unit] = nil
+        lastStarts[unit] = nil
+        areStatesStale = true
         // The next reload erases the result of a demotion.
         if set[unit].isPromotion { readAt = .zero }
         return true
@@ -256,7 +267,8 @@ struct UnitWatch: ~Copyable {
             let new = UnitSet(facts, target: set.leader.target, fence: fence)
             unread = new.unread
             guard unread.isEmpty else { continue }
-            (set, isSetStale) = (new, false)
+            set = new
+            isSetStale = false
             generation += 1
             watched = Set([new.leader, new.follower].flatMap { [$0.target] + $0.units })
             watched.formUnion(listed + [Observation.shutdown])
@@ -309,7 +321,8 @@ struct UnitWatch: ~Copyable {
             $0.isTemplate ? $0.with(instance: "*") : $0
         }
         let units = try bus?.units(matching: patterns) ?? []
-        (states, areStatesStale) = ([:], false)
+        states = [:]
+        areStatesStale = false
         for unit in units {
             states[unit.name] = UnitState(active: unit.active, sub: unit.sub, job: unit.job)
         }

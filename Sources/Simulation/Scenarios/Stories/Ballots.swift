@@ -130,7 +130,8 @@ extension Scenario {
 
     private static func duelWithoutSuccession() -> Act {
         var stage = PaperNode.stage(["n1", "n2", "n3"], wishes: ["A", "-", "B"])
-        var (proposer, rival) = ("n1", "n3")
+        var proposer = "n1"
+        var rival = "n3"
         let rounds = 4
         stage.act(proposer) { $0.stand() }
         stage.deliver(proposer, to: "n2", rival, word: "prepare")
@@ -254,7 +255,8 @@ extension Scenario {
         source: "J. Gray, Notes on Data Base Operating Systems, 1978"
     ) {
         let isEverTold = (1...6).contains { count in
-            let (with, without) = (conversation(count, "deliver"), conversation(count, "drop"))
+            let with = conversation(count, "deliver")
+            let without = conversation(count, "drop")
             return with.replica != without.replica
         }
         let stage = Stage("founded n1 n2", "show heartbeat ack")

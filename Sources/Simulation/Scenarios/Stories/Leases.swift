@@ -103,7 +103,8 @@ private struct Unleased: PaperRole {
             return [Post(to: sender, letter: "granted, term 2")]
         case "granted, term 2":
             // Its own vote and this one are two of three.
-            (leads, x) = (true, 2)
+            leads = true
+            x = 2
             return [Post(to: 2, letter: "term 2: x = 2")]
         case "term 2: x = 2": x = 2
         case "x?": return leads ? [Post(to: sender, letter: "x = \(x)")] : []
@@ -151,7 +152,8 @@ extension Scenario {
             "partition n1 | n2 n3"
         )
         let began = stage.now
-        var (lastYes, firstOther) = (Span.zero, Span.zero)
+        var lastYes = Span.zero
+        var firstOther = Span.zero
         while firstOther == .zero, stage.now - began < stage.settings.lease * 4 {
             stage.run("advance 1ms")
             if stage.standing("n1") == .leader { lastYes = stage.now - began }

@@ -5,7 +5,9 @@ import JobRules
 
 /// The configuration of the job. `Installation` says which parts of it each host has.
 struct JobSetup {
-    static let (service, mount, promotion) = ("job.service", "data.mount", "promote.service")
+    static let service = "job.service"
+    static let mount = "data.mount"
+    static let promotion = "promote.service"
     /// A timer starts it at any time, and it leaves processes behind.
     static let timed = "timed.service"
     static let follower = "follow.service"
@@ -45,8 +47,10 @@ struct JobSetup {
 
         var facts: UnitFacts {
             var facts = UnitFacts()
-            (facts.dependents, facts.restart) = ([timed], restart)
-            (facts.isForking, facts.isOneshot) = (kind == .script, kind == .task)
+            facts.dependents = [timed]
+            facts.restart = restart
+            facts.isForking = kind == .script
+            facts.isOneshot = kind == .task
             if relation?.passesStopsOn == true { facts.dependsOn = [dependency] }
             if relation?.needsDependency == true { facts.requires = [dependency] }
             if relation == .bindsTo { facts.boundTo = [dependency] }
@@ -73,7 +77,10 @@ struct JobSetup {
         guard plan.profile == .jobs else { return }
         var dice = Dice(seed: plan.seed, 10)
         holdLimit = .seconds(dice.choose([0, 2, 5, 5, 20]) ?? 0)
-        if dice.one(in: 2) { (ready.conditions, ready.isStrict) = ([Self.check], dice.one(in: 2)) }
+        if dice.one(in: 2) {
+            ready.conditions = [Self.check]
+            ready.isStrict = dice.one(in: 2)
+        }
         features = plan.jobFeatures
         if !dice.one(in: 6), !has(.program) { addUnits(&dice) }
         if has(.twoChecks) { ready.conditions = [Self.check, Self.secondCheck] }
@@ -89,7 +96,9 @@ struct JobSetup {
 
     /// A job of this one service.
     init(_ definition: Service, moveAfter: Span) {
-        (self.definition, self.moveAfter, members) = (definition, moveAfter, [Self.service])
+        self.definition = definition
+        self.moveAfter = moveAfter
+        members = [Self.service]
         define(hasFollower: false, hasFence: false)
     }
 
@@ -99,7 +108,8 @@ struct JobSetup {
         moveAfter = .seconds(dice.one(in: 4) ? 0 : 3)
         let daemons = ["always", "on-failure", "no", nil].map { Service(restart: $0) }
         definition = dice.choose(daemons + [Service(kind: .script)]) ?? definition
-        let (hasFollower, hasFence) = (dice.one(in: 2), dice.one(in: 2))
+        let hasFollower = dice.one(in: 2)
+        let hasFence = dice.one(in: 2)
         if dice.one(in: 3) { definition.relation = dice.choose(Service.Relation.allCases) }
         define(hasFollower: hasFollower, hasFence: hasFence)
     }
@@ -111,7 +121,8 @@ struct JobSetup {
         facts[Side.follower.target, default: .init()].needs = hasFollower ? [Self.follower] : []
         facts[Self.service] = definition.facts
         var promotion = UnitFacts()
-        (promotion.isOneshot, promotion.remainsAfterExit) = (true, true)
+        promotion.isOneshot = true
+        promotion.remainsAfterExit = true
         promotion.hasStopCommand = true
         facts[Self.promotion] = promotion
         set = UnitSet(facts, fence: hasFence ? ["store.service"] : [])

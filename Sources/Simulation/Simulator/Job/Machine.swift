@@ -179,7 +179,8 @@ extension World {
 
     /// The silence that `electctl timing` promises.
     func silence(roundTrip: Span = .zero) -> Span {
-        let (lease, heartbeat) = (plan.settings.lease, plan.settings.heartbeat)
+        let lease = plan.settings.lease
+        let heartbeat = plan.settings.heartbeat
         return JobMargin(lease: lease, heartbeat: heartbeat, roundTrip: roundTrip).silence
     }
 

@@ -25,7 +25,8 @@ extension World {
     /// Returns false if the start of the service must wait, or has failed for lack of the dependency.
     mutating func isDependencyMet(on host: Int) -> Bool {
         guard let relation = setup.definition.relation else { return true }
-        let (machine, service) = (hosts[host].machine, JobSetup.service)
+        let machine = hosts[host].machine
+        let service = JobSetup.service
         if relation.startsDependency, !machine.hasPulledDependency {
             request("start", of: JobSetup.dependency, on: host)
         }
@@ -35,7 +36,8 @@ extension World {
             return true
         }
         if !machine[service].isDown {
-            (machine[service].active, machine[service].sub) = ("inactive", "dead")
+            machine[service].active = "inactive"
+            machine[service].sub = "dead"
         }
         if machine[service].job != "start" { machine.queue("start", for: service) }
         if dependency.job.isEmpty {

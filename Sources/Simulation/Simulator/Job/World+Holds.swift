@@ -7,10 +7,12 @@ import JobRules
 import Paxos
 
 extension World {
-    static let (holdConnection, reportConnection): (UInt64, UInt64) = (1, 2)
+    static let holdConnection: UInt64 = 1
+    static let reportConnection: UInt64 = 2
 
     mutating func beginJobs(_ host: Int, _ process: Process, from record: Record) {
-        let (machine, clock) = (hosts[host].machine, local(host))
+        let machine = hosts[host].machine
+        let clock = local(host)
         process.jobs = JobControl(holdLimit: setup.holdLimit, block: machine.block)
         process.jobs.configure(setup.ready, leads: process.inherited != nil, at: clock)
         if machine.promisedUntil == nil {
@@ -35,11 +37,13 @@ extension World {
     /// contents stay the same.
     mutating func writePage(_ page: Page, on host: Int) {
         guard plan.hasJobs, let process = hosts[host].process else { return }
-        let (machine, old) = (hosts[host].machine, hosts[host].page)
+        let machine = hosts[host].machine
+        let old = hosts[host].page
         if page.standing != .leader {
             process.jobs.withdraw()
         } else if page != old || process.renewedAt > machine.renewedAt {
-            (machine.writtenAt, machine.renewedAt) = (local(host), process.renewedAt)
+            machine.writtenAt = local(host)
+            machine.renewedAt = process.renewedAt
         }
         if page.standing != old.standing || page.validUntil < old.validUntil {
             for part in [setup.holder, .guardian] { schedule(part, on: host) }
@@ -49,7 +53,9 @@ extension World {
     /// The daemon has ended.
     mutating func disconnect(_ host: Int) {
         let machine = hosts[host].machine
-        (machine.isConnected, machine.news, machine.seen.hold) = (false, [], .none)
+        machine.isConnected = false
+        machine.news = []
+        machine.seen.hold = .none
         machine.isAddressHeld = false
         for part in [setup.holder, .guardian] { schedule(part, on: host) }
     }
@@ -77,7 +83,8 @@ extension World {
     }
 
     private func jobFacts(_ host: Int, _ process: Process) -> JobControl.Facts {
-        let (machine, clock) = (hosts[host].machine, local(host))
+        let machine = hosts[host].machine
+        let clock = local(host)
         process.jobFiles.noteUnits(
             listed: machine.files.listed,
             isGateOpen: machine.files.gates[.leader] != nil,
@@ -93,14 +100,16 @@ extension World {
         }
         facts.election = process.inspect { $0.electionFacts(at: clock) }
         facts.files = process.jobFiles
-        (facts.files.hasJob, facts.files.report) = (hasJob(host), machine.unitReport)
+        facts.files.hasJob = hasJob(host)
+        facts.files.report = machine.unitReport
         if setup.has(.persistentTimer) {
             let known = machine.timerRuns + process.inspect { $0.heardItems(of: .timers) }
             machine.timerRuns = facts.files.timerRuns(with: known, wallClock: UInt64(now / 1000))
             facts.timers = machine.timerRuns
         }
         facts.companion = setup.usesUnits ? Self.holdConnection : nil
-        (facts.survivableOutage, facts.moveAfter) = (silence(), setup.moveAfter)
+        facts.survivableOutage = silence()
+        facts.moveAfter = setup.moveAfter
         return facts
     }
 
@@ -157,13 +166,15 @@ extension World {
     }
 
     mutating func letGo(_ host: Int) {
-        (hosts[host].machine.isConnected, hosts[host].machine.news) = (false, [])
+        hosts[host].machine.isConnected = false
+        hosts[host].machine.news = []
         hosts[host].process?.jobs.close(Self.holdConnection)
         schedule(.daemon, on: host)
     }
 
     mutating func runProgram(_ host: Int) {
-        let (machine, clock) = (hosts[host].machine, local(host))
+        let machine = hosts[host].machine
+        let clock = local(host)
         for news in readHold(host) {
             if news.state == .held, machine.tenure == nil {
                 machine.tenure = Tenure(epoch: news.epoch, grace: nil)
@@ -212,14 +223,17 @@ extension World {
     /// Its service manager starts it again.
     mutating func endProgram(_ host: Int) {
         let machine = hosts[host].machine
-        (machine.tenure, machine.isCommandRunning, machine.exitAt) = (nil, false, nil)
+        machine.tenure = nil
+        machine.isCommandRunning = false
+        machine.exitAt = nil
         releaseAddress(on: host)
         letGo(host)
         schedule(.program, on: host, at: now + plan.lease / 10)
     }
 
     mutating func runChecker(_ host: Int) {
-        let (machine, clock) = (hosts[host].machine, local(host))
+        let machine = hosts[host].machine
+        let clock = local(host)
         for check in setup.ready.checks {
             let fails =
                 check == JobSetup.check ? machine.isCheckFailing : machine.isSecondCheckFailing

@@ -40,7 +40,8 @@ extension World {
     }
 
     private mutating func disturbUnits(on host: Int) {
-        let (machine, promotion) = (hosts[host].machine, JobSetup.promotion)
+        let machine = hosts[host].machine
+        let promotion = JobSetup.promotion
         switch faultDice.below(6) {
         case 0: kill([JobSetup.service], on: host, by: faultDice.choose(Death.allCases) ?? .crash)
         case 1 where machine[promotion].active == "active" && machine[promotion].job.isEmpty:
@@ -118,12 +119,15 @@ extension World {
             hosts[host].process?.jobs.close(Self.sidecarConnection)
             schedule(.daemon, on: host)
         case .companion:
-            (machine.supervisor, machine.companionRest, machine.seen.isEnding) = (nil, [], false)
+            machine.supervisor = nil
+            machine.companionRest = []
+            machine.seen.isEnding = false
 
             hosts[host].process?.jobs.close(Self.reportConnection)
             letGo(host)
         case .guardian:
-            (machine.guardRules, machine.guardRest) = (GuardRules(), [])
+            machine.guardRules = GuardRules()
+            machine.guardRest = []
         default: break
         }
     }

@@ -61,7 +61,8 @@ extension World {
 
     private mutating func endJobFaults(on host: Int) {
         let machine = hosts[host].machine
-        (machine.isCheckFailing, machine.fullUntil) = (false, min(machine.fullUntil, now - 1))
+        machine.isCheckFailing = false
+        machine.fullUntil = min(machine.fullUntil, now - 1)
         machine.isSecondCheckFailing = false
         machine.dueAt = machine.dueAt.mapValues { min($0, now + Self.second) }
         for part in setup.parts {
@@ -79,7 +80,8 @@ extension World {
         else { return }
         let machine = hosts[host].machine
         trace.note(now, host, 51, 0, "stays broken: \(defect)")
-        (machine.defect, jobWatch.progress.defect) = (defect, defect)
+        machine.defect = defect
+        jobWatch.progress.defect = defect
         jobWatch.progress.isLastFaultDue = true
         switch defect {
         case .failingCheck: machine.isCheckFailing = true
@@ -94,9 +96,11 @@ extension World {
     private mutating func strikeLast(_ host: Int) {
         trace.note(now, host, 49, 0, "THE LAST FAULT")
         jobWatch.progress.isLastFaultDue = false
-        (jobWatch.progress.outage, jobWatch.progress.lastFaultAt) = (0, now)
+        jobWatch.progress.outage = 0
+        jobWatch.progress.lastFaultAt = now
         jobWatch.progress.waited = 0
-        (jobWatch.progress.up, jobWatch.progress.excuse) = (nil, nil)
+        jobWatch.progress.up = nil
+        jobWatch.progress.excuse = nil
         switch faultDice.below(5) {
         case 0 where setup.usesUnits: kill([JobSetup.service], on: host)
         case 0 where setup.has(.program): deploy()
@@ -207,7 +211,8 @@ extension World {
         // A leader without the service must stop its address and its mount, which can fail too.
         let isUnready = hosts[leader].process?.jobs.readiness.reasons.isEmpty == false
         guard isUnready || (hasJob(leader) && !hasService(leader)) else { return nil }
-        let (abort, lastFaultAt) = (jobWatch.progress.abort, jobWatch.progress.lastFaultAt)
+        let abort = jobWatch.progress.abort
+        let lastFaultAt = jobWatch.progress.lastFaultAt
         if now - abort.at < abort.backoff * 11 / 10 { return .abortedHandover }
         // After a rollback nothing runs, so only the interval between fruitless moves applies. A
         // sidecar may be at work, however.

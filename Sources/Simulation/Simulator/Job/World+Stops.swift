@@ -16,7 +16,8 @@ extension World {
             machine[Side.leader.target].active == "active"
         else { return }
         trace.note(now, host, 50, 0, "an administrator stops the service")
-        (machine.isStoppedByHand, machine.awaitsStartByHand) = (true, true)
+        machine.isStoppedByHand = true
+        machine.awaitsStartByHand = true
         request("stop", of: JobSetup.service, on: host)
     }
 
@@ -25,7 +26,8 @@ extension World {
         guard machine.awaitsStartByHand, machine.files.gates[.leader] != nil, hasJob(host) else {
             return
         }
-        (machine.isStoppedByHand, machine.awaitsStartByHand) = (false, false)
+        machine.isStoppedByHand = false
+        machine.awaitsStartByHand = false
         machine.queue("start", for: JobSetup.service)
         machine.dueAt[JobSetup.service] = machine.dueAt[JobSetup.service] ?? now
         schedule(.systemd, on: host)

@@ -25,8 +25,10 @@ extension World {
         let machine = hosts[host].machine
         if machine.supervisor == nil {
             machine.supervisor = Supervisor(holdLimit: setup.holdLimit)
-            (machine.failures, machine.seen) = (UnitFailures(moveAfter: setup.moveAfter), .init())
-            (machine.systemdWatch, machine.report) = (SystemdWatch(), ([], .zero))
+            machine.failures = UnitFailures(moveAfter: setup.moveAfter)
+            machine.seen = .init()
+            machine.systemdWatch = SystemdWatch()
+            machine.report = ([], .zero)
             machine.obstacles = StartObstacles()
             machine.beginJobLog()
             machine.seen.listensSince = UInt64(now)
@@ -56,9 +58,8 @@ extension World {
         for news in readHold(host) {
             machine.seen.hold = news.state == .held ? .held : news.state == .lost ? .lost : .letGo
         }
-        (machine.seen.stopRequest, machine.seen.isJobAllowed) = (
-            machine.stopRequest, machine.block == nil
-        )
+        machine.seen.stopRequest = machine.stopRequest
+        machine.seen.isJobAllowed = machine.block == nil
         machine.seen.lease = leaseTimes(host)
         let page = hosts[host].page
         if let lease = machine.seen.lease {
@@ -73,7 +74,8 @@ extension World {
     }
 
     private mutating func report(_ unitFailure: String?, on host: Int) {
-        let (machine, clock) = (hosts[host].machine, local(host))
+        let machine = hosts[host].machine
+        let clock = local(host)
         let own = machine.systemdWatch.failure(isSilent: !systemdAnswers(host), at: clock)
         let failures = [own, unitFailure, machine.obstacles.step(machine.seen, at: clock)]
         guard failures != machine.report.failures || machine.report.due <= clock else { return }
@@ -88,7 +90,8 @@ extension World {
     }
 
     private mutating func pauseCompanion(_ host: Int) {
-        let (machine, clock) = (hosts[host].machine, local(host))
+        let machine = hosts[host].machine
+        let clock = local(host)
         report(machine.failures.step(machine.seen, at: clock), on: host)
         guard writeUnitReport(host) else { return end(.companion, on: host, for: Self.second / 5) }
         var next = clock + .milliseconds(machine.supervisor?.isPolling == true ? 10 : 250)
@@ -141,7 +144,8 @@ extension World {
         case .object: machine.files.hasObjected = true
         case .clearDemotion:
             if machine.files.isFenced { machine.files.markers = [:] }
-            (machine.files.isFenced, machine.files.hasObjected) = (false, false)
+            machine.files.isFenced = false
+            machine.files.hasObjected = false
             machine.verdicts = [:]
         case .letGo:
             machine.seen.hold = .none
@@ -153,13 +157,15 @@ extension World {
 
     private mutating func closeGate(_ host: Int) {
         let machine = hosts[host].machine
-        (machine.files.opening, machine.isStoppedByHand) = (nil, false)
+        machine.files.opening = nil
+        machine.isStoppedByHand = false
         if machine.files.gates.removeValue(forKey: .leader) != nil { jobIsAskedToEnd(host) }
     }
 
     private func fence(_ machine: Machine) {
         guard !setup.set.fence.isEmpty, !machine.files.isFenced else { return }
-        (machine.isPrimary, machine.files.isFenced) = (false, true)
+        machine.isPrimary = false
+        machine.files.isFenced = true
     }
 
     mutating func runGuard(_ host: Int) {

@@ -90,7 +90,8 @@ extension World {
             let isSuccess = death == .cleanExit || (death == .signal && !setup.set[unit].isOneshot)
             machine[unit].result = isSuccess ? "success" : "signal"
             machine[unit].mainExit = death == .cleanExit ? .clean : .signal
-            (machine[unit].sub, machine.dueAt[unit]) = ("killed", now)
+            machine[unit].sub = "killed"
+            machine.dueAt[unit] = now
             schedule(.systemd, on: host)
         }
     }
@@ -132,16 +133,19 @@ extension World {
         } else if state.job == "stop" || state.job == "restart",
             state.active == "active" || state.sub == "running"
         {
-            (machine[unit].active, machine[unit].sub) = ("deactivating", "stop")
+            machine[unit].active = "deactivating"
+            machine[unit].sub = "stop"
             if unit == JobSetup.service { machine.runsOnlyStop = !state.hasProcesses }
             machine[unit].hasProcesses = unit.isService
             machine.dueAt[unit] = now + duration(on: host)
         } else if state.job == "stop" {
             // No stop command runs for an interrupted start.
             if !state.isDown {
-                (machine[unit].active, machine[unit].hasProcesses) = ("inactive", false)
+                machine[unit].active = "inactive"
+                machine[unit].hasProcesses = false
             }
-            (machine[unit].sub, machine[unit].job) = ("dead", "")
+            machine[unit].sub = "dead"
+            machine[unit].job = ""
         } else if state.awaitsRestart || (state.isDown && !state.job.isEmpty) {
             if unit != JobSetup.service || isDependencyMet(on: host) { begin(unit, on: host) }
         } else if state.active == "activating" {
@@ -156,26 +160,34 @@ extension World {
         let side: Side =
             unit == JobSetup.follower || unit == Side.follower.target ? .follower : .leader
         let isRestart = machine[unit].awaitsRestart
-        (machine[unit].triedAt, machine[unit].sub, machine[unit].job) = (UInt64(now), "dead", "")
+        machine[unit].triedAt = UInt64(now)
+        machine[unit].sub = "dead"
+        machine[unit].job = ""
         guard machine.files.gates[side] != nil || unit == JobSetup.dependency else {
             if isRestart { machine[unit].active = "failed" }
             return
         }
         if isRestart { machine[unit].restarts += 1 }
         if isRestart, unit == JobSetup.dependency { passOn("restart", on: host) }
-        (machine[unit].mainExit, machine[unit].hasEndedItself) = (nil, false)
-        (machine[unit].active, machine[unit].job) = ("activating", "start")
-        (machine[unit].hasProcesses, machine[unit].result) = (unit.isService, "success")
+        machine[unit].mainExit = nil
+        machine[unit].hasEndedItself = false
+        machine[unit].active = "activating"
+        machine[unit].job = "start"
+        machine[unit].hasProcesses = unit.isService
+        machine[unit].result = "success"
         machine.environments[unit] = machine.files.environments[side]
         machine.dueAt[unit] = now + duration(on: host)
         if unit == JobSetup.promotion {
             require(machine.files.markers[unit] != nil, host, "a promotion starts without a marker")
-            (machine.isPrimary, machine.starts) = (true, machine.starts + 1)
+            machine.isPrimary = true
+            machine.starts = machine.starts + 1
             machine[unit].lastStart.id = "\(machine.starts)"
-            (machine[unit].lastStart.hasBegun, machine[unit].lastStart.isUndone) = (true, false)
+            machine[unit].lastStart.hasBegun = true
+            machine[unit].lastStart.isUndone = false
         }
         if unit == JobSetup.service {
-            (machine.isLeftDown, machine.awaitsStartByHand) = (false, false)
+            machine.isLeftDown = false
+            machine.awaitsStartByHand = false
             machine.runsOnlyStop = false
             machine.timerFiredAt = UInt64(now / 1000)
         }
@@ -190,15 +202,16 @@ extension World {
         if isBroken || (unit == JobSetup.service && machine.defect == .failingService)
             || fails(unit, on: host)
         {
-            (machine[unit].hasProcesses, machine[unit].result) = (false, "exit-code")
+            machine[unit].hasProcesses = false
+            machine[unit].result = "exit-code"
             return endUnasked(unit, on: host)
         }
-        (machine[unit].active, machine[unit].sub) = (
-            setup.set[unit].isTask ? "activating" : "active", "running"
-        )
+        machine[unit].active = setup.set[unit].isTask ? "activating" : "active"
+        machine[unit].sub = "running"
         machine[unit].hadProcesses = unit == JobSetup.service
         if unit == JobSetup.promotion {
-            (machine[unit].sub, machine[unit].hasProcesses) = ("exited", false)
+            machine[unit].sub = "exited"
+            machine[unit].hasProcesses = false
         }
     }
 
@@ -206,12 +219,14 @@ extension World {
         let machine = hosts[host].machine
         let fails = (unit.isMount && machine.defect == .busyMount) || fails(unit, on: host)
         machine[unit].active = fails ? (unit.isMount ? "active" : "failed") : "inactive"
-        (machine[unit].sub, machine[unit].hasProcesses) = ("dead", unit == JobSetup.timed)
+        machine[unit].sub = "dead"
+        machine[unit].hasProcesses = unit == JobSetup.timed
         machine[unit].job = machine[unit].job == "stop" ? "" : "start"
         machine[unit].mainExit = .clean
         if fails { machine[unit].result = "exit-code" }
         if unit == JobSetup.promotion, !fails {
-            (machine.isPrimary, machine[unit].lastStart.isUndone) = (false, true)
+            machine.isPrimary = false
+            machine[unit].lastStart.isUndone = true
         }
     }
 
@@ -220,7 +235,9 @@ extension World {
         let state = machine[unit]
         let wasStopping = state.job == "stop" || state.active == "deactivating"
         if unit == JobSetup.service, setup.definition.kind == .script, state.active == "active" {
-            return (machine[unit].sub, machine[unit].result) = ("exited", "success")
+            machine[unit].sub = "exited"
+            machine[unit].result = "success"
+            return
         }
         machine[unit].active = state.result == "success" ? "inactive" : "failed"
         machine[unit].sub = "dead"
@@ -234,7 +251,8 @@ extension World {
         }
         let rule = unit == JobSetup.dependency ? "on-failure" : setup.set[unit].restart
         if rule == "always" || (rule == "on-failure" && state.result != "success") {
-            (machine[unit].active, machine[unit].sub) = ("activating", "auto-restart")
+            machine[unit].active = "activating"
+            machine[unit].sub = "auto-restart"
             machine.dueAt[unit] = now + Self.second
         } else if unit == JobSetup.service {
             machine.isLeftDown = rule == "no" || state.mainExit == .clean
