@@ -314,7 +314,7 @@ columns man/electctl.1 kinds 1 >"$work/page"
     body Daemon 'var kind: String \{' | sed -n 's/.*: "\([a-z_]*\)"$/\1/p'
     {
         code Control | grep -o 'static let snapshot = "[a-z_]*"'
-        { code Daemon && code ElectClient; } | grep -oE '(tell\(kind:|field\("kind",) "[a-z_]+"'
+        { code Daemon && code ElectClient; } | grep -oE '(emit\(kind:|field\("kind",) "[a-z_]+"'
     } |
         sed 's/.*"\([a-z_]*\)"$/\1/'
 } >"$work/code"

@@ -28,7 +28,7 @@ SOURCES = [
     ("Election", "struct Member:"),
     ("Election", "struct Settings:"),
     ("Election", "enum RootError:"),
-    ("Election", "func take(_ order"),
+    ("Election", "func enqueue(_ order"),
     ("Election", "func handleAsk("),
     ("Election", "func demandQuorum("),
     ("Linux", "case .locked(let path, let holder?):"),

@@ -45,7 +45,7 @@ final class Client: ChannelInboundHandler {
     private func watch(_ channel: any Channel) {
         timeout?.cancel()
         timeout = channel.eventLoop.scheduleTask(in: Self.patience) { channel.close(promise: nil) }
-        connections.note(channel)
+        connections.register(channel)
     }
 
     private func stopWatching(_ channel: any Channel) {

@@ -18,7 +18,7 @@ final class Connections {
     private var clients: [ObjectIdentifier: (channel: any Channel, since: NIODeadline)] = [:]
 
     /// Must be called for a new client, and at each request.
-    func note(_ channel: any Channel) {
+    func register(_ channel: any Channel) {
         clients[ObjectIdentifier(channel)] = (channel, .now())
         guard clients.count > Self.limit,
             let oldest = clients.values.min(by: { $0.since < $1.since })?.channel

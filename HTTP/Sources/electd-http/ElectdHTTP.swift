@@ -52,7 +52,7 @@ struct ElectdHTTP: AsyncParsableCommand {
         } catch {
             // A wrong command line ends with 2, not with the library's 64.
             guard exitCode(for: error) == .validationFailure else { exit(withError: error) }
-            say(fullMessage(for: error))
+            log(fullMessage(for: error))
             Foundation.exit(2)
         }
     }
@@ -80,7 +80,7 @@ struct ElectdHTTP: AsyncParsableCommand {
             Task { try await Self.feedWatchdog(while: listener.eventLoop) }
             try await listener.closeFuture.get()
         } catch {
-            Self.say("cannot listen on \(listen): \(error)")
+            Self.log("cannot listen on \(listen): \(error)")
             throw ExitCode.failure
         }
     }
@@ -132,7 +132,7 @@ struct ElectdHTTP: AsyncParsableCommand {
         }
     }
 
-    private static func say(_ text: String) {
+    private static func log(_ text: String) {
         FileHandle.standardError.write(Data("electd-http: \(text)\n".utf8))
     }
 }

@@ -57,10 +57,10 @@ final class Events: Sendable {
                 for try await notice in Electd.changes(socket: socket) {
                     if let status = notice.status { state.withLock { $0.status = status } }
                     await answers.forgetStatus()
-                    tell(notice)
+                    broadcast(notice)
                 }
             } catch {
-                tell(.gap(reason: "\(error)"))
+                broadcast(.gap(reason: "\(error)"))
             }
             try? await Task.sleep(for: Self.samplePause)
         }
@@ -76,7 +76,7 @@ final class Events: Sendable {
             let sign = count.isMultiple(of: Self.samplesPerSign) ? ByteBuffer(string: ":\n\n") : nil
             send { $0.wantsLease ? sample : sign }
             if look.isAbandoned {
-                tell(.gap(reason: "electd is silent, and its last answer has expired"))
+                broadcast(.gap(reason: "electd is silent, and its last answer has expired"))
             } else {
                 catchUp()
             }
@@ -121,12 +121,12 @@ final class Events: Sendable {
             } catch {
                 notice = .gap(reason: "\(error)")
             }
-            tell(notice) { $0.number < firstLater && $0.last?.status == nil }
+            broadcast(notice) { $0.number < firstLater && $0.last?.status == nil }
             state.withLock { $0.isCatchingUp = false }
         }
     }
 
-    private func tell(_ notice: Notice, to isWanted: (Reader) -> Bool = { _ in true }) {
+    private func broadcast(_ notice: Notice, to isWanted: (Reader) -> Bool = { _ in true }) {
         let chunk = Self.chunk(notice)
         send { reader in
             guard isWanted(reader), let news = reader.news(in: notice) else { return nil }

@@ -45,10 +45,10 @@ struct ConfigurationText {
             } else {
                 joined.text += separator + text
                 unfinished = nil
-                take(joined.text, joined.place)
+                parseLine(joined.text, joined.place)
             }
         }
-        if let unfinished { take(unfinished.text, unfinished.place) }
+        if let unfinished { parseLine(unfinished.text, unfinished.place) }
     }
 
     /// Reads `ELECTD_CONF_SECTION_KEY=value`. Each line of the value is one assignment.
@@ -73,7 +73,7 @@ struct ConfigurationText {
         }
     }
 
-    private mutating func take(_ joined: String, _ place: Place) {
+    private mutating func parseLine(_ joined: String, _ place: Place) {
         let text = trimmed(joined[...])
         if text.isEmpty { return }
         if text.hasPrefix("[") {
@@ -201,9 +201,9 @@ func utf8(_ bytes: [UInt8]) -> [UInt8]? {
     let isLittle = bytes.starts(with: [0xFF, 0xFE])
     guard isLittle || bytes.starts(with: [0xFE, 0xFF]) else { return bytes }
     guard bytes.count % 2 == 0 else { return nil }
-    let units = stride(from: 2, to: bytes.count, by: 2).map { at in
-        let first = UInt16(bytes[at])
-        let second = UInt16(bytes[at + 1])
+    let units = stride(from: 2, to: bytes.count, by: 2).map { index in
+        let first = UInt16(bytes[index])
+        let second = UInt16(bytes[index + 1])
         return isLittle ? second << 8 | first : first << 8 | second
     }
     return String(validating: units, as: UTF16.self).map { Array($0.utf8) }

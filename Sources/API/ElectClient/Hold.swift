@@ -115,7 +115,7 @@ public struct Hold: ~Copyable {
             switch notice {
             case .held(let reply):
                 words.endKeeping()
-                if take(reply) { return notice }
+                if apply(reply) { return notice }
                 if let held { return lose(held) }
                 // The reply was outdated. Without a delay, a wrong page would cause a busy loop.
                 letGo()
@@ -145,7 +145,7 @@ public struct Hold: ~Copyable {
     }
 
     /// Returns false if the page contradicts the reply, or an earlier epoch must be lost first.
-    private mutating func take(_ reply: HoldReply) -> Bool {
+    private mutating func apply(_ reply: HoldReply) -> Bool {
         if let held, held.epoch != reply.epoch { return false }
         page = try? LeasePageReader(path: LeasePageReader.path(beside: words.socket))
         guard page?.hasOtherClock == false else {

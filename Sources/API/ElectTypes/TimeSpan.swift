@@ -39,16 +39,16 @@ extension Span {
         if rest.isEmpty { throw .notANumber(text) }
         var total: Int64 = 0
         while !rest.isEmpty {
-            let whole = take(&rest) { $0.isASCII && $0.isWholeNumber }
+            let whole = consume(&rest) { $0.isASCII && $0.isWholeNumber }
             var fraction = ""
             if rest.first == "." {
                 rest.removeFirst()
-                fraction = take(&rest) { $0.isASCII && $0.isWholeNumber }
+                fraction = consume(&rest) { $0.isASCII && $0.isWholeNumber }
                 if fraction.isEmpty { throw .notANumber(text) }
             }
             if whole.isEmpty { throw .notANumber(text) }
             rest = rest.drop(while: \.isWhitespace)
-            let name = take(&rest) { $0.isLetter }
+            let name = consume(&rest) { $0.isLetter }
             guard let unit = units.first(where: { $0.names.contains(name) }) else {
                 throw .unknownUnit(text)
             }
@@ -81,7 +81,7 @@ extension Span {
     }
 }
 
-private func take(_ text: inout Substring, while isWanted: (Character) -> Bool) -> String {
+private func consume(_ text: inout Substring, while isWanted: (Character) -> Bool) -> String {
     let taken = text.prefix(while: isWanted)
     text.removeFirst(taken.count)
     return String(taken)

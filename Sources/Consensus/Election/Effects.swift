@@ -112,7 +112,7 @@ public enum Effect: Sendable {
     case send(Envelope)
     /// Publish what `Replica.answer` returns at this moment (R16, no cached answer).
     case publish
-    case tell(Event)
+    case emit(Event)
 }
 
 extension Effects: RandomAccessCollection {
@@ -122,16 +122,16 @@ extension Effects: RandomAccessCollection {
     }
 
     public subscript(place: Int) -> Effect {
-        var at = place
+        var index = place
         if withdraw {
-            if at == 0 { return .withdraw }
-            at -= 1
+            if index == 0 { return .withdraw }
+            index -= 1
         }
-        if at < records.count { return .write(records[at]) }
-        at -= records.count
-        if at < messages.count { return .send(messages[at]) }
-        at -= messages.count
-        return at == 0 ? .publish : .tell(events[at - 1])
+        if index < records.count { return .write(records[index]) }
+        index -= records.count
+        if index < messages.count { return .send(messages[index]) }
+        index -= messages.count
+        return index == 0 ? .publish : .emit(events[index - 1])
     }
 }
 

@@ -66,7 +66,7 @@ struct Liveness: Hashable, Sendable {
 
     /// Returns whether it is time to report that the peer belongs to another cluster.
     mutating func heardFromOtherCluster(at now: Instant) -> Bool {
-        heardAt.note(now, after: .reportInterval)
+        heardAt.fireIfDue(now, after: .reportInterval)
     }
 
     mutating func canvassed(at now: Instant) { unansweredSince = unansweredSince ?? now }

@@ -33,7 +33,7 @@ struct Outgoing: Hashable, Sendable {
         if let after { disk.hold(new, until: after) } else { deliver(new, from: me) }
     }
 
-    mutating func tell(_ event: Event, after: RecordID?, _ disk: inout RecordState) {
+    mutating func emit(_ event: Event, after: RecordID?, _ disk: inout RecordState) {
         transcript?.events.append(event)
         if let after { disk.hold(event, until: after) } else { effects.events.append(event) }
     }
@@ -44,7 +44,7 @@ struct Outgoing: Hashable, Sendable {
 
     /// Reports events that have waited for a write. They go first, because they happened before the
     /// events of this step.
-    mutating func tellFirst(_ events: [Event]) { effects.events.insert(contentsOf: events, at: 0) }
+    mutating func emitFirst(_ events: [Event]) { effects.events.insert(contentsOf: events, at: 0) }
 
     mutating func nextToSelf() -> Envelope? { toSelf.isEmpty ? nil : toSelf.removeFirst() }
 

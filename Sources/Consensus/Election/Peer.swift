@@ -96,7 +96,7 @@ struct Peer: Hashable, Sendable {
 
     mutating func acknowledged(_ ack: Ack, at now: Instant) {
         requests.roundTrip.sample(now - ack.sentAt)
-        recentTrip.note(now - ack.sentAt, at: now)
+        recentTrip.add(now - ack.sentAt, at: now)
         holds(ack.durableSlot, at: now)
         liveness.restarted()
         isReady = ack.isReady
@@ -169,7 +169,7 @@ struct Peer: Hashable, Sendable {
     /// again.
     mutating func pull(backoff: Span, at now: Instant) -> Bool {
         let isDoubted = contradictedAt.map { now - $0 < .reportInterval } ?? false
-        return pulledAt.note(now, after: max(isDoubted ? backoff : .zero, roundTrip.timeout))
+        return pulledAt.fireIfDue(now, after: max(isDoubted ? backoff : .zero, roundTrip.timeout))
     }
 
     // The next two functions return whether to report the problem, so that repeated messages do not
@@ -181,7 +181,7 @@ struct Peer: Hashable, Sendable {
     }
 
     mutating func contradicted(at now: Instant) -> Bool {
-        contradictedAt.note(now, after: .reportInterval)
+        contradictedAt.fireIfDue(now, after: .reportInterval)
     }
 
     mutating func forgetIncidentals() {
@@ -209,7 +209,7 @@ struct Peer: Hashable, Sendable {
 extension Instant? {
     /// Limits the rate of an action whose last time is stored in this value. If the value is nil or
     /// `interval` has passed, stores `now` and returns true.
-    mutating func note(_ now: Instant, after interval: Span) -> Bool {
+    mutating func fireIfDue(_ now: Instant, after interval: Span) -> Bool {
         if let last = self, now - last < interval { return false }
         self = now
         return true

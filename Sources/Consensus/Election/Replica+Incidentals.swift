@@ -33,7 +33,7 @@ extension Replica {
             canvassing.forgetIncidentals()
             phase = .canvassing(canvassing)
         }
-        for at in peers.indices { peers[at].forgetIncidentals() }
+        for index in peers.indices { peers[index].forgetIncidentals() }
         peers.sort { $0.id < $1.id }
     }
 }

@@ -19,7 +19,7 @@ extension Replica {
         {
             return heardOtherCluster(message.body, from: node, at: now)
         }
-        noteReturn(of: node, at: now)
+        recordReturn(of: node, at: now)
         if message.cluster != nil { heardInOwnCluster(node, at: now) }
         let newest = learner.slot
         let quiet = settings.copyQuarantine
@@ -222,18 +222,18 @@ extension Replica {
         return hello
     }
 
-    mutating func tell(_ event: Event, after: RecordID? = nil) {
-        outgoing.tell(event, after: after, &recordState)
+    mutating func emit(_ event: Event, after: RecordID? = nil) {
+        outgoing.emit(event, after: after, &recordState)
     }
 
     mutating func resend(at now: Instant) {
-        for at in peers.indices where !peers[at].requests.wanted.isEmpty {
-            let late = peers[at].requests.resend(sync: recordState.syncTime, at: now)
+        for index in peers.indices where !peers[index].requests.wanted.isEmpty {
+            let late = peers[index].requests.resend(sync: recordState.syncTime, at: now)
             for envelope in late { outgoing.deliver(envelope, from: me) }
-            guard peers[at].requests.wanted.contains(where: \.isExhausted) else { continue }
+            guard peers[index].requests.wanted.contains(where: \.isExhausted) else { continue }
             // A host that no voter has greeted may not answer and sends no other requests. So it
             // never gives up its greetings.
-            peers[at].requests.dropExhausted(keepingHello: !isAwake)
+            peers[index].requests.dropExhausted(keepingHello: !isAwake)
         }
     }
 
@@ -242,12 +242,12 @@ extension Replica {
     }
 
     mutating func stopResending(_ kind: Wanted.Kind, to node: NodeID) {
-        guard let at = place(of: node) else { return }
-        peers[at].requests.stopResending(kind)
+        guard let index = index(of: node) else { return }
+        peers[index].requests.stopResending(kind)
     }
 
     mutating func stopResending(_ kind: Wanted.Kind) {
-        for at in peers.indices { peers[at].requests.stopResending(kind) }
+        for index in peers.indices { peers[index].requests.stopResending(kind) }
     }
 
     mutating func stopResendingCandidacy() {
@@ -266,22 +266,22 @@ extension Replica {
 
     /// The node's index in `peers`. Frequent lookups use it to avoid copying the large `Peer`
     /// value.
-    func place(of node: NodeID) -> Int? {
-        for at in peers.indices where peers[at].id == node { return at }
+    func index(of node: NodeID) -> Int? {
+        for position in peers.indices where peers[position].id == node { return position }
         return nil
     }
 
     @inline(__always)
     func peer(_ node: NodeID) -> Peer? {
-        guard let at = place(of: node) else { return nil }
-        return peers[at]
+        guard let index = index(of: node) else { return nil }
+        return peers[index]
     }
 
     mutating func withPeer<Result>(_ node: NodeID, _ change: (inout Peer) -> Result) -> Result {
-        if let at = place(of: node) { return change(&peers[at]) }
+        if let index = index(of: node) { return change(&peers[index]) }
         // A host that asks to join would lose the heartbeats that it has answered.
-        let strangers = peers.indices.filter { at in
-            let node = peers[at].id
+        let strangers = peers.indices.filter { index in
+            let node = peers[index].id
             return !isMember(node) && !maintenance.joiners.contains { $0.member.id == node }
         }
         if strangers.count >= strangersLimit {
@@ -294,7 +294,7 @@ extension Replica {
         return change(&peers[peers.count - 1])
     }
 
-    mutating func noteWrite(_ number: UInt64, of node: NodeID, at now: Instant) {
+    mutating func recordWrite(_ number: UInt64, of node: NodeID, at now: Instant) {
         guard node != me else { return }
         withPeer(node) { $0.copies.wrote(number, in: $0.copies.speaker, at: now) }
     }
@@ -304,7 +304,7 @@ extension Replica {
     }
 
     func abilities(of node: NodeID) -> Abilities {
-        place(of: node).map { peers[$0].abilities } ?? []
+        index(of: node).map { peers[$0].abilities } ?? []
     }
 
     func isHeard(_ node: NodeID, within span: Span? = nil, at now: Instant) -> Bool {
@@ -314,7 +314,7 @@ extension Replica {
     }
 
     func isMember(_ node: NodeID) -> Bool {
-        learner.decided?.state.place(of: node) != nil
+        learner.decided?.state.index(of: node) != nil
     }
 
     mutating func meetMembers(at now: Instant) {

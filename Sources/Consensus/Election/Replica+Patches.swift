@@ -20,7 +20,7 @@ struct RecentDecrees: Hashable, Sendable {
     /// a few other members restart at the same time.
     static let limit = 8
 
-    mutating func note(_ decree: Decree) {
+    mutating func remember(_ decree: Decree) {
         bases.append(PatchBase(decree))
         if bases.count > Self.limit { bases.removeFirst() }
     }
@@ -69,16 +69,16 @@ extension Replica {
 
     /// Returns nil if the message has no decree, or if the node needs the whole decree.
     mutating func patch(of body: Message.Body, for node: NodeID) -> DecreePatch? {
-        guard let decree = body.decree, let at = place(of: node),
-            peers[at].abilities.contains(.patches)
+        guard let decree = body.decree, let index = index(of: node),
+            peers[index].abilities.contains(.patches)
         else { return nil }
-        switch (peers[at].base, body) {
+        switch (peers[index].base, body) {
         case (.different, _): return nil
         case (.shown(let slot), .decided): return recentDecrees.patch(from: slot, to: decree)
         case (.presumed, .decided) where decree.state.member(node)?.isUp != true:
             // A member that receives but cannot send is unable to report a lost patch. So this one
             // also covers the decrees that it has not confirmed.
-            let oldest = max(peers[at].shownSlot, recentDecrees.bases.first?.slot ?? 0)
+            let oldest = max(peers[index].shownSlot, recentDecrees.bases.first?.slot ?? 0)
             return recentDecrees.patch(from: min(oldest, decree.slot - 1), to: decree)
         // A proposal is of use only to a host that has the decree before it (R11, Accept).
         default: return recentDecrees.patch(from: decree.slot - 1, to: decree)
@@ -88,8 +88,8 @@ extension Replica {
     /// Sends a pending request again with another patch, or with the whole decree, if the node's
     /// last message shows that the original patch had the wrong base.
     mutating func revisePatches(for node: NodeID, at now: Instant) {
-        guard let at = place(of: node) else { return }
-        for wanted in peers[at].requests.wanted where wanted.after == nil {
+        guard let index = index(of: node) else { return }
+        for wanted in peers[index].requests.wanted where wanted.after == nil {
             let body = wanted.envelope.message.body
             guard patch(of: body, for: node)?.base != wanted.envelope.patch?.base else { continue }
             if wanted.kind == .decided, let newest = learner.decided {

@@ -115,14 +115,14 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         let record = beginWrite(at: now)
         if record != nil { deadline = soonest }
         outgoing.finish(withdraw: publishing.publish(), write: record)
-        leader.notePublished(publishing.published)
+        leader.recordPublished(publishing.published)
     }
 
     private mutating func advance(at now: Instant) {
         guard !isHalted else { return }
         if let survivor = recovery.survivor, recovery.deadline <= now {
             halt()
-            return tell(.superseded(by: survivor))
+            return emit(.superseded(by: survivor))
         }
         resend(at: now)
         sendInventory(at: now)
@@ -161,7 +161,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         var next = min(publishing.deadline, commands.deadline, recovery.deadline)
         next = min(next, min(phaseDue ?? .never, handover.deadline ?? .never))
         // Each peer is read in place, because it is large.
-        for at in peers.indices { next = min(next, peers[at].requests.deadline) }
+        for index in peers.indices { next = min(next, peers[index].requests.deadline) }
         return next == .never ? nil : next
     }
 
@@ -218,7 +218,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             recovery.led(until: answer.validUntil, lease: settings.lease, at: now)
         }
         for event in publishing.announce(answer) {
-            tell(event)
+            emit(event)
             if case .ceased(_, .expired) = event { leaseRanOut(at: now) }
             if case .leads(let epoch) = event { beginLeading(epoch: epoch, at: now) }
         }
@@ -231,8 +231,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         own = OwnHost(recovered)
         learner = Learner(decided: record.decided)
         if let decided = record.decided {
-            commandLog.note(decided, after: nil)
-            recentDecrees.note(decided)
+            commandLog.record(decided, after: nil)
+            recentDecrees.remember(decided)
         }
         commands.mayHaveLeft = recovered.hasAskedToLeave
         founding = Founding(record, Hash.self)
@@ -247,10 +247,10 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             leader.inherit(until: end, by: decided)
         }
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
-        candidate.notePause(record.decided?.state.pause, at: now)
+        candidate.recordPause(record.decided?.state.pause, at: now)
         meetMembers(at: now)
         updateJobMemory(keepsJob: recovered.inherited != nil)
-        tell(
+        emit(
             .started(
                 slot: learner.slot,
                 epoch: record.decided?.epoch ?? 0,
@@ -281,7 +281,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
 
     private mutating func stored(_ id: RecordID, at now: Instant) {
         let ready = recordState.release(id)
-        outgoing.tellFirst(ready.events)
+        outgoing.emitFirst(ready.events)
         guard !isHalted else { return }
         for envelope in ready.messages { outgoing.deliver(envelope, from: me) }
         let isBallotPending = recordState.after(.promised) != nil
@@ -291,8 +291,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         currentList.stored(recordState.decided)
         // A ballot may be used once it is on disk (R3, ballots), and its time begins then.
         if isBallotPending, recordState.after(.promised) == nil { giveTime(at: now) }
-        for at in peers.indices {
-            peers[at].requests.stored(id, sync: recordState.syncTime, at: now)
+        for index in peers.indices {
+            peers[index].requests.stored(id, sync: recordState.syncTime, at: now)
         }
     }
 
@@ -302,7 +302,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         guard !isHalted else { return }
         // A Release waits for no disk, because it only gives something up.
         if leaseEnd(at: now) != nil { release(to: nil, isUnfit: true, at: now) }
-        tell(.storageFailed)
+        emit(.storageFailed)
         halt()
     }
 
@@ -314,7 +314,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         leader.disinherit()
         outgoing.dropMessages(&recordState)
         heardLeader = nil
-        for at in peers.indices { peers[at].requests.stopAll() }
+        for index in peers.indices { peers[index].requests.stopAll() }
         turnAwayCommands()
         // This run will not learn another decree.
         closeAllCommands()

@@ -32,7 +32,7 @@ struct Retransmission: Hashable, Sendable {
     /// Restarts the round-trip measurement of all pending requests. The peer may have just started,
     /// in which case it never received the earlier transmissions.
     mutating func restartMeasuring(at now: Instant) {
-        for at in wanted.indices { wanted[at].since = now }
+        for index in wanted.indices { wanted[index].since = now }
     }
 
     mutating func ask(
@@ -59,9 +59,9 @@ struct Retransmission: Hashable, Sendable {
     }
 
     mutating func stored(_ id: RecordID, sync: Span, at now: Instant) {
-        for at in wanted.indices where wanted[at].after == id {
-            wanted[at].after = nil
-            wanted[at].due = now + timeout(of: wanted[at].kind, sync)
+        for index in wanted.indices where wanted[index].after == id {
+            wanted[index].after = nil
+            wanted[index].due = now + timeout(of: wanted[index].kind, sync)
         }
     }
 
@@ -70,11 +70,11 @@ struct Retransmission: Hashable, Sendable {
         guard wanted.contains(where: { $0.due <= now }) else { return [] }
         roundTrip.doubled()
         var late: [Envelope] = []
-        for at in wanted.indices where wanted[at].due <= now {
-            wanted[at].envelope.attempt += 1
-            wanted[at].envelope.isUrgent = false
-            wanted[at].due = now + timeout(of: wanted[at].kind, sync)
-            late.append(wanted[at].envelope)
+        for index in wanted.indices where wanted[index].due <= now {
+            wanted[index].envelope.attempt += 1
+            wanted[index].envelope.isUrgent = false
+            wanted[index].due = now + timeout(of: wanted[index].kind, sync)
+            late.append(wanted[index].envelope)
         }
         return late
     }
@@ -85,7 +85,7 @@ struct Retransmission: Hashable, Sendable {
     mutating func resendSoon(at now: Instant) {
         defer { roundTrip.heard() }
         guard roundTrip.backoff > 1 else { return }
-        for at in wanted.indices where wanted[at].after == nil { wanted[at].due = now }
+        for index in wanted.indices where wanted[index].after == nil { wanted[index].due = now }
     }
 
     mutating func stopResending(_ kind: Wanted.Kind) {
@@ -103,9 +103,9 @@ struct Retransmission: Hashable, Sendable {
     mutating func forgetIncidentals() {
         roundTrip = RoundTrip()
         stopResending(.hello)
-        for at in wanted.indices {
-            wanted[at].due = .never
-            wanted[at].envelope.forgetIncidentals()
+        for index in wanted.indices {
+            wanted[index].due = .never
+            wanted[index].envelope.forgetIncidentals()
         }
         wanted.sort { $0.kind < $1.kind }
     }

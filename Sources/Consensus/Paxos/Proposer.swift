@@ -31,15 +31,15 @@ public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
     public mutating func receive(_ promise: Promise<Value>, from node: NodeID) {
         guard promise.ballot == ballot else { return }
         let pledge = Pledge(node: node, slot: promise.slot, accepted: promise.accepted)
-        guard let at = self.pledge(of: node) else {
+        guard let index = self.pledge(of: node) else {
             pledges.append(pledge)
             return pledges.sort { $0.node < $1.node }
         }
-        if promise.slot < pledges[at].slot { pledges[at] = pledge }
+        if promise.slot < pledges[index].slot { pledges[index] = pledge }
     }
 
     private func pledge(of node: NodeID) -> Int? {
-        for at in pledges.indices where pledges[at].node == node { return at }
+        for index in pledges.indices where pledges[index].node == node { return index }
         return nil
     }
 
@@ -54,8 +54,8 @@ public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
     @inline(__always)
     public func isPrepared(for slot: Slot, by quorum: Quorum) -> Bool {
         var missing = quorum.needed
-        for at in pledges.indices where pledges[at].slot <= slot {
-            if quorum.contains(pledges[at].node) { missing -= 1 }
+        for index in pledges.indices where pledges[index].slot <= slot {
+            if quorum.contains(pledges[index].node) { missing -= 1 }
         }
         return missing <= 0
     }
@@ -66,10 +66,10 @@ public struct Proposer<Value: Hashable & Sendable>: Hashable, Sendable {
     @inline(__always)
     public func isClear(for slot: Slot, by quorum: Quorum) -> Bool {
         var missing = quorum.needed
-        for at in pledges.indices where pledges[at].slot <= slot {
+        for index in pledges.indices where pledges[index].slot <= slot {
             // A value that was accepted for an earlier slot does not matter here.
-            if pledges[at].slot == slot, pledges[at].accepted != nil { continue }
-            if quorum.contains(pledges[at].node) { missing -= 1 }
+            if pledges[index].slot == slot, pledges[index].accepted != nil { continue }
+            if quorum.contains(pledges[index].node) { missing -= 1 }
         }
         return missing <= 0
     }

@@ -51,8 +51,8 @@ public struct Quorum: Hashable, Sendable {
         for voter in voters {
             guard let value = value(voter) else { continue }
             // Sorts by insertion, the highest value first, because there are few voters.
-            let at = values.firstIndex { $0 < value } ?? values.endIndex
-            values.insert(value, at: at)
+            let index = values.firstIndex { $0 < value } ?? values.endIndex
+            values.insert(value, at: index)
         }
         return values.count >= needed ? values[needed - 1] : nil
     }

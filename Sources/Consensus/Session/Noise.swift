@@ -59,7 +59,7 @@ struct NoiseHandshake: Sendable {
     var hash: [UInt8] { state.hash }
 
     mutating func write(_ payload: [UInt8]) throws(HandshakeError) -> [UInt8] {
-        let tokens = takeTurn(ofInitiator: isInitiator)
+        let tokens = beginTurn(ofInitiator: isInitiator)
         var message: [UInt8] = []
         for token in tokens {
             switch token {
@@ -79,16 +79,16 @@ struct NoiseHandshake: Sendable {
 
     /// Discard this value after an error.
     mutating func read(_ message: [UInt8]) throws(HandshakeError) -> [UInt8] {
-        let tokens = takeTurn(ofInitiator: !isInitiator)
+        let tokens = beginTurn(ofInitiator: !isInitiator)
         var rest = message[...]
         for token in tokens {
             switch token {
             case .e:
-                let key = try PublicKey(take(32, from: &rest))
+                let key = try PublicKey(consume(32, from: &rest))
                 remoteEphemeral = key
                 if let key { mixEphemeral(key) }
             case .s:
-                let sent = try take(state.hasKey ? 32 + CipherKey.tagBytes : 32, from: &rest)
+                let sent = try consume(state.hasKey ? 32 + CipherKey.tagBytes : 32, from: &rest)
                 guard let bytes = state.decryptAndHash(sent) else {
                     throw HandshakeError.authentication
                 }
@@ -110,7 +110,7 @@ struct NoiseHandshake: Sendable {
             ? (keys.fromInitiator, keys.fromResponder) : (keys.fromResponder, keys.fromInitiator)
     }
 
-    private mutating func takeTurn(ofInitiator: Bool) -> [HandshakeToken] {
+    private mutating func beginTurn(ofInitiator: Bool) -> [HandshakeToken] {
         precondition(
             !isFinished && ofInitiator == turn.isMultiple(of: 2),
             "message \(turn + 1) of \(pattern.protocolName) is out of turn"
@@ -140,7 +140,7 @@ struct NoiseHandshake: Sendable {
         state.mixKey(secret)
     }
 
-    private func take(_ count: Int, from rest: inout ArraySlice<UInt8>)
+    private func consume(_ count: Int, from rest: inout ArraySlice<UInt8>)
         throws(HandshakeError) -> [UInt8]
     {
         guard rest.count >= count else { throw HandshakeError.truncated }
@@ -222,17 +222,17 @@ struct SymmetricState: Sendable {
             sharedInfo: [UInt8](),
             outputByteCount: 2 * SHA256.byteCount
         )
-        takeKey(from: Self.parts(of: derived))
+        adoptKey(from: Self.parts(of: derived))
     }
 
     mutating func mixKey(_ publicKey: PublicKey) {
-        takeKey(from: derive(from: publicKey.bytes, count: 2))
+        adoptKey(from: derive(from: publicKey.bytes, count: 2))
     }
 
     mutating func mixKeyAndHash(_ preSharedKey: [UInt8]) {
         let parts = derive(from: preSharedKey, count: 3)
         mixHash(parts[1])
-        takeKey(from: [parts[0], parts[2]])
+        adoptKey(from: [parts[0], parts[2]])
     }
 
     mutating func encryptAndHash(_ plaintext: [UInt8]) -> [UInt8] {
@@ -267,7 +267,7 @@ struct SymmetricState: Sendable {
         )
     }
 
-    private mutating func takeKey(from parts: [[UInt8]]) {
+    private mutating func adoptKey(from parts: [[UInt8]]) {
         chainingKey = parts[0]
         key = CipherKey(SymmetricKey(data: parts[1]))
         counter = 0

@@ -37,9 +37,9 @@ struct Paths: Sendable {
 
     mutating func answered(at source: SocketAddress) {
         unansweredSince = nil
-        guard let at = paths.firstIndex(where: { $0.address == source }) else { return }
-        paths[at].unansweredSince = nil
-        paths[at].hasAnswered = true
+        guard let index = paths.firstIndex(where: { $0.address == source }) else { return }
+        paths[index].unansweredSince = nil
+        paths[index].hasAnswered = true
     }
 
     func hasAnswered(at address: SocketAddress) -> Bool {
@@ -52,7 +52,7 @@ struct Paths: Sendable {
         // The last message is long ago. It may have been a reply, which needs no answer.
         if now - chosenAt > timeout {
             unansweredSince = nil
-            for at in paths.indices { paths[at].unansweredSince = nil }
+            for index in paths.indices { paths[index].unansweredSince = nil }
         }
         let interval = lease > .zero ? min(lease / 3, Self.longestInterval) : Self.longestInterval
         // Regular heartbeats are usually a tenth of the lease apart, or more.
@@ -61,13 +61,13 @@ struct Paths: Sendable {
         unansweredSince = unansweredSince ?? now
         chosenAt = now
         var chosen: [SocketAddress] = []
-        for at in paths.indices {
-            let since = paths[at].unansweredSince ?? now
-            paths[at].unansweredSince = since
-            guard now - since <= timeout || isException || now - paths[at].usedAt >= interval
+        for index in paths.indices {
+            let since = paths[index].unansweredSince ?? now
+            paths[index].unansweredSince = since
+            guard now - since <= timeout || isException || now - paths[index].usedAt >= interval
             else { continue }
-            paths[at].usedAt = now
-            chosen.append(paths[at].address)
+            paths[index].usedAt = now
+            chosen.append(paths[index].address)
         }
         return chosen
     }

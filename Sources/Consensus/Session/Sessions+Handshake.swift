@@ -266,11 +266,11 @@ extension Sessions {
     /// comes again.
     private mutating func forgetHalfOpen(at now: Instant) {
         while let oldest = halfOpen.first, now - oldest.begun >= limits.halfOpenLife {
-            noteUnfinished(halfOpen.removeFirst())
+            recordUnfinished(halfOpen.removeFirst())
         }
     }
 
-    private mutating func noteUnfinished(_ half: HalfOpen) {
+    private mutating func recordUnfinished(_ half: HalfOpen) {
         if unfinished.count >= limits.unfinishedMax { unfinished.removeFirst() }
         unfinished.append(Self.proof(of: half.message1))
     }
@@ -281,7 +281,7 @@ extension Sessions {
         if sameSource.count >= limits.halfOpenMaxPerSource {
             // The first may be a recording that pretends to come from there.
             guard now - halfOpen[sameSource[0]].begun >= limits.roundTrip else { return false }
-            noteUnfinished(halfOpen.remove(at: sameSource[0]))
+            recordUnfinished(halfOpen.remove(at: sameSource[0]))
         }
         if halfOpen.count < limits.halfOpenMax { return true }
         guard member(at: source) != nil,

@@ -77,7 +77,7 @@ extension Sessions {
         }
         if kind == .receipt {
             guard let receipt = Receipt(plaintext: plaintext) else { return .badFragment }
-            take(receipt, from: session.peer.key, at: now)
+            acknowledge(receipt, from: session.peer.key, at: now)
             effects.outgoing += continueTransfers(at: now)
             return nil
         }
@@ -149,8 +149,8 @@ extension Sessions {
             earliest = min(earliest, rekeying(of: peer, by: earliest), departure(of: peer))
             earliest = min(earliest, peer.keyTrial)
         }
-        for at in longMessages.indices { earliest = min(earliest, longMessages[at].deadline) }
-        for at in transfers.indices { earliest = min(earliest, transfers[at].deadline) }
+        for index in longMessages.indices { earliest = min(earliest, longMessages[index].deadline) }
+        for index in transfers.indices { earliest = min(earliest, transfers[index].deadline) }
         return earliest == .never ? nil : earliest
     }
 

@@ -141,7 +141,7 @@ public struct Sessions: Sendable {
             (1...Self.messageBytesMax).contains(message.count),
             "a message of \(message.count) bytes"
         )
-        var number = number ?? takeNumber()
+        var number = number ?? allocateNumber()
         guard let known = position(of: peer), !peers[known].sessions.isEmpty else {
             return Sealed(number: number, outgoing: [])
         }
@@ -152,10 +152,10 @@ public struct Sessions: Sendable {
             )
             return Sealed(number: number, outgoing: continueTransfers(at: now))
         }
-        if let at = recognize(message, number: number, to: peer, at: now) {
-            number = longMessages[at].number
-            guard isUrgent, longMessages[at].hurry() else {
-                longMessages[at].ask(at: now)
+        if let index = recognize(message, number: number, to: peer, at: now) {
+            number = longMessages[index].number
+            guard isUrgent, longMessages[index].hurry() else {
+                longMessages[index].ask(at: now)
                 return Sealed(number: number, outgoing: continueRepetitions(at: now))
             }
         }
@@ -191,7 +191,7 @@ public struct Sessions: Sendable {
         return outgoing
     }
 
-    private mutating func takeNumber() -> UInt64 {
+    private mutating func allocateNumber() -> UInt64 {
         defer { nextNumber &+= 1 }
         return nextNumber
     }

@@ -109,7 +109,7 @@ struct Transfer: Sendable {
         return Fragment.plaintext(of: bytes, number: number, place: place)
     }
 
-    mutating func take(_ receipt: Receipt, at now: Instant) {
+    mutating func acknowledge(_ receipt: Receipt, at now: Instant) {
         guard receipt.number == number, !isComplete else { return }
         func hasArrived(_ place: Int) -> Bool { receipt.places >> place & 1 == 1 }
         // A fragment that a later one has overtaken is probably lost.
@@ -141,30 +141,30 @@ extension Sessions {
 
     /// A peer has one transfer at a time. If that is advancing, the new message counts as lost.
     mutating func request(_ new: Transfer, at now: Instant) {
-        guard let at = transfers.firstIndex(where: { $0.peer == new.peer }) else {
+        guard let index = transfers.firstIndex(where: { $0.peer == new.peer }) else {
             return transfers.append(new)
         }
-        if transfers[at].bytes == new.bytes {
-            transfers[at].askAgain(at: now)
-        } else if !transfers[at].isAdvancing {
-            transfers[at] = new
+        if transfers[index].bytes == new.bytes {
+            transfers[index].askAgain(at: now)
+        } else if !transfers[index].isAdvancing {
+            transfers[index] = new
         }
     }
 
-    mutating func take(_ receipt: Receipt, from peer: PublicKey, at now: Instant) {
-        guard let at = transfers.firstIndex(where: { $0.peer == peer }) else { return }
-        transfers[at].take(receipt, at: now)
+    mutating func acknowledge(_ receipt: Receipt, from peer: PublicKey, at now: Instant) {
+        guard let index = transfers.firstIndex(where: { $0.peer == peer }) else { return }
+        transfers[index].acknowledge(receipt, at: now)
     }
 
     /// Returns the fragments for which the window has room.
     mutating func continueTransfers(at now: Instant) -> [Outgoing] {
         transfers.removeAll { $0.forgetAt <= now }
-        for at in transfers.indices { transfers[at].expire(at: now) }
+        for index in transfers.indices { transfers[index].expire(at: now) }
         var room = transferWindow - transfers.reduce(0) { $0 + $1.inFlight.count }
         var outgoing: [Outgoing] = []
-        while room > 0, let at = nextTransfer {
-            let fragment = transfers[at].nextFragment(at: now)
-            outgoing += seal([fragment], as: .trackedFragment, to: transfers[at].peer, at: now)
+        while room > 0, let index = nextTransfer {
+            let fragment = transfers[index].nextFragment(at: now)
+            outgoing += seal([fragment], as: .trackedFragment, to: transfers[index].peer, at: now)
             room -= 1
         }
         return outgoing

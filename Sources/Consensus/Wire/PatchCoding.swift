@@ -38,8 +38,8 @@ extension DecreePatch {
     package var encoded: [UInt8] {
         var bytes: [UInt8] = []
         func append(_ number: some BinaryInteger, width: Int) {
-            for at in (0..<width).reversed() {
-                bytes.append(UInt8(truncatingIfNeeded: number >> (8 * at)))
+            for index in (0..<width).reversed() {
+                bytes.append(UInt8(truncatingIfNeeded: number >> (8 * index)))
             }
         }
         append(base, width: 8)

@@ -106,7 +106,7 @@ final class Check {
         }
     }
 
-    func note(_ news: Children.News) {
+    func handle(_ news: Children.News) {
         guard let status = news.status else { return }
         switch test {
         case .killed(let running) where running.process == news.process: test = nil
@@ -120,7 +120,7 @@ final class Check {
         }
     }
 
-    func note(answerTo question: UInt64, isActive: Bool) {
+    func handle(answerTo question: UInt64, isActive: Bool) {
         guard case .question(question) = test else { return }
         test = nil
         count(isActive ? nil : "not active")

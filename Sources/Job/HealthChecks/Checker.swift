@@ -98,9 +98,9 @@ package struct Checker {
             } catch {
                 log("\(error.message); the old checks continue")
             }
-            while let news = try? Children.next() { for check in checks { check.note(news) } }
+            while let news = try? Children.next() { for check in checks { check.handle(news) } }
             while let (question, isActive) = units?.nextAnswer() {
-                for check in checks { check.note(answerTo: question, isActive: isActive) }
+                for check in checks { check.handle(answerTo: question, isActive: isActive) }
             }
             if links == nil { links = try? InterfaceChanges() }
             // The change only wakes this loop, which looks at every link.

@@ -66,7 +66,7 @@ package struct SingleCheck {
                 waitForInput(at: [signals.descriptor.rawValue, pipe.read], timeout: due - .now())
             }
             while let number = try signals.next() { if number != SIGCHLD { return false } }
-            while let news = try? Children.next() { check.note(news) }
+            while let news = try? Children.next() { check.handle(news) }
             if check.statement == nil { check.advance(at: .now()) }
         }
         failure = check.statement?.reason

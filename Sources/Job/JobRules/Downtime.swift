@@ -49,7 +49,7 @@ package struct Downtime {
 
     /// Records the current leader, or nil if none is known, and returns the outages that have just
     /// ended. If both kinds end together, the job's outage comes last.
-    package mutating func note(_ leader: Leadership?, at now: Instant) -> [Period] {
+    package mutating func update(_ leader: Leadership?, at now: Instant) -> [Period] {
         if let last, leader == nil || last.validUntil <= now || leader?.host != last.host {
             let since =
                 !last.isOwn && last.validUntil <= now ? renewedAt : min(now, last.validUntil)

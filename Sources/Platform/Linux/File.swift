@@ -62,7 +62,7 @@ public struct File: ~Copyable, Sendable {
     public var descriptor: FileDescriptor { owned.descriptor }
 
     /// Gives a file that root has created to the owner of another file.
-    public func takeOwner(of other: borrowing File) throws(SystemError) {
+    public func copyOwner(of other: borrowing File) throws(SystemError) {
         guard effectiveUser() == 0 else { return }
         let status = try other.status()
         try checked(clinux_set_owner(owned.number, status.uid, status.gid), "chown", path)

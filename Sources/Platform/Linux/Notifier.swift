@@ -72,7 +72,7 @@ public final class Notifier {
                 lines.append("WATCHDOG_USEC=\(limit.wholeMicroseconds)")
             }
         }
-        guard lines.isEmpty || say(lines.joined(separator: "\n")) else {
+        guard lines.isEmpty || notify(lines.joined(separator: "\n")) else {
             retryAt = now + Self.retryDelay
             if limit != nil { feedAt = retryAt }
             return false
@@ -93,19 +93,19 @@ public final class Notifier {
     public func finishOnlyTurn() {
         finishTurn()
         // When the manager has taken this second message, it has handled the first.
-        guard say("STATUS=nothing to do") else { return }
+        guard notify("STATUS=nothing to do") else { return }
         for _ in 0..<200 where manager?.hasUnreadMessages == true { sleep(for: .milliseconds(10)) }
     }
 
     /// The next turn reports that the service is ready again.
-    public func sayReloading(at monotonicMicroseconds: UInt64) {
-        say("RELOADING=1", "MONOTONIC_USEC=\(monotonicMicroseconds)")
+    public func notifyReloading(at monotonicMicroseconds: UInt64) {
+        notify("RELOADING=1", "MONOTONIC_USEC=\(monotonicMicroseconds)")
         owesReady = true
     }
 
     /// Returns false if the manager is busy or gone.
     @discardableResult
-    public func say(_ assignments: String...) -> Bool {
+    public func notify(_ assignments: String...) -> Bool {
         manager?.send(assignments.joined(separator: "\n")) ?? false
     }
 }

@@ -92,40 +92,40 @@ internal import SystemPackage
     /// 4 must divide the offset.
     @inlinable
     public func load32(at offset: Int, _ ordering: LoadOrdering) -> UInt32 {
-        let at = unsafe address(offset, 4)
+        let pointer = unsafe address(offset, 4)
         return switch ordering {
-        case .relaxed: unsafe clinux_load32_relaxed(at)
-        case .acquire: unsafe clinux_load32_acquire(at)
+        case .relaxed: unsafe clinux_load32_relaxed(pointer)
+        case .acquire: unsafe clinux_load32_acquire(pointer)
         }
     }
 
     /// 8 must divide the offset.
     @inlinable
     public func load64(at offset: Int, _ ordering: LoadOrdering) -> UInt64 {
-        let at = unsafe address(offset, 8)
+        let pointer = unsafe address(offset, 8)
         return switch ordering {
-        case .relaxed: unsafe clinux_load64_relaxed(at)
-        case .acquire: unsafe clinux_load64_acquire(at)
+        case .relaxed: unsafe clinux_load64_relaxed(pointer)
+        case .acquire: unsafe clinux_load64_acquire(pointer)
         }
     }
 
     /// 4 must divide the offset.
     @inlinable
     public func store32(_ value: UInt32, at offset: Int, _ ordering: StoreOrdering) {
-        let at = unsafe writableAddress(offset, 4)
+        let pointer = unsafe writableAddress(offset, 4)
         switch ordering {
-        case .relaxed: unsafe clinux_store32_relaxed(at, value)
-        case .release: unsafe clinux_store32_release(at, value)
+        case .relaxed: unsafe clinux_store32_relaxed(pointer, value)
+        case .release: unsafe clinux_store32_release(pointer, value)
         }
     }
 
     /// 8 must divide the offset.
     @inlinable
     public func store64(_ value: UInt64, at offset: Int, _ ordering: StoreOrdering) {
-        let at = unsafe writableAddress(offset, 8)
+        let pointer = unsafe writableAddress(offset, 8)
         switch ordering {
-        case .relaxed: unsafe clinux_store64_relaxed(at, value)
-        case .release: unsafe clinux_store64_release(at, value)
+        case .relaxed: unsafe clinux_store64_relaxed(pointer, value)
+        case .release: unsafe clinux_store64_release(pointer, value)
         }
     }
 

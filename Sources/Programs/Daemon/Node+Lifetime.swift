@@ -55,9 +55,9 @@ extension Node {
                 lostPageEndsBy: reporter.publisher.lostPageEndsBy,
                 addresses: reporter.publisher.addresses
             )
-            jobs.follow(run, longestLease: longest, at: .now())
+            jobs.resume(run, longestLease: longest, at: .now())
         }
-        followJobs()
+        stepJobControl()
         if let decided { checkClusterName(of: decided) }
         connect(at: .now())
         finishTurn()
@@ -82,7 +82,7 @@ extension Node {
         guard !lifetime.isStopping else { return }
         lifetime.stop(by: .now() + stopLimit)
         jobs.stop()
-        followJobs()
+        stepJobControl()
     }
 
     /// SIGUSR1: ends for a restart, and keeps the lease. A leader first asks for a lease of
@@ -106,12 +106,12 @@ extension Node {
 
     func close() {
         if network.sessions.drops.total > 0 {
-            say(.info, "datagrams dropped in this run: \(network.sessions.drops)")
+            log(.info, "datagrams dropped in this run: \(network.sessions.drops)")
         }
         let now = Instant.now()
         // The next run may be of an older release, which would start the job under an inherited lease.
         let keepsLease = replica.runsJobs || jobs.local.isHeld || !leads
-        if lifetime.isRestarting, keepsLease { return reporter.publisher.noteRestart(at: now) }
+        if lifetime.isRestarting, keepsLease { return reporter.publisher.recordRestart(at: now) }
         reporter.publisher.close(status(at: now), at: now)
     }
 
@@ -128,7 +128,7 @@ extension Node {
             try tombstone.write(in: state.directory)
             warn(tombstone.sentence(at: state.directory.path))
         } catch {
-            say(.error, "\(error): remove the state directory before electd is started again")
+            log(.error, "\(error): remove the state directory before electd is started again")
         }
         lifetime.end(with: .removed)
     }
@@ -163,9 +163,9 @@ extension Node {
     func setAsideState() {
         do throws(SystemError) {
             let ending = try state.directory.setAside()
-            say(.error, "\(state.directory.path): its files now end in .\(ending)")
+            log(.error, "\(state.directory.path): its files now end in .\(ending)")
         } catch {
-            say(.error, "\(error): remove the state directory before electd is started again")
+            log(.error, "\(error): remove the state directory before electd is started again")
         }
         lifetime.end(with: .failure)
     }

@@ -99,7 +99,7 @@ final class Node {
                 writer.write(record)
             case .send(let envelope): send(envelope)
             case .publish: publish()
-            case .tell(let event): tell(event)
+            case .emit(let event): emit(event)
             }
         }
     }
@@ -112,7 +112,7 @@ final class Node {
             by: settings.versions,
             and: spoken ?? settings.versions
         )
-        if spoken != nil { reporter.counters.noteSent(envelope) }
+        if spoken != nil { reporter.counters.countSent(envelope) }
         network.send(envelope, envelope.encoded(in: version), at: .now())
     }
 
@@ -120,26 +120,26 @@ final class Node {
 
     /// Each datagram is a step of its own, with the time read after it was received (R8, voter
     /// guard).
-    func takeDatagrams(from port: Int) throws(SystemError) {
+    func receiveDatagrams(from port: Int) throws(SystemError) {
         for _ in 0..<Self.datagramsPerTurn {
             guard let received = try network.receive(from: port) else { return }
             handle(received.events, at: received.at)
         }
     }
 
-    func takeErrors(from port: Int) {
+    func receiveErrors(from port: Int) {
         // The port of a leader is also closed while it restarts, and a reminder finds that.
         for node in network.unreachable(on: port) where node != missedHeartbeats.reminded {
             step(.unreachable(node), at: .now())
         }
     }
 
-    func takeFileChanges() {
-        companion.noteChange()
+    func handleFileChanges() {
+        companion.recordChange()
         jobsDueAt = .zero
     }
 
-    func takeAddresses() {
+    func handleResolvedAddresses() {
         for failure in network.takeAnswers(at: .now()) { warn(failure) }
         guard let bytes = network.book.takeFile() else { return }
         let path = state.directory.path
@@ -150,13 +150,13 @@ final class Node {
         }
     }
 
-    func takeCompletions() {
+    func handleCompletions() {
         for outcome in writer.takeOutcomes() {
             let now = Instant.now()
             switch outcome {
             case .stored(let id): step(.stored(id), at: now)
             case .failed(let error):
-                say(
+                log(
                     .error,
                     "\(error): cannot write the record, so this host gives up leadership and electd ends"
                 )
@@ -191,7 +191,7 @@ final class Node {
             case .message(let bytes, let session, let source):
                 let node = NodeID(session.peer)
                 // Note the address first, because the reply to the message may go there.
-                noteAddress(of: node, source, at: now)
+                recordAddress(of: node, source, at: now)
                 checkName(of: node, at: source, at: now)
                 receive(bytes, from: node, over: session, at: now)
             case .established(let session, let source):
@@ -199,13 +199,13 @@ final class Node {
                 connected(session.peer, at: now)
             case .repeatHello(let session): connected(session.peer, at: now)
             case .unexpectedPeer(let expected, let found, let endpoint):
-                say(
+                log(
                     .notice,
                     "\(found.peer.name) at \(endpoint) has a new identity: its key is not that of the "
                         + "member that was expected there (\(expected.shown))"
                 )
             case .reachedOurselves(let endpoint):
-                noteOwnAddress(endpoint, at: now)
+                recordOwnAddress(endpoint, at: now)
                 network.isDisplaced = true
                 connect(at: now)
             case .undecryptable, .ended: break
@@ -215,7 +215,7 @@ final class Node {
 
     private func connected(_ peer: PeerIdentity, at now: Instant) {
         let node = NodeID(peer)
-        let warning = mistakes.noteVersions(peer.versions.range, of: node, ours: settings.versions)
+        let warning = mistakes.checkVersions(peer.versions.range, of: node, ours: settings.versions)
         if let warning { warn(warning) }
         step(.connected(node), at: now)
     }
@@ -234,7 +234,7 @@ final class Node {
                 digest: SHA256Digest.self
             ) {
             case .message(let message):
-                reporter.counters.noteReceived(message, from: node, at: now)
+                reporter.counters.countReceived(message, from: node, at: now)
                 step(.received(message, from: node, session: session.begun), at: now)
                 if case .heartbeat = message.body {
                     missedHeartbeats.heard(node, interval: clusterSettings.heartbeat, at: now)
@@ -254,7 +254,7 @@ final class Node {
     }
 
     /// A source address that differs from the decree means that the member has moved.
-    private func noteAddress(of node: NodeID, _ source: SocketAddress, at now: Instant) {
+    private func recordAddress(of node: NodeID, _ source: SocketAddress, at now: Instant) {
         switch network.news(source, of: node) {
         case .elsewhere:
             step(.located(node, address: source.description), at: now)
@@ -266,7 +266,7 @@ final class Node {
     func connect(at now: Instant) {
         let isLed = reporter.publisher.published.standing != .unsure
         if isLed { network.isDisplaced = false }
-        network.follow(lease: lease)
+        network.update(lease: lease)
         let wanted = Contact.all(
             decree: replica.answer(at: now).decree,
             isLed: isLed,
@@ -359,7 +359,7 @@ final class Node {
     }
 
     private func endForHungDisk(at now: Instant) {
-        say(
+        log(
             .error,
             "a write to the state directory has hung for \(settings.diskTimeout.exactText): this host gives up "
                 + "leadership and electd ends; check the disk"

@@ -79,7 +79,7 @@ struct Companion: ~Copyable {
                 _ = units.update(files.state)
                 return
             }
-            if seen.isEnding { notifier.say("EXTEND_TIMEOUT_USEC=10000000") }
+            if seen.isEnding { notifier.notify("EXTEND_TIMEOUT_USEC=10000000") }
             notifier.finishTurn()
             if actions.isEmpty { wait() }
         }
@@ -98,7 +98,7 @@ struct Companion: ~Copyable {
         failedTurns = units.error == nil ? 0 : failedTurns + 1
         // During a reload the service manager is busy for a moment.
         if failedTurns == 25, let error = units.error {
-            say(4, "cannot read the state of the units: \(error)")
+            log(4, "cannot read the state of the units: \(error)")
         }
         readHold()
         invariant(hold != nil || seen.hold == .none, "\(seen.hold) without a connection")
@@ -126,7 +126,7 @@ struct Companion: ~Copyable {
         }
         // Its children may still hold the port. Without them, the script is restarted as after any crash.
         for unit in scripts.update(seen, at: .now()) {
-            say(4, "the main process of \(unit) has died: killing its other processes")
+            log(4, "the main process of \(unit) has died: killing its other processes")
             ControlGroups(of: [unit]).kill()
         }
     }
@@ -159,7 +159,7 @@ struct Companion: ~Copyable {
                 }
             }
         } catch {
-            if "\(error)" != lastError { say(4, "\(error)") }
+            if "\(error)" != lastError { log(4, "\(error)") }
             lastError = "\(error)"
             if case .answered = error { claimAt = .now() + .milliseconds(500) }
             dropHold()
@@ -193,7 +193,7 @@ struct Companion: ~Copyable {
             let killed = ControlGroups(of: names, containers: files.containers).kill().joined(
                 separator: " "
             )
-            if !killed.isEmpty { say(4, "killed the remaining processes of \(killed)") }
+            if !killed.isEmpty { log(4, "killed the remaining processes of \(killed)") }
         case .fence: files.fence()
         case .mark(let unit, let marker): try files.mark(unit, marker)
         case .object(let names): try files.write(.undemoted, names)
@@ -204,8 +204,8 @@ struct Companion: ~Copyable {
             // The generator has held back the lines for new members.
             if seen.files.isUpgraded { units.reload() }
         case .letGo: dropHold()
-        case .log(let text): say(5, text)
-        case .warn(let text): say(4, text)
+        case .log(let text): log(5, text)
+        case .warn(let text): log(4, text)
         case .exit: break
         }
     }
@@ -224,7 +224,7 @@ struct Companion: ~Copyable {
         ]
         let new = UnitReport(states + findings.joined())
         if new != report {
-            for line in new.lines where report?.lines.contains(line) != true { log(line) }
+            for line in new.lines where report?.lines.contains(line) != true { logFinding(line) }
             report = new
             try files.write(.report, new)
             try files.write(.status, new.statusLines)
@@ -239,14 +239,14 @@ struct Companion: ~Copyable {
     }
 
     /// Logs the findings of which systemd's own messages say nothing.
-    private func log(_ line: UnitReport.Line) {
+    private func logFinding(_ line: UnitReport.Line) {
         if line.kind == .escapes {
-            say(
+            log(
                 4,
                 "\(EscapingCommand.warning(line.unit, way: line.detail)); \(EscapingCommand.advice)"
             )
         } else if line.statement == .unobserved {
-            say(
+            log(
                 4,
                 "\(line.unit) ended while electd-switch was away, perhaps on purpose: it stays down until it is started"
             )
@@ -262,7 +262,7 @@ struct Companion: ~Copyable {
             // The daemon is away, and a restart takes only milliseconds. The message wakes the
             // service manager, which may otherwise restart the daemon a quarter of a second late.
             limit = min(limit, Self.pollInterval.polling * 2)
-            notifier.say("WATCHDOG=1")
+            notifier.notify("WATCHDOG=1")
         }
         if let lease = seen.lease {
             let isOpen = seen.files.gates[.leader] != nil

@@ -55,7 +55,7 @@ struct ElectdSwitch: ParsableCommand {
         } catch {
             let code = exitCode(for: error).rawValue
             guard code != EXIT_SUCCESS else { exit(withError: error) }
-            say(3, fullMessage(for: error))
+            log(3, fullMessage(for: error))
             Glibc.exit(Control.ExitCode.usage.rawValue)
         }
         Glibc.exit(command.runToEnd().rawValue)
@@ -74,7 +74,7 @@ struct ElectdSwitch: ParsableCommand {
         do throws(ConfigurationError) {
             return runToEnd(try Configuration(readingFrom: config))
         } catch {
-            say(3, error.description)
+            log(3, error.description)
             // A guard with default times is better than none. But the default lease belongs to the
             // cluster of the default file.
             let isDefault = config == nil || config == Configuration.defaultPath
@@ -93,7 +93,7 @@ struct ElectdSwitch: ParsableCommand {
             try companion.run()
             return .success
         } catch {
-            say(3, "\(error)")
+            log(3, "\(error)")
             return .failure
         }
     }
@@ -106,14 +106,14 @@ struct ElectdSwitch: ParsableCommand {
             try watch.run()
             return .success
         } catch {
-            say(3, "\(error)")
+            log(3, "\(error)")
             return .failure
         }
     }
 }
 
 /// Logs a line, with its priority if the journal reads it (sd-daemon(3)).
-func say(_ priority: Int, _ text: String) {
+func log(_ priority: Int, _ text: String) {
     let prefix = unsafe getenv("JOURNAL_STREAM") == nil ? "electd-switch: " : "<\(priority)>"
     for line in text.split(separator: "\n") {
         let bytes = Array("\(prefix)\(line)\n".utf8)

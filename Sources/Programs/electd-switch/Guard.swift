@@ -73,7 +73,7 @@ struct Guard: ~Copyable {
             case .removeAddresses(let units):
                 for (_, address) in floatingAddresses(of: units) { try? address.remove() }
             case .fence: files.fence()
-            case .stop(let units): if stop(units) != nil { rules.noteStop() }
+            case .stop(let units): if stop(units) != nil { rules.recordStop() }
             case .stopForCompanion(let spares): stopForCompanion(sparesPromotion: spares)
             case .retract: try files.removeVerdict()
             }
@@ -101,7 +101,7 @@ struct Guard: ~Copyable {
         let remark =
             late.wholeMilliseconds > 50
             ? ", \(late.roundedText) late: this host is too busy for its lease" : ""
-        say(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
+        log(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
     }
 
     /// Returns the states of the units; nil unless systemd has replied.

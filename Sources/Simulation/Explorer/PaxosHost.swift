@@ -62,12 +62,12 @@ enum PaxosNodes {
     static let proposers = 2
     static let acceptors = 3
 
-    static func node(_ at: Int) -> NodeID {
-        NodeID(name: name(at), key: PublicKey(words: (UInt64(at) + 1, 0, 0, 0)))
+    static func node(_ index: Int) -> NodeID {
+        NodeID(name: name(index), key: PublicKey(words: (UInt64(index) + 1, 0, 0, 0)))
     }
 
-    static func name(_ at: Int) -> String {
-        at < proposers ? "p\(at + 1)" : "a\(at - proposers + 1)"
+    static func name(_ index: Int) -> String {
+        index < proposers ? "p\(index + 1)" : "a\(index - proposers + 1)"
     }
 
     static let nodes = (0..<proposers + acceptors).map(node)
@@ -97,7 +97,7 @@ enum PaxosHost<A: Accepting, P: Proposing>: Participant {
 
     func claims(at tick: Int) -> Bool { false }
 
-    mutating func take(
+    mutating func handle(
         _ input: HostInput<Self>,
         at tick: Int
     ) -> Outcome<PaxosLetter> {
@@ -230,9 +230,9 @@ struct ProposerHost<P: Proposing>: Hashable, Sendable {
     private func fetchPromises(_ outcome: inout Outcome<PaxosLetter>) {
         guard let proposer, open <= slots else { return }
         let prepare = Prepare(ballot: proposer.ballot, slot: open)
-        for (at, node) in PaxosNodes.nodes.enumerated() where at >= PaxosNodes.proposers {
+        for (index, node) in PaxosNodes.nodes.enumerated() where index >= PaxosNodes.proposers {
             guard !proposer.hasPromise(of: node, for: open) else { continue }
-            outcome.letters.append(.prepare(prepare, from: number, to: at))
+            outcome.letters.append(.prepare(prepare, from: number, to: index))
         }
     }
 
@@ -248,8 +248,8 @@ struct ProposerHost<P: Proposing>: Hashable, Sendable {
             }
             outcome.told.append("\(PaxosNodes.name(number)) knows: \(wish) is chosen")
             outcome.letters.append(.hasChosen(wish, by: number))
-            for at in PaxosNodes.nodes.indices where at != number && wish.slot < slots {
-                outcome.letters.append(.decided(wish, from: number, to: at))
+            for index in PaxosNodes.nodes.indices where index != number && wish.slot < slots {
+                outcome.letters.append(.decided(wish, from: number, to: index))
             }
             fetchPromises(&outcome)
         case .decided(let wish, _, _):
@@ -276,8 +276,8 @@ struct ProposerHost<P: Proposing>: Hashable, Sendable {
         outcome.told.append(
             "\(PaxosNodes.name(number)) proposes \(accept.value) under \(accept.ballot)"
         )
-        for at in PaxosNodes.nodes.indices where at >= PaxosNodes.proposers {
-            outcome.letters.append(.accept(accept, from: number, to: at))
+        for index in PaxosNodes.nodes.indices where index >= PaxosNodes.proposers {
+            outcome.letters.append(.accept(accept, from: number, to: index))
         }
     }
 }

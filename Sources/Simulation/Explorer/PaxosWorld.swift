@@ -99,13 +99,13 @@ struct PaxosRules {
             let below = acceptances.filter {
                 $0.proposal.ballot < accept.ballot && $0.proposal.value.slot == accept.slot
             }
-            let silent = free.count { at in !below.contains { $0.by == at } }
+            let silent = free.count { index in !below.contains { $0.by == index } }
             if silent >= PaxosNodes.quorum.needed { continue }
             let allowed = below.filter { $0.proposal.value == accept.value }
                 .contains { candidate in
-                    let members = free.count { at in
+                    let members = free.count { index in
                         !below.contains {
-                            $0.by == at && $0.proposal.ballot > candidate.proposal.ballot
+                            $0.by == index && $0.proposal.ballot > candidate.proposal.ballot
                         }
                     }
                     let isIn = !below.contains {

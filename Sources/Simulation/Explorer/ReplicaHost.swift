@@ -77,7 +77,7 @@ struct ReplicaHost<R: Replicating>: Participant {
         page.standing == .leader && page.validUntil > ReplicaNodes.clock(number, tick: tick)
     }
 
-    mutating func take(_ input: HostInput<Self>, at tick: Int) -> Outcome<ReplicaLetter> {
+    mutating func handle(_ input: HostInput<Self>, at tick: Int) -> Outcome<ReplicaLetter> {
         var outcome = Outcome<ReplicaLetter>()
         let now = ReplicaNodes.clock(number, tick: tick)
         switch input {
@@ -119,7 +119,7 @@ struct ReplicaHost<R: Replicating>: Participant {
         recovered.clocks = clocks
         replica = R(seed: 0)
         step(.started(recovered), tick, &outcome)
-        for (at, node) in ReplicaNodes.nodes.enumerated() where at != number {
+        for (index, node) in ReplicaNodes.nodes.enumerated() where index != number {
             step(.connected(node), tick, &outcome)
         }
     }
@@ -136,7 +136,7 @@ struct ReplicaHost<R: Replicating>: Participant {
             case .withdraw, .publish: publish(now, &outcome)
             case .write(let record): writing = record
             case .send(let envelope): send(envelope, tick, &outcome)
-            case .tell(let event): hear(event, &outcome)
+            case .emit(let event): hear(event, &outcome)
             }
         }
         if writing != nil, !syncsLater { store(tick, &outcome) }
@@ -271,7 +271,7 @@ enum ReplicaNodes {
     static let count = 3
     static let settings = Settings(leaseMilliseconds: 22, heartbeatMilliseconds: 7)
 
-    static func name(_ at: Int) -> String { "n\(at + 1)" }
+    static func name(_ index: Int) -> String { "n\(index + 1)" }
 
     static let nodes = (0..<count).map {
         NodeID(name: name($0), key: PublicKey(words: (UInt64($0) + 1, 0, 0, 0)))

@@ -119,7 +119,7 @@ struct InitialRun<R: Replicating> {
     }
 
     mutating func play() {
-        for host in hosts.indices { take(host, .cue(.restart)) }
+        for host in hosts.indices { handle(host, .cue(.restart)) }
         settle(among: [0, 1, 2])
         switch world.start {
         case .blank, .calm: break
@@ -136,14 +136,14 @@ struct InitialRun<R: Replicating> {
         next = letters.count
         switch world.start {
         case .obeyed:
-            take(0, .cue(.order))
+            handle(0, .cue(.order))
             settle(among: [0, 1, 2])
         case .pending:
-            take(0, .cue(.order))
+            handle(0, .cue(.order))
             // The others receive the messages, but their replies are lost.
             for letter in letters[next...] {
                 guard case .message(_, 0, let to, _) = letter else { continue }
-                take(to, .letter(letter))
+                handle(to, .letter(letter))
             }
             tick += 2
         default: break
@@ -163,7 +163,7 @@ struct InitialRun<R: Replicating> {
             isBusy = false
             for host in some where world.start != .blank {
                 guard hosts[host].cues(at: tick).contains(.wake) else { continue }
-                take(host, .cue(.wake))
+                handle(host, .cue(.wake))
                 isBusy = true
             }
             while next < letters.count {
@@ -172,15 +172,15 @@ struct InitialRun<R: Replicating> {
                 guard case .message(_, let from, let to, _) = letter, isDone(letter),
                     some.contains(from), some.contains(to)
                 else { continue }
-                take(to, .letter(letter))
+                handle(to, .letter(letter))
                 isBusy = true
             }
             precondition(next < 1000, "no calm: \(letters.map(ReplicaHost<R>.text))")
         }
     }
 
-    private mutating func take(_ host: Int, _ input: HostInput<ReplicaHost<R>>) {
-        let outcome = hosts[host].take(input, at: tick)
+    private mutating func handle(_ host: Int, _ input: HostInput<ReplicaHost<R>>) {
+        let outcome = hosts[host].handle(input, at: tick)
         violation = violation ?? outcome.violation
         for letter in outcome.letters where !letters.contains(letter) { letters.append(letter) }
     }

@@ -161,12 +161,12 @@ struct Fingerprints {
         let wanted = fingerprint == 0 ? 1 : fingerprint
         if count * 4 >= slots.count * 3 { grow() }
         let mask = slots.count - 1
-        var at = Int(truncatingIfNeeded: wanted) & mask
-        while slots[at] != 0 {
-            if slots[at] == wanted { return false }
-            at = (at + 1) & mask
+        var index = Int(truncatingIfNeeded: wanted) & mask
+        while slots[index] != 0 {
+            if slots[index] == wanted { return false }
+            index = (index + 1) & mask
         }
-        slots[at] = wanted
+        slots[index] = wanted
         count += 1
         return true
     }
@@ -176,9 +176,9 @@ struct Fingerprints {
         slots = Array(repeating: 0, count: old.count * 2)
         let mask = slots.count - 1
         for fingerprint in old where fingerprint != 0 {
-            var at = Int(truncatingIfNeeded: fingerprint) & mask
-            while slots[at] != 0 { at = (at + 1) & mask }
-            slots[at] = fingerprint
+            var index = Int(truncatingIfNeeded: fingerprint) & mask
+            while slots[index] != 0 { index = (index + 1) & mask }
+            slots[index] = fingerprint
         }
     }
 

@@ -18,7 +18,7 @@ protocol Participant: Hashable, Sendable {
     /// Whether the properties of the world depend on this letter.
     static func isMark(_ letter: Letter) -> Bool
 
-    mutating func take(_ input: HostInput<Self>, at tick: Int) -> Outcome<Letter>
+    mutating func handle(_ input: HostInput<Self>, at tick: Int) -> Outcome<Letter>
 
     /// Whether the participant claims to lead.
     func claims(at tick: Int) -> Bool
@@ -99,7 +99,7 @@ struct ClusterWorld<Host: Participant>: SmallWorld {
         hosts = SIMD8()
         self.tick = tick
         self.budget = budget
-        for (at, host) in participants.enumerated() { hosts[at] = registry.number(host) }
+        for (index, host) in participants.enumerated() { hosts[index] = registry.number(host) }
         for letter in letters { add(registry.number(letter)) }
     }
 
@@ -112,7 +112,9 @@ struct ClusterWorld<Host: Participant>: SmallWorld {
 
     var fingerprint: UInt64 {
         var print = stir(letterSum)
-        for at in 0..<hostCount { print = stir(print ^ UInt64(hosts[at]) << 3 ^ UInt64(at)) }
+        for index in 0..<hostCount {
+            print = stir(print ^ UInt64(hosts[index]) << 3 ^ UInt64(index))
+        }
         return stir(print ^ UInt64(tick) << 32 ^ budget.word) ^ UInt64(broken ?? 0)
     }
 
@@ -193,16 +195,16 @@ struct ClusterWorld<Host: Participant>: SmallWorld {
             let letter = registry.letters[Int(letter)]
             guard let at = Host.recipient(of: letter) else { return [] }
             var host = participant(at)
-            return [Host.text(of: letter)] + host.take(.letter(letter), at: tick).told
+            return [Host.text(of: letter)] + host.handle(.letter(letter), at: tick).told
         case .cue(let at, let cue):
             var host = participant(at)
-            return [host.text(of: cue)] + host.take(.cue(cue), at: tick).told
+            return [host.text(of: cue)] + host.handle(.cue(cue), at: tick).told
         case .time: return ["time passes"]
         case nil: preconditionFailure("no step \(number)")
         }
     }
 
-    func participant(_ at: Int) -> Host { registry.hosts[Int(hosts[at])] }
+    func participant(_ index: Int) -> Host { registry.hosts[Int(hosts[index])] }
 
     func forEachMark(_ visit: (Host.Letter) -> Void) {
         for letter in letters where registry.marks[Int(letter)] {
@@ -267,7 +269,7 @@ final class Registry<Host: Participant> {
 
     private func record(_ number: UInt32, _ input: HostInput<Host>, _ tick: Int) -> UInt32 {
         var host = hosts[Int(number)]
-        let outcome = host.take(input, at: tick)
+        let outcome = host.handle(input, at: tick)
         let result = Result(
             host: self.number(host),
             letters: outcome.letters.map { self.number($0) },

@@ -97,8 +97,8 @@ private struct TextPage {
         margin = diagram.showsTime ? 12 : 4
         hosts = diagram.first
         var head = blank(rows: false)
-        for (at, name) in diagram.columns.enumerated() {
-            put(name, at: x(at) - name.count / 2, in: &head)
+        for (index, name) in diagram.columns.enumerated() {
+            put(name, at: x(index) - name.count / 2, in: &head)
         }
         emit(head)
         emit(blank())
@@ -109,7 +109,7 @@ private struct TextPage {
     /// A row with only the hosts' lines.
     private func blank(rows: Bool = true) -> [Character] {
         var row = [Character](repeating: " ", count: x(diagram.columns.count - 1) + 3)
-        if rows { for (at, line) in hosts.enumerated() { row[x(at)] = line.rawValue } }
+        if rows { for (index, line) in hosts.enumerated() { row[x(index)] = line.rawValue } }
         return row
     }
 
@@ -184,9 +184,9 @@ private struct TextPage {
         case .lost: heads = ("×", "×")
         case .underWay: heads = ("▷", "◁")
         }
-        for at in low...high {
-            let isLine = hosts.indices.contains { x($0) == at && hosts[$0] != .down }
-            if row[at] != "▶" && row[at] != "◀" { row[at] = isLine ? "┼" : stroke }
+        for index in low...high {
+            let isLine = hosts.indices.contains { x($0) == index && hosts[$0] != .down }
+            if row[index] != "▶" && row[index] != "◀" { row[index] = isLine ? "┼" : stroke }
         }
         row[isRight ? high : low] = isRight ? heads.0 : heads.1
         let label = " \(label) "

@@ -47,13 +47,13 @@ struct PaperStage<Role: PaperRole> {
     /// Whether no letter is under way to a live node, so that nothing more can happen.
     var isSilent: Bool { mail.allSatisfy { isDown($0.to) } }
 
-    private func isDown(_ at: Int) -> Bool { diagram.lines[at] == .down }
+    private func isDown(_ index: Int) -> Bool { diagram.lines[index] == .down }
 
     private func at(_ name: String) -> Int {
-        guard let at = names.firstIndex(of: name) else {
+        guard let index = names.firstIndex(of: name) else {
             preconditionFailure("no node \(name) in this story")
         }
-        return at
+        return index
     }
 
     /// Lets a node act without a letter.
@@ -104,13 +104,13 @@ struct PaperStage<Role: PaperRole> {
     }
 
     private mutating func take(_ from: Int, _ to: Int, _ word: String = "") -> Mail {
-        let at = mail.firstIndex {
+        let index = mail.firstIndex {
             $0.from == from && $0.to == to && "\($0.letter)".hasPrefix(word)
         }
-        guard let at else {
+        guard let index else {
             preconditionFailure("no letter \(word) from \(names[from]) to \(names[to])")
         }
-        return mail.remove(at: at)
+        return mail.remove(at: index)
     }
 
     /// Loses the oldest letter to each receiver.
@@ -124,20 +124,20 @@ struct PaperStage<Role: PaperRole> {
     }
 
     /// Writes a remark beside a node's line.
-    mutating func say(_ name: String, _ mark: Diagram.Mark, _ text: String) {
+    mutating func annotate(_ name: String, _ mark: Diagram.Mark, _ text: String) {
         tick += 1000
         diagram.add(.mark(mark, text), on: at(name), at: tick)
     }
 
     /// Writes a sentence across the diagram.
-    mutating func note(_ text: String) {
+    mutating func annotate(_ text: String) {
         tick += 1000
         diagram.add(.note(text), at: tick)
     }
 
     /// Crashes a node. Its letters stay under way.
     mutating func crash(_ name: String) {
-        say(name, .crashes, "crashes")
+        annotate(name, .crashes, "crashes")
         diagram.lines[at(name)] = .down
     }
 
@@ -182,11 +182,11 @@ struct PaperNode: PaperRole {
 
     /// A stage with these nodes, each with its wish.
     static func stage(_ names: [String], wishes: [String]) -> PaperStage<PaperNode> {
-        let ids = names.enumerated().map { at, name in
-            NodeID(name: name, key: PublicKey(words: (UInt64(at + 1), 0, 0, 1)))
+        let ids = names.enumerated().map { index, name in
+            NodeID(name: name, key: PublicKey(words: (UInt64(index + 1), 0, 0, 1)))
         }
-        return PaperStage(names) { at in
-            PaperNode(id: ids[at], everybody: ids, wish: wishes[at])
+        return PaperStage(names) { index in
+            PaperNode(id: ids[index], everybody: ids, wish: wishes[index])
         }
     }
 

@@ -41,7 +41,7 @@ extension Stage {
         case "hold": holding.append(try rule(rest))
         case "unhold": holding = []
         case "deliver": for letter in try take(rest) { arrive(letter) }
-        case "drop": for letter in try take(rest) { note(letter.text + " (dropped)") }
+        case "drop": for letter in try take(rest) { annotate(letter.text + " (dropped)") }
         case "duplicate":
             let copies = heldBack
             for letter in try take(rest) { arrive(letter) }
@@ -67,7 +67,7 @@ extension Stage {
             let units = rest.dropFirst()
             host.hasJob = !units.isEmpty
             host.units = units.map { Inventory.Item($0) }
-            note("\(host.label) has the units [\(units.joined(separator: " "))]")
+            annotate("\(host.label) has the units [\(units.joined(separator: " "))]")
             updateJob(host) {
                 $0.hasJob = host.hasJob
                 $0.units = host.units
@@ -108,17 +108,19 @@ extension Stage {
         case "held", "letgo":
             host.isHeld = verb == "held"
             host.jobUntil = .zero
-            note("\(host.label)'s programs " + (host.isHeld ? "hold its leadership" : "have ended"))
+            annotate(
+                "\(host.label)'s programs " + (host.isHeld ? "hold its leadership" : "have ended")
+            )
             updateJob(host) { $0.isHeld = verb == "held" }
         case "ready", "unready":
-            note("\(host.label) is " + (verb == "ready" ? "ready" : "not ready"))
+            annotate("\(host.label) is " + (verb == "ready" ? "ready" : "not ready"))
             updateJob(host) { $0.unreadyReason = verb == "ready" ? nil : "" }
         case "units", "nounits":
             host.hasJob = verb == "units"
-            note("\(host.label) has " + (verb == "units" ? "units" : "no units"))
+            annotate("\(host.label) has " + (verb == "units" ? "units" : "no units"))
             updateJob(host) { $0.hasJob = verb == "units" }
         case "calloff":
-            note("\(host.label)'s programs do not end in time")
+            annotate("\(host.label)'s programs do not end in time")
             step(host, .asked(.job(.abort("job.service did not stop in time"))))
         case "outdated": host.isOutdated = true
         case "image": host.image = host.record
@@ -193,8 +195,8 @@ extension Stage {
     /// `partition n1 | n2 n3`: no message crosses.
     private func partition(_ words: [String]) {
         let sides = words.split(separator: "|").map(Array.init)
-        for (at, side) in sides.enumerated() {
-            for (other, far) in sides.enumerated() where other != at {
+        for (index, side) in sides.enumerated() {
+            for (other, far) in sides.enumerated() where other != index {
                 for from in side {
                     for to in far { cuts.append(Rule(from: from, to: to, kind: nil)) }
                 }
@@ -205,12 +207,12 @@ extension Stage {
     /// The process is killed. A write that is under way is lost.
     private func crash(_ host: Host) {
         host.die()
-        note(host, .crashes, "is killed")
+        annotate(host, .crashes, "is killed")
     }
 
     private func resume(_ host: Host) {
         host.isPaused = false
-        note(host, .starts, "continues, " + (host.leads(now) ? "leading" : "not leading"))
+        annotate(host, .starts, "continues, " + (host.leads(now) ? "leading" : "not leading"))
         if let deadline = host.replica?.deadline, deadline <= host.clock(now) {
             step(host, .deadline)
         }
@@ -222,7 +224,7 @@ extension Stage {
     /// The disk is lost. The process ends, and the next one has a new identity.
     private func wipe(_ host: Host) {
         if host.replica != nil { crash(host) }
-        note(host, .breaks, "loses its disk")
+        annotate(host, .breaks, "loses its disk")
         host.member.id = host.member.id.rekeyed(by: 1)
         host.record = Record(node: host.member.id, origin: .join)
         host.page = .unsure
@@ -304,7 +306,9 @@ extension Stage {
 
     /// The members as this host knows them.
     private func members(_ host: Host) {
-        guard let decree = host.record.decided else { return note("\(host.label) has no decree") }
+        guard let decree = host.record.decided else {
+            return annotate("\(host.label) has no decree")
+        }
         let words = decree.state.members.map { member in
             var text = "\(member.id):\(member.role)"
             if member.priority != 100 { text += ":\(member.priority)" }
@@ -316,15 +320,17 @@ extension Stage {
             }
             return text
         }
-        note("\(host.label) slot=\(decree.slot): " + words.joined(separator: ", "))
-        for entry in decree.state.announced { note("  \(entry.name) may join as \(entry.role)") }
-        if let pause = decree.state.pause { note("  paused for \(pause.span)") }
+        annotate("\(host.label) slot=\(decree.slot): " + words.joined(separator: ", "))
+        for entry in decree.state.announced {
+            annotate("  \(entry.name) may join as \(entry.role)")
+        }
+        if let pause = decree.state.pause { annotate("  paused for \(pause.span)") }
     }
 
     private func status(_ host: Host) {
         guard let replica = host.replica else {
             let page = host.leads(now) ? ", its page says leader" : ""
-            return note("\(host.label) down\(page)")
+            return annotate("\(host.label) down\(page)")
         }
         let clock = host.clock(now)
         let answer = replica.answer(at: clock)
@@ -333,7 +339,7 @@ extension Stage {
         if answer.standing != .unsure { text += " for \(answer.validUntil - clock)" }
         let view = replica.view(at: clock)
         let waiting = view.applicants.map { ", \($0) waits to be admitted" }.joined()
-        note(text + "; " + view.activity + waiting)
+        annotate(text + "; " + view.activity + waiting)
     }
 
     /// The content of the disk.
@@ -345,7 +351,7 @@ extension Stage {
         if let accepted = record.accepted {
             text += " accepted=\(accepted.ballot) leader=\(accepted.value.leader)"
         }
-        note(text)
+        annotate(text)
     }
 }
 

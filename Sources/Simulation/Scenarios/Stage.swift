@@ -45,7 +45,7 @@ final class Stage {
 
     func host(_ label: some StringProtocol) -> Host? { hosts.first { $0.label == label } }
 
-    func note(_ text: String) {
+    func annotate(_ text: String) {
         let tenths = now.nanoseconds / 100_000
         var time = "\(tenths / 10).\(tenths % 10)"
         time = String(repeating: " ", count: max(0, 6 - time.count)) + time
@@ -53,14 +53,14 @@ final class Stage {
     }
 
     /// Tells what a host does, or what happens to it.
-    func note(_ host: Host, _ mark: Diagram.Mark?, _ text: String) {
-        note("\(host.label) \(text)")
+    func annotate(_ host: Host, _ mark: Diagram.Mark?, _ text: String) {
+        annotate("\(host.label) \(text)")
         if let mark { draw(.mark(mark, text), on: host) }
     }
 
-    private func note(_ letter: Letter, _ fate: Diagram.Fate, _ remark: String = "") {
+    private func annotate(_ letter: Letter, _ fate: Diagram.Fate, _ remark: String = "") {
         guard !hiddenKinds.contains(letter.kind) else { return }
-        note(letter.text + remark)
+        annotate(letter.text + remark)
         // The diagram has each message once, even if it is sent several times.
         let isNew =
             fate == .came || fate == .cameLate
@@ -136,7 +136,7 @@ final class Stage {
         host.leaving = host.replica?.hasAskedToLeave == true ? host.member.id : nil
         for effect in effects { carryOut(host, effect) }
         if host.isRestarting, host.replica?.mayRestart(at: host.clock(now)) ?? false {
-            note(host, .crashes, "ends for a restart")
+            annotate(host, .crashes, "ends for a restart")
             return host.die()
         }
         passJobState(host)
@@ -144,9 +144,9 @@ final class Stage {
         guard isAsked != host.isAsked else { return }
         host.isAsked = isAsked
         if isAsked {
-            note(host, .says, "asks its programs to end")
+            annotate(host, .says, "asks its programs to end")
         } else if host.isHeld {
-            note(host, .says, "calls the hand-over off")
+            annotate(host, .says, "calls the hand-over off")
         }
     }
 
@@ -168,31 +168,31 @@ final class Stage {
     private func carryOut(_ host: Host, _ effect: Effect) {
         switch effect {
         case .withdraw:
-            note(host, nil, "withdraws its answer")
+            annotate(host, nil, "withdraws its answer")
             publish(host)
         case .write(let record):
             host.writing = record
             host.writeDue = host.disk == .slow ? .never : now + sync
         case .send(let envelope): send(host, envelope)
         case .publish: publish(host)
-        case .tell(let event): tell(host, event)
+        case .emit(let event): drawEvent(host, event)
         }
     }
 
-    private func tell(_ host: Host, _ event: Event) {
-        note(host, event.mark, "\(event)")
+    private func drawEvent(_ host: Host, _ event: Event) {
+        annotate(host, event.mark, "\(event)")
         switch event {
         case .stopped, .storageFailed, .removed, .superseded:
             host.die()
             host.page = .unsure
         case .decided(let decree):
             if decrees.updateValue(decree, forKey: decree.slot) ?? decree != decree {
-                note("TWO DECREES in slot \(decree.slot)")
+                annotate("TWO DECREES in slot \(decree.slot)")
             }
         case .leads(let epoch):
             let id = host.member.id
             if leaders.updateValue(id, forKey: epoch) ?? id != id {
-                note("TWO LEADERS of epoch \(epoch)")
+                annotate("TWO LEADERS of epoch \(epoch)")
             }
         default: break
         }
@@ -203,11 +203,11 @@ final class Stage {
         host.page = answer
         guard host.leads(now) else { return }
         for other in hosts where other !== host && other.leads(now) {
-            note("TWO LEASES: \(host.label) and \(other.label)")
+            annotate("TWO LEASES: \(host.label) and \(other.label)")
         }
         if host.isHeld { host.jobUntil = max(host.jobUntil, answer.validUntil) }
         for other in hosts where other !== host && other.jobUntil > other.clock(now) {
-            note("TWO JOBS: \(host.label) leads while the programs of \(other.label) may run")
+            annotate("TWO JOBS: \(host.label) leads while the programs of \(other.label) may run")
         }
     }
 
@@ -223,9 +223,9 @@ final class Stage {
                 due: now + trip + from.distance
             )
             if cuts.contains(where: { $0.matches(letter) }) {
-                note(letter, .lost, " (lost)")
+                annotate(letter, .lost, " (lost)")
             } else if holding.contains(where: { $0.matches(letter) }) {
-                note(letter, .underWay, " (held)")
+                annotate(letter, .underWay, " (held)")
                 heldBack.append(letter)
             } else {
                 letters.append(letter)
@@ -269,7 +269,7 @@ final class Stage {
         let isSettled = run(
             until: letters.isEmpty && hosts.allSatisfy { $0.writeDue == .never }
         )
-        if !isSettled { note("DOES NOT SETTLE") }
+        if !isSettled { annotate("DOES NOT SETTLE") }
     }
 
     /// Lets time pass until the condition holds. Returns false if it does not hold within a minute.
@@ -297,10 +297,10 @@ final class Stage {
     func arrive(_ letter: Letter) {
         let to = letter.to
         guard to.replica != nil, to.run == letter.toRun else {
-            return note(letter, .lost, " (not received)")
+            return annotate(letter, .lost, " (not received)")
         }
         if to.isPaused { return to.inbox.append(letter) }
-        note(letter, now > letter.due ? .cameLate : .came)
+        annotate(letter, now > letter.due ? .cameLate : .came)
         var message = letter.envelope.message
         if to.isOutdated { message.body.dropFutureVoterTag() }
         step(to, .received(message, from: letter.from.member.id, session: letter.session))

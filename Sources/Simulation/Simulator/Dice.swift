@@ -63,18 +63,18 @@ package struct MixDigest: DigestFunction, Checksum {
         var mixer = Mixer()
         let whole = bytes.count & ~7
         unsafe bytes.withUnsafeBytes { area in
-            for at in stride(from: 0, to: whole, by: 8) {
-                mixer.take(
+            for index in stride(from: 0, to: whole, by: 8) {
+                mixer.absorb(
                     unsafe UInt64(
-                        bigEndian: area.loadUnaligned(fromByteOffset: at, as: UInt64.self)
+                        bigEndian: area.loadUnaligned(fromByteOffset: index, as: UInt64.self)
                     )
                 )
             }
         }
         var rest: UInt64 = 0
-        for at in whole..<bytes.count { rest = rest << 8 | UInt64(bytes[at]) }
-        mixer.take(rest)
-        mixer.take(UInt64(bytes.count))
+        for index in whole..<bytes.count { rest = rest << 8 | UInt64(bytes[index]) }
+        mixer.absorb(rest)
+        mixer.absorb(UInt64(bytes.count))
         return (mixer.a, mixer.b)
     }
 
@@ -82,7 +82,7 @@ package struct MixDigest: DigestFunction, Checksum {
         var a: UInt64 = 0x243F_6A88_85A3_08D3
         var b: UInt64 = 0x1319_8A2E_0370_7344
 
-        mutating func take(_ word: UInt64) {
+        mutating func absorb(_ word: UInt64) {
             a = stir(a ^ word)
             b = stir(b &+ word &* 0x9E37_79B9_7F4A_7C15) ^ a
         }

@@ -75,8 +75,8 @@ struct Drive {
     }
 
     mutating func rot(_ side: Side, _ dice: inout Dice) {
-        let at = dice.below(platter[side.rawValue].count)
-        platter[side.rawValue][at] ^= 1 << UInt8(dice.below(8))
+        let index = dice.below(platter[side.rawValue].count)
+        platter[side.rawValue][index] ^= 1 << UInt8(dice.below(8))
     }
 
     /// The bytes that a reader sees while the kernel runs.
@@ -134,7 +134,7 @@ extension World {
     private static let quiet: Moment = 15_000_000
 
     mutating func write(_ host: Int, _ record: Record) {
-        trace.note(now, host, 2, record.id.number, "writes \(record.id)")
+        trace.record(now, host, 2, record.id.number, "writes \(record.id)")
         guard let process = hosts[host].process else { return }
         // The worker is busy with the other copy.
         guard process.job == nil else { return process.waiting = record }
@@ -184,7 +184,7 @@ extension World {
             let job = process.job, job.ticket == ticket
         else { return }
         process.job = nil
-        note(host, job, fails: fails)
+        traceWrite(host, job, fails: fails)
         let isClean = hosts[host].drive.isClean
         if fails {
             diskDice = diskLanes.next(host)
@@ -219,9 +219,9 @@ extension World {
         }
     }
 
-    private func note(_ host: Int, _ job: Job, fails: Bool) {
+    private func traceWrite(_ host: Int, _ job: Job, fails: Bool) {
         let number = job.write?.id.number ?? 0
-        trace.note(now, host, 3, number, fails ? "the sync fails" : "\(job.what) is on disk")
+        trace.record(now, host, 3, number, fails ? "the sync fails" : "\(job.what) is on disk")
     }
 
     private mutating func deliver(_ host: Int, _ id: RecordID, failed: Bool) {
@@ -253,9 +253,9 @@ extension World {
             process.slots = slots
             memoryIsKept(host, record)
         case .lost(let lost):
-            trace.note(now, host, 24, 0, "MEMORY LOST: \(lost.reason)")
+            trace.record(now, host, 24, 0, "MEMORY LOST: \(lost.reason)")
             lostMemoryHasACause(host, lost)
-            found = takeNewIdentity(host)
+            found = createIdentity(host)
             process.slots = RecordSlots(a: found.id, b: found.id)
         case .unreadable(let reason):
             return violate("recordsAreReadable", "\(hosts[host].node): \(reason)")
@@ -267,7 +267,7 @@ extension World {
 
     private mutating func renewed(_ host: Int, _ rest: [RecordWrite], fails: Bool) {
         if fails {
-            trace.note(now, host, 25, 0, "cannot start: the state directory cannot be written")
+            trace.record(now, host, 25, 0, "cannot start: the state directory cannot be written")
             exit(host)
             return queue.plan(.boot(host: host), at: now + 20_000_000)
         }
@@ -280,7 +280,7 @@ extension World {
 
     /// A host that has lost its disk is a new node (R2, identity), which can only ask to join (R20,
     /// who may found).
-    mutating func takeNewIdentity(_ host: Int) -> Record {
+    mutating func createIdentity(_ host: Int) -> Record {
         // A copy of this state directory may have a higher incarnation.
         let stateOwner = hosts[host].stateOwner
         let last = hosts.filter { $0.stateOwner == stateOwner }.map(\.incarnation).max() ?? 0
@@ -332,10 +332,10 @@ extension World {
         hosts[host].isRotten = true
         if a == b, faultDice.one(in: 6), mayLoseDisk(host) {
             for side in Side.allCases { hosts[host].drive.rot(side, &faultDice) }
-            return trace.note(now, host, 26, 2, "BOTH COPIES ROT")
+            return trace.record(now, host, 26, 2, "BOTH COPIES ROT")
         }
         let side: Side = a == b ? (faultDice.one(in: 2) ? .a : .b) : (a < b ? .a : .b)
         hosts[host].drive.rot(side, &faultDice)
-        trace.note(now, host, 26, 1, "COPY \(side) ROTS")
+        trace.record(now, host, 26, 1, "COPY \(side) ROTS")
     }
 }

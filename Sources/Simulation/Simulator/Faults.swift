@@ -282,7 +282,7 @@ extension World {
         _ what: @autoclosure () -> String
     ) -> Bool {
         guard faultFilter.lets(injected) else { return false }
-        trace.note(
+        trace.record(
             now,
             host,
             64 + UInt64(injected.fault.rawValue),

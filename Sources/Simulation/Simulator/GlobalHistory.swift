@@ -65,7 +65,7 @@ struct GlobalHistory {
 
     func knows(_ id: DecreeID) -> Bool { proposed[id] != nil }
 
-    mutating func note(_ decree: Decree) {
+    mutating func record(_ decree: Decree) {
         if proposed[decree.id] == nil { proposed[decree.id] = decree }
     }
 
@@ -89,10 +89,10 @@ struct GlobalHistory {
             return Wrong("chosenNeverChanges", "\(node) accepted a decree that no host proposed")
         }
         var all = votes(in: slot)
-        let at = all.firstIndex { $0.ballot == ballot && $0.decree.id == id } ?? all.count
-        if at == all.count { all.append(Vote(ballot: ballot, decree: decree)) }
-        guard !all[at].voters.contains(node) else { return nil }
-        all[at].voters.append(node)
+        let index = all.firstIndex { $0.ballot == ballot && $0.decree.id == id } ?? all.count
+        if index == all.count { all.append(Vote(ballot: ballot, decree: decree)) }
+        guard !all[index].voters.contains(node) else { return nil }
+        all[index].voters.append(node)
         votes[slot] = all
         let quorum: Quorum
         if slot == 1, root == nil {
@@ -111,7 +111,7 @@ struct GlobalHistory {
                 "\(node) accepted in slot \(slot) and has no vote there"
             )
         }
-        guard quorum.isMet(where: { all[at].voters.contains($0) }) else { return nil }
+        guard quorum.isMet(where: { all[index].voters.contains($0) }) else { return nil }
         return choose(decree)
     }
 
@@ -195,16 +195,16 @@ struct NodeTable<Value> {
         from first: @autoclosure () -> Value,
         _ change: (inout Value) -> Void
     ) {
-        if let at = entries.firstIndex(where: { $0.node == node }) {
-            change(&entries[at].value)
+        if let index = entries.firstIndex(where: { $0.node == node }) {
+            change(&entries[index].value)
         } else {
             entries.append((node, first()))
         }
     }
 
     mutating func set(_ value: Value, of node: NodeID) {
-        if let at = entries.firstIndex(where: { $0.node == node }) {
-            entries[at].value = value
+        if let index = entries.firstIndex(where: { $0.node == node }) {
+            entries[index].value = value
         } else {
             entries.append((node, value))
         }

@@ -145,7 +145,7 @@ extension World {
         if decode(bytes, on: packet.to) != nil, packet.damage == .cut {
             violate("whatIsCutShortIsRefused", "n\(packet.to + 1) reads \(bytes)")
         }
-        trace.note(now, packet.to, 27, UInt64(bytes.count), "drops what was damaged")
+        trace.record(now, packet.to, 27, UInt64(bytes.count), "drops what was damaged")
         return nil
     }
 
@@ -166,7 +166,12 @@ extension World {
     }
 
     /// An older release drops a patch without a reply.
-    mutating func take(_ arrival: Arrival, on host: Int, from node: NodeID, _ session: Instant) {
+    mutating func handleArrival(
+        _ arrival: Arrival,
+        on host: Int,
+        from node: NodeID,
+        _ session: Instant
+    ) {
         if case .message(let message) = arrival {
             hear(host, message, from: node, session)
         } else if case .unusablePatch(let patch) = arrival, !abilities(of: host).isEmpty {
@@ -175,7 +180,7 @@ extension World {
     }
 
     private mutating func lost(_ packet: Packet) {
-        trace.note(now, packet.from, 10, UInt64(packet.to), "lost: \(packet.text)")
+        trace.record(now, packet.from, 10, UInt64(packet.to), "lost: \(packet.text)")
     }
 
     mutating func carry(_ packet: Packet, for delay: Int64) {
@@ -267,7 +272,7 @@ extension World {
         let number = faultDice.below(Self.places)
         guard number != hosts[host].move, host < plan.members else { return }
         hosts[host].move = number
-        trace.note(now, host, 36, UInt64(number), "MOVES TO \(hosts[host].place.text)")
+        trace.record(now, host, 36, UInt64(number), "MOVES TO \(hosts[host].place.text)")
     }
 
     /// Whether the host sends to the present address of the other one.
@@ -285,7 +290,7 @@ extension World {
     }
 
     /// Replies go to the source address of the newest packet.
-    mutating func noteSource(of packet: Packet) {
+    mutating func recordSource(of packet: Packet) {
         guard plan.has(.move), let process = hosts[packet.to].process,
             packet.sent >= process.links[packet.from].heardAt
         else { return }
@@ -294,7 +299,7 @@ extension World {
     }
 
     /// Reports an address that the decree does not have, by the daemon's own rule.
-    mutating func notePlace(_ host: Int, of node: NodeID, _ place: Place) {
+    mutating func recordPlace(_ host: Int, of node: NodeID, _ place: Place) {
         guard plan.has(.move) || plan.isSealed, let process = hosts[host].process,
             process.isStarted, !process.isPaused
         else { return }
@@ -333,7 +338,7 @@ extension World {
             for other in hosts.indices where other > one && hosts[other].move > 0 {
                 if willKnow(one, other) || willKnow(other, one) { continue }
                 hosts[other].move = 0
-                trace.note(now, other, 37, UInt64(one), "RETURNS TO ITS FIRST ADDRESS")
+                trace.record(now, other, 37, UInt64(one), "RETURNS TO ITS FIRST ADDRESS")
             }
         }
     }

@@ -109,12 +109,12 @@ package struct Plan: Sendable {
         }
         bits = Fault.allCases.map { [faults] in faults.contains($0) }
         var odd = Dice(seed: seed, 2)
-        ordinary = (0..<founders).map { at in
+        ordinary = (0..<founders).map { index in
             var member = Member(id: .nobody)
             // The first host can always lead.
-            if at > 0, odd.one(in: 8) { member.role = .witness }
-            if at > 0, odd.one(in: 10) { member.role = .observer }
-            if at > 0, odd.one(in: 10) { member.priority = 0 }
+            if index > 0, odd.one(in: 8) { member.role = .witness }
+            if index > 0, odd.one(in: 10) { member.role = .observer }
+            if index > 0, odd.one(in: 10) { member.priority = 0 }
             if odd.one(in: 4) { member.priority = member.priority == 0 ? 0 : 200 }
             // Long decrees, which need several datagrams.
             if profile == .narrow {

@@ -61,9 +61,9 @@ package struct PlanFile {
             var member = Member(id: .nobody)
             member.role = try row.choice(0)
             member.priority = try row.number(1)
-            for at in row.values.indices.dropFirst(2) {
-                guard member.labels.count < Member.labelLimit else { throw row.mistake(at) }
-                let length = try row.number(at, in: 0...Member.labelLength - 4)
+            for index in row.values.indices.dropFirst(2) {
+                guard member.labels.count < Member.labelLimit else { throw row.mistake(index) }
+                let length = try row.number(index, in: 0...Member.labelLength - 4)
                 let value = String(repeating: "v", count: length)
                 member.labels.append(Label(key: "k\(member.labels.count)", value: value))
             }

@@ -103,7 +103,7 @@ extension World {
         }
         again.source = hosts[again.from].move
         again.target = hosts[again.to].move
-        trace.note(now, again.from, 28, UInt64(again.to), "REPLAYED: \(again.text)")
+        trace.record(now, again.from, 28, UInt64(again.to), "REPLAYED: \(again.text)")
         carry(again, for: netDice.pickLog(plan.delay.lowerBound...plan.lease * 4))
     }
 
@@ -118,7 +118,7 @@ extension World {
         )
         guard let effects else { return }
         if let drops = hosts[host].process?.sessionLayer?.sessions.drops, drops.total > before {
-            trace.note(now, host, 35, datagram.serial, "dropped: \(packet.text); in all \(drops)")
+            trace.record(now, host, 35, datagram.serial, "dropped: \(packet.text); in all \(drops)")
         }
         attend(host, effects, datagram)
         setSessionTimer(host)
@@ -138,16 +138,16 @@ extension World {
                     nothingIsHeardTwice(host, datagram)
                     onlyWhatWasSentIsHeard(host, bytes, datagram)
                 }
-                if let place = Place(source) { notePlace(host, of: node, place) }
+                if let place = Place(source) { recordPlace(host, of: node, place) }
                 guard let process = hosts[host].process, process.run == run, !process.isPaused
                 else { return }
                 read(host, bytes, from: node, session.begun)
             case .established(let session, _), .repeatHello(let session):
                 let node = NodeID(session.peer)
-                trace.note(now, host, 29, session.generation, "has a session with \(node)")
+                trace.record(now, host, 29, session.generation, "has a session with \(node)")
                 step(host, .connected(node))
             case .reachedOurselves:
-                trace.note(now, host, 30, 0, "has reached its own key")
+                trace.record(now, host, 30, 0, "has reached its own key")
             case .unexpectedPeer, .undecryptable, .ended: break
             }
         }
@@ -157,8 +157,8 @@ extension World {
         guard let arrival = decode(bytes, on: host) else {
             return violate("whatIsSentIsRead", "n\(host + 1) cannot read \(bytes)")
         }
-        trace.note(now, host, 11, UInt64(bytes.count), "hears \(node): \(arrival.text)")
-        take(arrival, on: host, from: node, begun)
+        trace.record(now, host, 11, UInt64(bytes.count), "hears \(node): \(arrival.text)")
+        handleArrival(arrival, on: host, from: node, begun)
     }
 
     mutating func setSessionTimer(_ host: Int) {

@@ -56,7 +56,7 @@ package struct Shrinker {
         return (best, failure)
     }
 
-    private mutating func take(_ plan: Plan) -> Bool {
+    private mutating func keepIfFailing(_ plan: Plan) -> Bool {
         guard tries < limit else { return false }
         tries += 1
         guard let seen = play(plan), seen.property == failure.property else { return false }
@@ -69,13 +69,15 @@ package struct Shrinker {
     private mutating func leaveOutKinds() {
         for fault in Fault.allCases {
             let rest = failure.faults.filter { $0.fault != fault }
-            if rest.count < failure.faults.count { _ = take(best.reduced(only: Selection(rest))) }
+            if rest.count < failure.faults.count {
+                _ = keepIfFailing(best.reduced(only: Selection(rest)))
+            }
         }
     }
 
     private mutating func leaveOutHosts() {
         for nodes in 1..<max(best.founders, 2) where nodes < best.founders {
-            if take(best.reduced(nodes: nodes)) { return }
+            if keepIfFailing(best.reduced(nodes: nodes)) { return }
         }
     }
 
@@ -89,7 +91,7 @@ package struct Shrinker {
                 var rest = failure.faults
                 rest.removeSubrange(start..<end)
                 // The list is shorter after a success.
-                let isTaken = take(best.reduced(only: Selection(rest)))
+                let isTaken = keepIfFailing(best.reduced(only: Selection(rest)))
                 end = isTaken ? min(start, failure.faults.count) : start
             }
             if part == 1 { return }
@@ -100,7 +102,9 @@ package struct Shrinker {
     private mutating func shorten() {
         while failure.isLate {
             let milliseconds = Int(best.safety / 1_000_000)
-            guard milliseconds > 1, take(best.reduced(safety: milliseconds / 2)) else { return }
+            guard milliseconds > 1, keepIfFailing(best.reduced(safety: milliseconds / 2)) else {
+                return
+            }
         }
     }
 }

@@ -28,16 +28,19 @@ package enum Situation: String, CaseIterable, Sendable {
 
 extension World {
     /// Called before the replica gets the input.
-    mutating func noteSituations(_ host: Int, _ process: Process, _ input: Input) {
+    mutating func countSituations(_ host: Int, _ process: Process, _ input: Input) {
         if case .started(let recovered) = input {
-            note(.inheritedLease, recovered.inherited != nil)
+            countSituation(.inheritedLease, recovered.inherited != nil)
         }
         guard case .received(let message, let sender, _) = input, mustRefuse == nil else { return }
         let own = cluster(named: message.cluster)
         switch message.body {
         case .ack(let ack):
             let older = process.inspect { $0.proposers }.dropLast()
-            note(.olderBallot, ack.lease > .zero && older.contains { $0.ballot == ack.ballot })
+            countSituation(
+                .olderBallot,
+                ack.lease > .zero && older.contains { $0.ballot == ack.ballot }
+            )
         case .promise(let reply):
             let ballot = reply.promise.ballot
             let slot = reply.promise.slot
@@ -48,12 +51,12 @@ extension World {
                 !proposer.hasPromise(of: sender, for: slot)
             else { return }
             let older = histories[own].highestVote(of: sender, in: slot, below: ballot)
-            note(reported == ballot ? .hiddenValue : .report, older != nil)
-        default: noteSituations(host, process.inspect { $0.voterState }, message, in: own)
+            countSituation(reported == ballot ? .hiddenValue : .report, older != nil)
+        default: countSituations(host, process.inspect { $0.voterState }, message, in: own)
         }
     }
 
-    private mutating func noteSituations(
+    private mutating func countSituations(
         _ host: Int,
         _ voter: VoterState,
         _ message: Message,
@@ -66,51 +69,61 @@ extension World {
         case .prepare(let request) where message.slot == slot:
             let ballot = request.prepare.ballot
             let votes = histories[own].votes(in: slot + 1)
-            noteGuard(voter, ballot, at: now)
-            note(.rivalFounders, slot == 0 && promised > .zero && promised.owner != ballot.owner)
-            note(.rivalValues, votes.contains { $0.decree.id != votes[0].decree.id })
-        case .prepare: note(.latePrepare, message.slot < slot)
+            countGuardSituations(voter, ballot, at: now)
+            countSituation(
+                .rivalFounders,
+                slot == 0 && promised > .zero && promised.owner != ballot.owner
+            )
+            countSituation(.rivalValues, votes.contains { $0.decree.id != votes[0].decree.id })
+        case .prepare: countSituation(.latePrepare, message.slot < slot)
         case .accept(let request) where message.slot == slot:
-            noteGuard(voter, request.accept.ballot, at: now)
-            note(.lateAccept, request.accept.ballot < promised)
+            countGuardSituations(voter, request.accept.ballot, at: now)
+            countSituation(.lateAccept, request.accept.ballot < promised)
         case .heartbeat(let heartbeat) where message.slot == slot:
-            noteGuard(voter, heartbeat.ballot, at: now)
-            note(.futureVoter, heartbeat.isForFutureVoter)
-            note(.lateHeartbeat, heartbeat.ballot < promised)
-            note(
+            countGuardSituations(voter, heartbeat.ballot, at: now)
+            countSituation(.futureVoter, heartbeat.isForFutureVoter)
+            countSituation(.lateHeartbeat, heartbeat.ballot < promised)
+            countSituation(
                 .shorterGrant,
                 now + heartbeat.lease < voter.grantUntil && heartbeat.ballot == promised
             )
         case .release(let release):
             let isBound = voter.grantUntil > now && voter.grantedTo == release.ballot.owner
-            note(.lateRelease, isBound && release.ballot < promised)
+            countSituation(.lateRelease, isBound && release.ballot < promised)
         case .decided(let decree) where decree.slot > slot:
             guard let old = voter.newest?.quorum else { return }
             let node = hosts[host].node
             let all = Set(old.voters + decree.quorum.voters)
-            note(.jump, decree.slot > slot + 1)
-            note(
+            countSituation(.jump, decree.slot > slot + 1)
+            countSituation(
                 .disjointMajorities,
                 decree.slot == slot + 1 && old.needed + decree.quorum.needed <= all.count
             )
-            note(.removedVoter, old.contains(node) && decree.state.member(node) == nil)
+            countSituation(.removedVoter, old.contains(node) && decree.state.member(node) == nil)
         default: break
         }
     }
 
-    private mutating func noteGuard(_ voter: VoterState, _ ballot: Ballot, at now: Instant) {
-        note(.releasedBallot, ballot == voter.released)
+    private mutating func countGuardSituations(
+        _ voter: VoterState,
+        _ ballot: Ballot,
+        at now: Instant
+    ) {
+        countSituation(.releasedBallot, ballot == voter.released)
         guard ballot.owner != voter.promised.owner, ballot > voter.promised else { return }
-        note(.holdOff, voter.holdoffUntil > now && voter.grantUntil <= now)
-        note(.guarded, voter.grantUntil > now && voter.holdoffUntil <= now)
+        countSituation(.holdOff, voter.holdoffUntil > now && voter.grantUntil <= now)
+        countSituation(.guarded, voter.grantUntil > now && voter.holdoffUntil <= now)
     }
 
-    mutating func notePowerLoss(_ host: Int) {
+    mutating func countPowerLoss(_ host: Int) {
         guard let process = hosts[host].process, let disk = hosts[host].memory else { return }
-        note(.lostPromise, process.inspect { $0.voterState }.promised > disk.record.promised)
+        countSituation(
+            .lostPromise,
+            process.inspect { $0.voterState }.promised > disk.record.promised
+        )
     }
 
-    private mutating func note(_ situation: Situation, _ occurs: Bool) {
+    private mutating func countSituation(_ situation: Situation, _ occurs: Bool) {
         if occurs { situations.insert(situation) }
     }
 }

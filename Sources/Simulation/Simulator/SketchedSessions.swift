@@ -68,7 +68,7 @@ extension World {
             sessions[at].isInitiated = true
             hosts[host].process?.links[other].session = at
             hosts[host].process?.links[other].opening = nil
-            noteSource(of: packet)
+            recordSource(of: packet)
             greet(host, other)
         case .letter(let letter, let at):
             let withThird = letter.withThird
@@ -76,7 +76,7 @@ extension World {
             let own = isInitiator ? sessions[at].initiatorRun : sessions[at].responderRun
             guard own == run else { return suspect(host, other) }
             guard let arrival = open(packet, letter.bytes) else { return }
-            noteSource(of: packet)
+            recordSource(of: packet)
             if isInitiator {
                 sessions[at].isHeard = true
             } else if !sessions[at].isResponded {
@@ -90,14 +90,14 @@ extension World {
                 sessions[at].greeted = now
                 greet(host, other)
             }
-            trace.note(now, host, 11, letter.number, "hears \(packet.text)")
+            trace.record(now, host, 11, letter.number, "hears \(packet.text)")
             let begun = isInitiator ? sessions[at].begun : sessions[at].answered
             let node = sender(of: at, to: host)
-            notePlace(host, of: node, Place(other, packet.source))
+            recordPlace(host, of: node, Place(other, packet.source))
             guard let process = hosts[host].process, process.run == run, !process.isPaused else {
                 return
             }
-            take(arrival, on: host, from: node, begun)
+            handleArrival(arrival, on: host, from: node, begun)
         }
     }
 
@@ -153,7 +153,7 @@ extension World {
         guard let process = hosts[host].process, process.isStarted, !plan.isSealed,
             process.links[other].opening == nil
         else { return }
-        let at = sessions.count
+        let index = sessions.count
         sessions.append(
             SessionSketch(
                 initiator: host,
@@ -163,8 +163,8 @@ extension World {
                 nodes: (hosts[host].node, hosts[other].node)
             )
         )
-        hosts[host].process?.links[other].opening = at
-        retry(at, 0)
+        hosts[host].process?.links[other].opening = index
+        retry(index, 0)
     }
 
     /// The other host has a new address: restarts the handshake there.
@@ -175,11 +175,11 @@ extension World {
     }
 
     /// Repeats message 1 at growing intervals. After five seconds it begins a new handshake.
-    mutating func retry(_ at: Int, _ tries: Int) {
-        let session = sessions[at]
+    mutating func retry(_ index: Int, _ tries: Int) {
+        let session = sessions[index]
         let host = session.initiator
         guard let process = hosts[host].process, process.run == session.initiatorRun,
-            process.links[session.responder].opening == at
+            process.links[session.responder].opening == index
         else { return }
         if tries >= 14 {
             hosts[host].process?.links[session.responder].opening = nil
@@ -187,11 +187,16 @@ extension World {
         }
         if !process.isPaused {
             dispatch(
-                Packet(from: host, to: session.responder, content: .first(session: at), sent: now)
+                Packet(
+                    from: host,
+                    to: session.responder,
+                    content: .first(session: index),
+                    sent: now
+                )
             )
         }
         queue.plan(
-            .retry(session: at, tries: tries + 1),
+            .retry(session: index, tries: tries + 1),
             at: now + min(10_000_000 << Int64(tries), 500_000_000)
         )
     }

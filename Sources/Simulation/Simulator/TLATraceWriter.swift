@@ -73,7 +73,7 @@ package final class TLATraceWriter {
 
     private var isOpen: Bool { objection == nil && moves.count < limit }
 
-    func note(_ action: String, _ host: Int, _ ballot: Ballot? = nil, _ rest: String = "") {
+    func writeAction(_ action: String, _ host: Int, _ ballot: Ballot? = nil, _ rest: String = "") {
         guard isOpen, let number = players[host]?.number else { return }
         moves.append(.act(action, number, ballot, rest: rest))
     }
@@ -99,7 +99,7 @@ package final class TLATraceWriter {
             while let decree = decrees.first, decree.slot <= envelope.message.slot {
                 know(host, decrees.removeFirst(), by: input)
             }
-            say(host, envelope.message.body, longest: replica.longestLease)
+            writeMessage(host, envelope.message.body, longest: replica.longestLease)
         }
         for decree in decrees { know(host, decree, by: input) }
         free(host, replica.released)
@@ -121,10 +121,10 @@ package final class TLATraceWriter {
         guard leads || player.claimed != decree.slot else { return }
         tick(world)
         players[host]?.claimed = decree.slot
-        note("publishes", host, nil, "slot |-> \(decree.slot), epoch |-> \(decree.epoch)")
+        writeAction("publishes", host, nil, "slot |-> \(decree.slot), epoch |-> \(decree.epoch)")
         if leads {
             let left = (page.validUntil - world.local(host)).nanoseconds
-            note("leads", host, nil, "epoch |-> \(decree.epoch), left |-> \(left)")
+            writeAction("leads", host, nil, "epoch |-> \(decree.epoch), left |-> \(left)")
         }
     }
 
@@ -163,7 +163,7 @@ package final class TLATraceWriter {
                 }
                 settle(host, while: { $0.id <= found.record.id })
             }
-            note("restart", host)
+            writeAction("restart", host)
             players[host] = Player(node: node, number: player.number, disk: record)
             return
         }
@@ -175,7 +175,7 @@ package final class TLATraceWriter {
             players[host] = Player(node: node, number: number, disk: record)
             number += plan.members
         }
-        if players[host] != nil { note("wipe", host) }
+        if players[host] != nil { writeAction("wipe", host) }
         numbers[node] = number
         players[host] = Player(node: node, number: number, disk: record)
     }
@@ -195,15 +195,15 @@ package final class TLATraceWriter {
         // A host's own Release is recorded when it is sent.
         guard ballot.owner != player.node || said.contains(.release(ballot)) else { return }
         players[host]?.released = ballot
-        note("free", host, ballot)
+        writeAction("free", host, ballot)
     }
 
     private func know(_ host: Int, _ decree: Decree, by input: Input) {
         let slot = "slot |-> \(decree.slot)"
         if case .received(let message, _, _) = input, message.body.decided == decree.id {
-            note("learn", host, nil, slot)
+            writeAction("learn", host, nil, slot)
         } else {
-            note("choose", host, players[host]?.proposing, slot)
+            writeAction("choose", host, players[host]?.proposing, slot)
             guard isOpen else { return }
             if let newest, newest.epoch != decree.epoch { elections += 1 }
             if let newest, newest.quorum != decree.quorum { voterChanges += 1 }
@@ -232,7 +232,7 @@ extension Record {
 }
 
 extension TLATraceWriter {
-    func say(_ host: Int, _ body: Message.Body, longest: Span) {
+    func writeMessage(_ host: Int, _ body: Message.Body, longest: Span) {
         let longest = "longest |-> \(longest.nanoseconds)"
         switch body {
         case .prepare(let request):
@@ -241,27 +241,27 @@ extension TLATraceWriter {
             guard said.insert(.prepare(ballot, slot)).inserted else { return }
             if said.insert(.stand(ballot)).inserted {
                 let ids = set(request.genesis?.ids ?? [])
-                note("stand", host, ballot, "ids |-> \(ids), \(longest)")
+                writeAction("stand", host, ballot, "ids |-> \(ids), \(longest)")
             } else {
-                note("prepare", host)
+                writeAction("prepare", host)
             }
         case .promise(let reply):
             let rest = "slot |-> \(reply.promise.slot), \(longest)"
-            note("promise", host, reply.promise.ballot, rest)
+            writeAction("promise", host, reply.promise.ballot, rest)
         case .accept(let request): propose(host, request)
         case .accepted(let reply):
             let rest = "slot |-> \(reply.accepted.slot), \(length(reply.lease)), \(longest)"
-            note("accept", host, reply.accepted.ballot, rest)
+            writeAction("accept", host, reply.accepted.ballot, rest)
         case .heartbeat(let heartbeat):
             if said.insert(.heartbeat(heartbeat.ballot, heartbeat.sentAt)).inserted {
-                note("heartbeat", host, heartbeat.ballot, length(heartbeat.lease))
+                writeAction("heartbeat", host, heartbeat.ballot, length(heartbeat.lease))
             }
         case .ack(let ack) where ack.lease > .zero:
             let rest = "slot |-> \(ack.slot), \(length(ack.lease)), \(longest)"
-            note("hear", host, ack.ballot, rest)
+            writeAction("hear", host, ack.ballot, rest)
         case .release(let release):
             guard said.insert(.release(release.ballot)).inserted else { return }
-            note("release", host, release.ballot)
+            writeAction("release", host, release.ballot)
         default: break
         }
     }
@@ -276,7 +276,7 @@ extension TLATraceWriter {
         let value =
             "leader |-> \(number(decree.leader)), epoch |-> \(decree.epoch), voters |-> \(voters), "
             + length(request.lease)
-        note("propose", host, ballot, value)
+        writeAction("propose", host, ballot, value)
     }
 
     private func length(_ lease: Span) -> String {

@@ -10,7 +10,7 @@ final class Trace {
     var sink: ((String) -> Void)?
 
     @inline(__always)
-    func note(
+    func record(
         _ moment: Moment,
         _ host: Int,
         _ kind: UInt64,
@@ -48,9 +48,9 @@ package struct Story: Sendable {
         var kept = Set<Int>()
         for weight in Weight.allCases {
             let from = weight == .routine ? max(trace.count - 4, 0) : 0
-            for at in trace.indices[from...].reversed()
-            where weights[at] == weight && kept.count < rows {
-                kept.insert(at)
+            for index in trace.indices[from...].reversed()
+            where weights[index] == weight && kept.count < rows {
+                kept.insert(index)
             }
         }
         lines = trace.indices.filter { kept.contains($0) }.map { trace[$0] }

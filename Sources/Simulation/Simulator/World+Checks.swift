@@ -14,7 +14,7 @@ extension World {
         guard let record = hosts[host].record else { return }
         if let proposal = record.accepted {
             let own = cluster(of: proposal.value)
-            histories[own].note(proposal.value)
+            histories[own].record(proposal.value)
             accepted(
                 record.node,
                 proposal.ballot,
@@ -149,7 +149,7 @@ extension World {
                     "\(node) prepares \(request.prepare.ballot), on disk is \(memory.record.promised)"
                 )
             }
-        case .accept(let request): histories[own].note(request.accept.value)
+        case .accept(let request): histories[own].record(request.accept.value)
         case .decided(let decree): chosenNeverChanges(decree, "sent", by: host)
         default: break
         }
@@ -388,7 +388,7 @@ struct Report: Hashable {
 }
 
 extension World {
-    func noteReport(_ host: Int, _ process: Process, of slot: Slot, by node: NodeID) {
+    func recordReport(_ host: Int, _ process: Process, of slot: Slot, by node: NodeID) {
         let now = local(host)
         process.reports.change(node, from: Report(slot: slot, at: now)) { report in
             report.slot = max(report.slot, slot)

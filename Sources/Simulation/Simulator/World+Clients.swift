@@ -50,7 +50,7 @@ extension World {
 
     mutating func arrive(_ request: ClientRequest) {
         let isTaken = registers[request.cluster].write(epoch: request.epoch)
-        trace.note(
+        trace.record(
             now,
             request.host,
             34,

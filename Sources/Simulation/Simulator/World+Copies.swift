@@ -56,14 +56,14 @@ extension World {
             }
         case .ack(let ack):
             guard counts(node, to: host) else { return }
-            noteGrant(process, until: ack.sentAt + ack.lease, by: node)
-            noteReport(host, process, of: ack.durableSlot, by: node)
+            recordGrant(process, until: ack.sentAt + ack.lease, by: node)
+            recordReport(host, process, of: ack.durableSlot, by: node)
         case .accepted(let reply):
             guard counts(node, to: host) else { return }
-            noteGrant(process, until: reply.sentAt + reply.lease, by: node)
+            recordGrant(process, until: reply.sentAt + reply.lease, by: node)
         case .canvassReply(let reply):
             guard counts(node, to: host) else { return }
-            noteReport(host, process, of: reply.durableSlot, by: node)
+            recordReport(host, process, of: reply.durableSlot, by: node)
         default: break
         }
     }
@@ -85,7 +85,7 @@ extension World {
         mustRefuse == nil && !isKnownCopy(node, to: host)
     }
 
-    private func noteGrant(_ process: Process, until end: Instant, by node: NodeID) {
+    private func recordGrant(_ process: Process, until end: Instant, by node: NodeID) {
         process.grants.change(node, from: end) { $0 = max($0, end) }
     }
 
@@ -106,23 +106,23 @@ extension World {
         _ session: Instant,
         at now: Instant
     ) -> Bool {
-        guard let at = process.met.firstIndex(where: { $0.node == node }) else {
+        guard let index = process.met.firstIndex(where: { $0.node == node }) else {
             process.met.append(KnownRuns(node: node, run: hello.run, since: now))
             return false
         }
-        let known = process.met[at]
+        let known = process.met[index]
         guard known.run != hello.run, session > known.since else { return false }
         let isBack = known.replaced.contains(hello.run)
         if isBack {
             let quiet = max(plan.settings.lease * 2, .milliseconds(1000))
-            process.met[at].copiedUntil = now + quiet
+            process.met[index].copiedUntil = now + quiet
         }
-        process.met[at].replaced.removeAll { $0 == hello.run }
-        process.met[at].replaced.append(known.run)
+        process.met[index].replaced.removeAll { $0 == hello.run }
+        process.met[index].replaced.append(known.run)
         // As many as the replica remembers.
-        if process.met[at].replaced.count > 8 { process.met[at].replaced.removeFirst() }
-        process.met[at].run = hello.run
-        process.met[at].since = now
+        if process.met[index].replaced.count > 8 { process.met[index].replaced.removeFirst() }
+        process.met[index].run = hello.run
+        process.met[index].since = now
         return isBack
     }
 
@@ -233,8 +233,8 @@ extension World {
         guard let idle = hosts.indices.first(where: { isIdle($0) }),
             host < plan.members, hosts[host].process?.isStarted ?? false
         else { return }
-        trace.note(now, idle, 31, UInt64(host), "IS A COPY OF n\(host + 1)")
-        hosts[idle].take(hosts[host])
+        trace.record(now, idle, 31, UInt64(host), "IS A COPY OF n\(host + 1)")
+        hosts[idle].copyState(hosts[host])
         hasCopies = true
         queue.plan(.boot(host: idle), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
     }
@@ -247,7 +247,7 @@ extension World {
     mutating func rollBack(_ host: Int) {
         guard host < plan.members else { return }
         guard let image = hosts[host].image, image.node == hosts[host].node else {
-            trace.note(now, host, 32, 0, "AN IMAGE IS TAKEN")
+            trace.record(now, host, 32, 0, "AN IMAGE IS TAKEN")
             hosts[host].image = DiskImage(drive: hosts[host].drive, node: hosts[host].node)
             return
         }
@@ -258,13 +258,13 @@ extension World {
         hosts[host].image = nil
         hosts[host].stored = RecordID(0)
         remembered(host)
-        trace.note(now, host, 33, 0, "AN OLDER IMAGE IS PUT BACK")
+        trace.record(now, host, 33, 0, "AN OLDER IMAGE IS PUT BACK")
         queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
     }
 }
 
 extension Host {
-    fileprivate mutating func take(_ other: Host) {
+    fileprivate mutating func copyState(_ other: Host) {
         node = other.node
         incarnation = other.incarnation
         stateOwner = other.stateOwner

@@ -70,7 +70,7 @@ extension World {
         case .upkeep: maintain()
         case .helper, .unit, .systemd, .fullRun, .check: strikeJob(fault, on: host)
         case .ripple: ripple()
-        case .control: takeControl()
+        case .control: switchOffOrPause()
         default: break
         }
     }
@@ -95,10 +95,10 @@ extension World {
             !process.isStopping
         else { return }
         hosts[host].process?.isStopping = true
-        trace.note(now, host, 12, 0, "is asked to stop")
+        trace.record(now, host, 12, 0, "is asked to stop")
         guard plan.hasJobs else { return step(host, .asked(.job(.stop))) }
         process.jobs.stop()
-        followJobs(host)
+        stepJobControl(host)
     }
 
     /// A restart as for an upgrade: the leader asks for a longer lease first.
@@ -107,7 +107,7 @@ extension World {
             !process.isStopping, !process.isRestarting
         else { return }
         hosts[host].process?.isRestarting = true
-        trace.note(now, host, 12, 1, "is asked to restart")
+        trace.record(now, host, 12, 1, "is asked to restart")
         step(host, .asked(.restart(grace: Span(nanoseconds: plan.grace))))
     }
 
@@ -139,7 +139,7 @@ extension World {
     }
 
     private mutating func run(_ host: Int, _ ppm: Int64) {
-        trace.note(now, host, 13, UInt64(bitPattern: ppm), "clock runs \(ppm) ppm fast")
+        trace.record(now, host, 13, UInt64(bitPattern: ppm), "clock runs \(ppm) ppm fast")
         hosts[host].clock.run(ppm: ppm, from: now)
         // The timers were computed for the old rate.
         wakeParts(of: host)
@@ -181,7 +181,7 @@ extension World {
     mutating func cut(_ pairs: [Int], for time: Int64) {
         guard calmSince == nil else { return }
         for pair in pairs { cuts[pair / 256][pair % 256] += 1 }
-        trace.note(
+        trace.record(
             now,
             -1,
             14,
@@ -195,7 +195,7 @@ extension World {
     mutating func mend(_ pairs: [Int]) {
         guard calmSince == nil else { return }
         for pair in pairs { cuts[pair / 256][pair % 256] -= 1 }
-        trace.note(
+        trace.record(
             now,
             -1,
             15,
@@ -210,8 +210,8 @@ extension World {
             mayLoseDisk(host)
         else { return }
         crash(host, power: faultDice.one(in: 2))
-        _ = takeNewIdentity(host)
-        trace.note(now, host, 16, hosts[host].incarnation, "DISK LOST, a new identity")
+        _ = createIdentity(host)
+        trace.record(now, host, 16, hosts[host].incarnation, "DISK LOST, a new identity")
         queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
     }
 }

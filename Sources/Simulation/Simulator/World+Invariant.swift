@@ -64,7 +64,7 @@ extension World {
                 clearMeansNoVote(proposer, of: voter, for: reply.promise.slot, in: own)
             }
         case .ack, .accepted:
-            guard !hosts[host].countsByDrift, let at = self.host(of: voter) else { return }
+            guard !hosts[host].countsByDrift, let index = self.host(of: voter) else { return }
             for (ballot, until) in process.inspect({ $0.counted(voter) }) {
                 let grant = CountedGrant(
                     voter: voter,
@@ -74,11 +74,11 @@ extension World {
                     boot: hosts[host].boot,
                     until: until
                 )
-                hosts[at].counted.removeAll { $0.ballot == ballot }
-                hosts[at].counted.append(grant)
+                hosts[index].counted.removeAll { $0.ballot == ballot }
+                hosts[index].counted.append(grant)
             }
-            if at != host, let other = hosts[at].process, other.isStarted {
-                grantsBind(at, other.inspect { $0.voterState })
+            if index != host, let other = hosts[index].process, other.isStarted {
+                grantsBind(index, other.inspect { $0.voterState })
             }
         default: break
         }
@@ -163,15 +163,15 @@ extension World {
     /// R7, R8, R15: a voter serves only one node while that node counts its grant, at the worst
     /// rates of both clocks, and even if it crashes now.
     mutating func grantsBind(_ host: Int, _ state: VoterState) {
-        for at in hosts[host].counted.indices.reversed() {
-            let grant = hosts[host].counted[at]
+        for index in hosts[host].counted.indices.reversed() {
+            let grant = hosts[host].counted[index]
             let owner = grant.ballot.owner
             let left = grant.until - local(grant.host)
             guard left > .zero, hosts[grant.host].boot == grant.boot,
                 hosts[host].node == grant.voter, cluster(of: state.newest) == grant.cluster,
                 history.released[owner] ?? .zero < grant.ballot
             else {
-                hosts[host].counted.remove(at: at)
+                hosts[host].counted.remove(at: index)
                 continue
             }
             func check(_ place: StaticString, _ promised: Ballot, _ time: Span) {

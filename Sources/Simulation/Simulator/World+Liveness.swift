@@ -8,7 +8,7 @@ import Paxos
 extension World {
     mutating func calm() {
         calmSince = now
-        trace.note(now, -1, 20, 0, "THE FAULTS ARE OVER")
+        trace.record(now, -1, 20, 0, "THE FAULTS ARE OVER")
         for from in cuts.indices {
             for to in cuts.indices { cuts[from][to] = 0 }
         }
@@ -38,7 +38,7 @@ extension World {
         for host in hosts.indices.shuffled(using: &faultDice).prefix((voters - 1) / 2) {
             crash(host, power: true)
             hosts[host].staysDown = true
-            trace.note(now, host, 21, 0, "stays down")
+            trace.record(now, host, 21, 0, "stays down")
         }
     }
 
@@ -137,7 +137,7 @@ extension World {
         if leader == nil { wasLeaderless = true }
         guard agree else { return }
         agreedAt = now
-        trace.note(
+        trace.record(
             now,
             -1,
             22,

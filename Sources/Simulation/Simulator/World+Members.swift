@@ -86,7 +86,7 @@ extension World {
 
 // The published list.
 extension World {
-    mutating func notePublished(_ decree: Decree?) {
+    mutating func recordPublished(_ decree: Decree?) {
         while members.publishedAt.count < decree?.slot ?? 0 { members.publishedAt.append(now) }
     }
 

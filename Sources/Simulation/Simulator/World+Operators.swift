@@ -84,15 +84,15 @@ extension World {
         var members = decree.state.members
         let host = faultDice.below(plan.hosts)
         let node = hosts[host].node
-        if let at = members.firstIndex(where: { $0.id == node }) {
+        if let index = members.firstIndex(where: { $0.id == node }) {
             switch faultDice.below(6) {
-            case 0, 1: members.remove(at: at)
-            case 2: members[at].priority = members[at].priority == 0 ? 100 : 0
-            case 3: members[at].role = .witness
-            default: members[at].role = members[at].role == .voter ? .observer : .voter
+            case 0, 1: members.remove(at: index)
+            case 2: members[index].priority = members[index].priority == 0 ? 100 : 0
+            case 3: members[index].role = .witness
+            default: members[index].role = members[index].role == .voter ? .observer : .voter
             }
-        } else if let at = members.firstIndex(where: { $0.id.name == node.name }) {
-            members[at].id = node
+        } else if let index = members.firstIndex(where: { $0.id.name == node.name }) {
+            members[index].id = node
         } else {
             var member = Member(id: node, role: faultDice.one(in: 2) ? .voter : .observer)
             member.addresses = hosts[host].member.addresses
@@ -157,7 +157,7 @@ extension World {
         let oldest = was.lowerBound
         let newest = was.upperBound + 1
         hosts[host].versions = oldest...newest
-        trace.note(
+        trace.record(
             now,
             host,
             38,
@@ -240,7 +240,7 @@ extension World {
                 speaking: hosts[host].versions
             )
         } catch {
-            return trace.note(now, host, 39, 0, "is not recovered: \(error)")
+            return trace.record(now, host, 39, 0, "is not recovered: \(error)")
         }
         let root = Decree(state, digest: MixDigest.self)
         let (renewed, writes) = slots.renew(record.recovered(by: root))
@@ -250,7 +250,7 @@ extension World {
         }
         hosts[host].stored = renewed.id
         traceWriter?.object("a recovery")
-        trace.note(
+        trace.record(
             now,
             host,
             40,
@@ -280,7 +280,7 @@ extension World {
             crash(host, power: true)
             hosts[host].staysDown = true
             left -= 1
-            trace.note(now, host, 41, 0, "IS LOST")
+            trace.record(now, host, 41, 0, "IS LOST")
         }
     }
 
@@ -288,8 +288,8 @@ extension World {
         guard calmSince == nil, hosts[host].process?.isStarted ?? true else { return }
         crash(host, power: false)
         hosts[host].staysDown = false
-        _ = takeNewIdentity(host)
-        trace.note(now, host, 42, hosts[host].incarnation, "FOLLOWS, as a new host")
+        _ = createIdentity(host)
+        trace.record(now, host, 42, hosts[host].incarnation, "FOLLOWS, as a new host")
         queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 2))
     }
 

@@ -84,18 +84,18 @@ extension World {
             hosts[host].holdups[holder].packets.append(packet)
             return true
         }
-        for (at, holdup) in hosts[host].holdups.enumerated()
+        for (index, holdup) in hosts[host].holdups.enumerated()
         where holdup.kind != kind && !holdup.packets.isEmpty {
-            hosts[host].holdups[at].passes -= 1
+            hosts[host].holdups[index].passes -= 1
         }
         endHoldups(host)
         return false
     }
 
     mutating func endHoldups(_ host: Int) {
-        for (at, holdup) in hosts[host].holdups.enumerated().reversed()
+        for (index, holdup) in hosts[host].holdups.enumerated().reversed()
         where holdup.passes == 0 || holdup.until <= now {
-            hosts[host].holdups.remove(at: at)
+            hosts[host].holdups.remove(at: index)
             for packet in holdup.packets { carry(packet, for: 1) }
         }
     }

@@ -72,7 +72,7 @@ extension World {
         if mayOverlap, plan.has(.membership) || plan.has(.turnover), calmSince == nil {
             overlapCommand(of: host, &dice)
         }
-        trace.note(now, host, 17, 0, "is asked: \(request)")
+        trace.record(now, host, 17, 0, "is asked: \(request)")
         let retriesIfPostponed = calmSince == nil && dice.one(in: 2)
         step(
             host,

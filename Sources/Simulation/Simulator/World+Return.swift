@@ -87,7 +87,7 @@ extension World {
         stopsClocks: Bool
     ) {
         for host in others {
-            trace.note(now, host, 8, 1, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
+            trace.record(now, host, 8, 1, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
             hosts[host].process?.isPaused = true
         }
         returnTrial = ReturnTrial(isMistaken: false, others: others, newest: newest)
@@ -133,7 +133,7 @@ extension World {
         for host in trial.isMistaken ? [trial.others[trial.round]] : trial.others {
             crash(host, power: true)
             hosts[host].staysDown = false
-            trace.note(now, host, 43, 0, "RETURNS")
+            trace.record(now, host, 43, 0, "RETURNS")
             queue.plan(.boot(host: host), at: now + faultDice.pickLog(1_000_000...plan.lease))
         }
         queue.plan(.returnRound, at: now + bound + plan.lease * 3)

@@ -9,7 +9,7 @@ extension World {
         steps += 1
         stepDice = stepLanes.next(host)
         guard let process = hosts[host].process else { return }
-        noteSituations(host, process, input)
+        countSituations(host, process, input)
         let effects = process.replica.step(input, at: clock)
         traceWriter?.step(host, input, effects, in: self)
         copiesAreNoticed(host, effects)
@@ -44,7 +44,7 @@ extension World {
             setTimer(host)
             endForRestart(host)
             passReadiness(host)
-            followJobs(host)
+            stepJobControl(host)
         }
     }
 
@@ -62,7 +62,7 @@ extension World {
                 send(host, envelope)
                 disturb(envelope, of: host)
             case .publish: publish(host)
-            case .tell(let event): told(host, event)
+            case .emit(let event): told(host, event)
             }
         }
     }
@@ -80,7 +80,7 @@ extension World {
         guard page != hosts[host].page else { return }
         let before = hosts[host].page.decree
         hosts[host].page = page
-        trace.note(
+        trace.record(
             now,
             host,
             1,
@@ -89,7 +89,7 @@ extension World {
                 + "slot=\(page.decree?.slot ?? 0) until \(page.validUntil.nanoseconds)"
         )
         traceWriter?.claim(host, page, in: self)
-        notePublished(page.decree)
+        recordPublished(page.decree)
         checkPage(host)
         if plan.has(.move) { lookElsewhere(host, than: before) }
         if plan.isSealed { reach(host) }
@@ -138,7 +138,7 @@ extension World {
     }
 
     private mutating func told(_ host: Int, _ event: Event) {
-        trace.note(now, host, 4, 0, "\(event)")
+        trace.record(now, host, 4, 0, "\(event)")
         hosts[host].process?.told = Snapshot(hosts[host].page)
         checkEvent(host, event)
         switch event {
@@ -157,7 +157,7 @@ extension World {
         case .olderImage:
             // The host continues as if its disk were lost (R23a).
             exit(host)
-            _ = takeNewIdentity(host)
+            _ = createIdentity(host)
             queue.plan(.boot(host: host), at: now + 20_000_000)
         default: break
         }
@@ -187,7 +187,7 @@ extension World {
         }
         let run = faultDice.next()
         hosts[host].process = Process(run: run, seed: faultDice.next(), hosts: plan.hosts)
-        trace.note(now, host, 5, run, "process begins")
+        trace.record(now, host, 5, run, "process begins")
         recall(host)
     }
 
@@ -246,8 +246,8 @@ extension World {
     /// The kernel keeps unsynced writes unless the power fails.
     mutating func crash(_ host: Int, power: Bool) {
         if hosts[host].process != nil {
-            trace.note(now, host, 6, power ? 1 : 0, power ? "POWER LOST" : "KILLED")
-            if power { notePowerLoss(host) }
+            trace.record(now, host, 6, power ? 1 : 0, power ? "POWER LOST" : "KILLED")
+            if power { countPowerLoss(host) }
             // The profile `canary` forgets what was promised and accepted.
             if plan.isForgetful, var record = hosts[host].record {
                 record.promised = .zero
@@ -273,7 +273,7 @@ extension World {
     }
 
     mutating func exit(_ host: Int) {
-        trace.note(now, host, 7, 0, "process ends")
+        trace.record(now, host, 7, 0, "process ends")
         hosts[host].endProcess()
         hosts[host].page = Page(boot: hosts[host].boot)
         disconnect(host)
@@ -281,7 +281,7 @@ extension World {
 
     mutating func pause(_ host: Int) {
         guard let process = hosts[host].process, !process.isPaused else { return }
-        trace.note(now, host, 8, 0, "IS PAUSED")
+        trace.record(now, host, 8, 0, "IS PAUSED")
         hosts[host].process?.isPaused = true
         let time = faultDice.pickLog(plan.lease / 50...plan.lease * 4)
         queue.plan(.wake(host: host, run: process.run), at: now + time)
@@ -291,7 +291,7 @@ extension World {
         guard let process = hosts[host].process, process.run == run, process.isPaused else {
             return
         }
-        trace.note(now, host, 9, 0, "CONTINUES")
+        trace.record(now, host, 9, 0, "CONTINUES")
         let rest = process.rest
         let inbox = process.inbox
         process.isPaused = false

@@ -138,38 +138,38 @@ struct World {
                 InitialList.Entry(name: $0, addresses: ["\($0):7377"])
             }
         )
-        for at in names.indices {
+        for position in names.indices {
             let node = Self.identity(
-                names[at],
-                host: at,
+                names[position],
+                host: position,
                 incarnation: 0,
                 isSealed: plan.isSealed
             )
-            var member = at < plan.founders ? plan.ordinary[at] : Member(id: node)
+            var member = position < plan.founders ? plan.ordinary[position] : Member(id: node)
             member.id = node
-            member.addresses = [Place(at).text]
-            let origin = at < plan.founders ? Origin.bootstrap(list) : .join
+            member.addresses = [Place(position).text]
+            let origin = position < plan.founders ? Origin.bootstrap(list) : .join
             let record = Record(node: node, origin: origin)
             hosts.append(
                 Host(
-                    index: at,
+                    index: position,
                     node: node,
                     member: member,
                     clock: HostClock(at: 0, reading: 0, ppm: 0),
                     drive: Drive(record),
                     memory: StoredRecord(record),
-                    stateOwner: at
+                    stateOwner: position
                 )
             )
-            startClock(of: at)
-            if plan.has(.turnover) { drawEntry(of: at) }
+            startClock(of: position)
+            if plan.has(.turnover) { drawEntry(of: position) }
         }
         if plan.has(.upgrade) { install() }
         if plan.profile == .slewed {
             for host in hosts.indices { hosts[host].countsByDrift = faultDice.one(in: 2) }
         }
-        for at in 0..<plan.members {
-            queue.plan(.boot(host: at), at: faultDice.pickLog(1...plan.lease))
+        for position in 0..<plan.members {
+            queue.plan(.boot(host: position), at: faultDice.pickLog(1...plan.lease))
         }
         for fault in plan.faults where fault.isTimed { planFault(fault) }
         queue.plan(.poll, at: plan.lease)
@@ -248,7 +248,7 @@ struct World {
     mutating func violate(_ property: String, _ detail: String) {
         guard violation == nil, !hasCopies || CopyChecks.asks(property) else { return }
         violation = Violation(property: property, detail: detail, moment: now)
-        trace.note(now, -1, 99, 0, "VIOLATED \(property): \(detail)")
+        trace.record(now, -1, 99, 0, "VIOLATED \(property): \(detail)")
     }
 }
 

@@ -47,7 +47,7 @@ struct Failure: Error {
 }
 
 /// Prints a line and flushes it, because a trap may follow.
-func say(_ line: String) {
+func printLine(_ line: String) {
     print(line)
     fflush(nil)
 }

@@ -38,13 +38,15 @@ struct ExploreCommand: ParsableCommand {
         Crash.arm()
         let worlds = Exploration.all.filter { world == nil || $0.name == world }
         let width = worlds.map(\.name.count).max() ?? 0
-        say(left("world", width) + "      states  transitions  depth  seconds   states/s")
+        printLine(left("world", width) + "      states  transitions  depth  seconds   states/s")
         var isBroken = false
         for world in worlds {
             Crash.name("electsim explore \(world.name)" + (depth.map { " --depth \($0)" } ?? ""))
             let began = clock()
             let findings = world.run(depth: depth) { depth, states, width in
-                if progress { say("  depth \(depth): \(states) states, \(width) of this depth") }
+                if progress {
+                    printLine("  depth \(depth): \(states) states, \(width) of this depth")
+                }
             }
             let seconds = Double(clock() - began) / Double(CLOCKS_PER_SEC)
             let row = [
@@ -52,14 +54,14 @@ struct ExploreCommand: ParsableCommand {
                 right("\(findings.depth)", 7), right(tenths(seconds), 9),
                 right("\(Int(Double(findings.states) / max(seconds, 0.001)))", 11),
             ]
-            say(left(world.name, width) + row.joined() + "  " + verdict(findings))
+            printLine(left(world.name, width) + row.joined() + "  " + verdict(findings))
             if let violation = findings.violation {
                 isBroken = true
-                for line in findings.story { say(line) }
-                say("BROKEN \(violation.property): \(violation.sentence)")
+                for line in findings.story { printLine(line) }
+                printLine("BROKEN \(violation.property): \(violation.sentence)")
             }
         }
-        say(isBroken ? "FAILED" : "PASSED")
+        printLine(isBroken ? "FAILED" : "PASSED")
         if isBroken { throw ExitCode(1) }
     }
 

@@ -40,19 +40,19 @@ struct ReplayCommand: ParsableCommand {
         let plan = try world.plan(seed)
         if let save { try write(plan.fileText, to: save) }
         Crash.name(plan.command + " --trace")
-        say(plan.table)
-        say("")
+        printLine(plan.table)
+        printLine("")
         let traceWriter = tla.map { _ in TLATraceWriter(plan) }
-        let run = Run(plan, trace: trace ? { say($0) } : nil, traceWriter: traceWriter)
+        let run = Run(plan, trace: trace ? { printLine($0) } : nil, traceWriter: traceWriter)
         if let tla, let traceWriter { try write(traceWriter, to: tla) }
         if let violation = run.violation {
             if !trace { tail(of: plan) }
-            say("\nhash \(run.hashText)")
-            say("FAILED \(violation.property): \(violation.detail)")
+            printLine("\nhash \(run.hashText)")
+            printLine("FAILED \(violation.property): \(violation.detail)")
             throw ExitCode(1)
         }
-        say("\(run.events) events, \(run.decrees) decrees, hash \(run.hashText)")
-        say("PASSED")
+        printLine("\(run.events) events, \(run.decrees) decrees, hash \(run.hashText)")
+        printLine("PASSED")
     }
 }
 
@@ -72,15 +72,15 @@ func tail(of plan: Plan) {
         last.append(line)
         if last.count > 50 { last.removeFirst() }
     }
-    for line in last { say(line) }
+    for line in last { printLine(line) }
 }
 
 func report(_ violation: Violation, of plan: Plan) {
-    say(plan.table + "\n")
+    printLine(plan.table + "\n")
     tail(of: plan)
-    say("\nFAILED seed \(plan.seed): \(violation.property): \(violation.detail)")
-    say("  repeat with: \(plan.command) --trace")
-    say("  make it smaller with: electsim shrink \(plan.seed)\(plan.options)\n")
+    printLine("\nFAILED seed \(plan.seed): \(violation.property): \(violation.detail)")
+    printLine("  repeat with: \(plan.command) --trace")
+    printLine("  make it smaller with: electsim shrink \(plan.seed)\(plan.options)\n")
 }
 
 struct ShrinkCommand: ParsableCommand {
@@ -114,22 +114,22 @@ struct ShrinkCommand: ParsableCommand {
         let found = shrinker.shrink(first)
         Progress.clear()
         guard let (plan, failure) = found else {
-            say("seed \(seed) breaks nothing: there is nothing to shrink")
-            say("  \(first.command)")
+            printLine("seed \(seed) breaks nothing: there is nothing to shrink")
+            printLine("  \(first.command)")
             throw ExitCode(1)
         }
-        say(plan.table)
-        say("tried         \(shrinker.tries) worlds")
-        say("left          faults \(failure.faults.count), hosts \(plan.hosts)\n")
+        printLine(plan.table)
+        printLine("tried         \(shrinker.tries) worlds")
+        printLine("left          faults \(failure.faults.count), hosts \(plan.hosts)\n")
         var lines: [String] = []
         if traps {
             lines = Trapping.trace(plan)
         } else {
             _ = Run(plan) { lines.append($0) }
         }
-        for line in Story(lines).lines { say(line) }
-        say("\nFAILED \(failure.property)")
-        say("  repeat with: \(plan.command) --trace")
+        for line in Story(lines).lines { printLine(line) }
+        printLine("\nFAILED \(failure.property)")
+        printLine("  repeat with: \(plan.command) --trace")
     }
 }
 

@@ -55,7 +55,7 @@ struct RunCommand: ParsableCommand {
         // Report a wrong file once, and not in each process.
         _ = try world.plan(seeds.first)
         var tally = try isParallel && part == nil ? spread() : runPart()
-        if part != nil { return say(tally.line) }
+        if part != nil { return printLine(tally.line) }
         let seconds = Double(clock() - began) / Double(CLOCKS_PER_SEC)
         if situations {
             for (count, situation) in zip(tally.reached, Situation.allCases) {
@@ -69,17 +69,17 @@ struct RunCommand: ParsableCommand {
         for (count, waiver) in zip(tally.waived, Waiver.allCases) where count > 0 {
             row("\(count)", waiver.rawValue)
         }
-        for line in tally.progressLines { say(line) }
-        say(tally.text)
+        for line in tally.progressLines { printLine(line) }
+        printLine(tally.text)
         let digits = String(tally.hash, radix: 16)
         let pace = isParallel ? "" : ", \(Int(Double(tally.events) / max(seconds, 0.001))) events/s"
-        say("hash \(digits)\(pace)")
-        say(tally.failed == 0 ? "PASSED" : "FAILED \(tally.failed)")
+        printLine("hash \(digits)\(pace)")
+        printLine(tally.failed == 0 ? "PASSED" : "FAILED \(tally.failed)")
         if tally.failed > 0 { throw ExitCode(1) }
     }
 
     private func row(_ number: String, _ text: String) {
-        say(String(repeating: " ", count: max(0, 7 - number.count)) + "\(number)  \(text)")
+        printLine(String(repeating: " ", count: max(0, 7 - number.count)) + "\(number)  \(text)")
     }
 
     private func runPart() throws -> Tally {
@@ -91,12 +91,14 @@ struct RunCommand: ParsableCommand {
             let run = Run(plan)
             tally.add(run)
             if list {
-                say("\(seed) \(run.hashText) \(run.events) \(run.decrees) \(run.election ?? -1)")
+                printLine(
+                    "\(seed) \(run.hashText) \(run.events) \(run.decrees) \(run.election ?? -1)"
+                )
             }
             if part == nil {
                 Progress.show("\(tally.seeds) of \(total) seeds")
             } else if tally.seeds % 50 == 0 {
-                say("AT \(tally.seeds)")
+                printLine("AT \(tally.seeds)")
             }
             if let violation = run.violation {
                 if part == nil { Progress.clear() }
@@ -117,7 +119,7 @@ struct RunCommand: ParsableCommand {
         var tally = Tally()
         var done = Array(repeating: 0, count: workers.count)
         var isWhole = Array(repeating: false, count: workers.count)
-        Worker.follow(workers) { worker, line in
+        Worker.collect(workers) { worker, line in
             if let part = Tally(line: line) {
                 tally.add(part)
                 isWhole[worker] = true
@@ -126,7 +128,7 @@ struct RunCommand: ParsableCommand {
                 Progress.show("\(done.reduce(0, +)) of \(seeds.last - seeds.first + 1) seeds")
             } else {
                 Progress.clear()
-                say(line)
+                printLine(line)
             }
         }
         Progress.clear()

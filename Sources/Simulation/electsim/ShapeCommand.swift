@@ -91,38 +91,40 @@ struct ShapeCommand: ParsableCommand {
         shape.down = down
         let outcome = shape.play(failures: members > 2 ? failures : 0)
         if members > 2 {
-            say(
+            printLine(
                 "failover         \(text(outcome.median)) in the median, \(text(outcome.worst)) at worst"
             )
-            say("by the sum       \(text(outcome.bound)) at worst, if no packet is lost")
+            printLine("by the sum       \(text(outcome.bound)) at worst, if no packet is lost")
         } else {
-            say("failover         none: \(members) voters have none to spare")
+            printLine("failover         none: \(members) voters have none to spare")
         }
         let share = Double(outcome.leaderlessPPM) / 10_000
-        say(
+        printLine(
             "without a leader \((share * 100).rounded() / 100) % of the time in which all hosts run"
         )
         let job = shape.watchJob(for: watch)
         if let job {
             let silences = job.silences > 0 ? " with \(job.silences) silences" : ""
-            say(
+            printLine(
                 "job ended        \(job.ended) times under the same leader, "
                     + "\(job.leaderChanges) by a new one, in \(text(watch))\(silences)"
             )
         }
         shape.lease = max(lease, outcome.lease, job?.lease ?? lease)
-        say(
+        printLine(
             "job survives     \(text(shape.margin.silence)) of silence, then has "
                 + "\(text(shape.margin.timeToStop)) to stop"
         )
         if shape.lease > lease {
-            say("lease in force   \(text(shape.lease)): no leader could hold \(text(lease)) safely")
+            printLine(
+                "lease in force   \(text(shape.lease)): no leader could hold \(text(lease)) safely"
+            )
         }
         guard let advice = shape.advised() else {
-            return say("lease to set     none suits this cluster")
+            return printLine("lease to set     none suits this cluster")
         }
-        say("lease to set     \(text(advice.lease))")
-        say("heartbeat to set \(text(advice.heartbeat))")
+        printLine("lease to set     \(text(advice.lease))")
+        printLine("heartbeat to set \(text(advice.heartbeat))")
     }
 
     private func text(_ span: Span?) -> String {

@@ -18,12 +18,12 @@ struct Worker {
 
     func finish() -> [String] {
         var lines: [String] = []
-        Worker.follow([self]) { lines.append($1) }
+        Worker.collect([self]) { lines.append($1) }
         return lines
     }
 
     /// Passes on each line with the index of its worker, until all workers have exited.
-    static func follow(_ workers: [Worker?], take: (Int, String) -> Void) {
+    static func collect(_ workers: [Worker?], take: (Int, String) -> Void) {
         var rest = Array(repeating: [UInt8](), count: workers.count)
         var part = [UInt8](repeating: 0, count: 65_536)
         // poll(2) ignores negative descriptors.
@@ -32,17 +32,17 @@ struct Worker {
             guard unsafe poll(&places, nfds_t(places.count), -1) >= 0 || errno == EINTR else {
                 break
             }
-            for at in places.indices where places[at].fd >= 0 && places[at].revents != 0 {
-                let count = unsafe read(places[at].fd, &part, part.count)
+            for index in places.indices where places[index].fd >= 0 && places[index].revents != 0 {
+                let count = unsafe read(places[index].fd, &part, part.count)
                 if count < 0, errno == EINTR { continue }
-                if count <= 0 { places[at].fd = -1 }
-                rest[at] += part[..<max(count, 0)]
-                var lines = rest[at].split(
+                if count <= 0 { places[index].fd = -1 }
+                rest[index] += part[..<max(count, 0)]
+                var lines = rest[index].split(
                     separator: UInt8(ascii: "\n"),
                     omittingEmptySubsequences: false
                 )
-                rest[at] = Array(lines.removeLast())
-                for line in lines { take(at, String(decoding: line, as: UTF8.self)) }
+                rest[index] = Array(lines.removeLast())
+                for line in lines { take(index, String(decoding: line, as: UTF8.self)) }
             }
         }
         for worker in workers.compactMap({ $0 }) {

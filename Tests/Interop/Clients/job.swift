@@ -19,11 +19,11 @@ struct Job {
             if take("return") { return }
             // This blocks a cooperative thread, which must not delay the exit.
             if take("ignore") { keepNoting("ignores", seconds: 3600) }
-            if take("step") { await noteInThread("steps", seconds: 1) }
+            if take("step") { await recordInThread("steps", seconds: 1) }
             note("works")
             try? await Task.sleep(for: .milliseconds(50))
         }
-        await noteInThread("stops", seconds: Double(variable("JOB_STOP")) ?? 0)
+        await recordInThread("stops", seconds: Double(variable("JOB_STOP")) ?? 0)
         note("ended")
     }
 
@@ -47,7 +47,7 @@ struct Job {
         }
     }
 
-    private func noteInThread(_ state: String, seconds: Double) async {
+    private func recordInThread(_ state: String, seconds: Double) async {
         await withCheckedContinuation { step in
             Thread.detachNewThread {
                 keepNoting(state, seconds: seconds)

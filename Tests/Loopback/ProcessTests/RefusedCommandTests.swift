@@ -242,8 +242,8 @@ struct RefusalRow {
                     RefusalRow(place: place, status: status, command: command, sentence: "")
                 )
             } else {
-                let at = rows.count - 1
-                rows[at].sentence += rows[at].sentence.isEmpty ? line : " " + line
+                let index = rows.count - 1
+                rows[index].sentence += rows[index].sentence.isEmpty ? line : " " + line
             }
         }
         try #require(!rows.isEmpty)

@@ -54,9 +54,9 @@ extension ProcessTests {
             let pause: Int64 = 500_000_000 + (killsWatcher ? Self.allowance : 0)
             for step in 0..<3 {
                 for round in rounds { round.inflict(step) }
-                Round.noteEnds(of: rounds, within: pause)
+                Round.recordEnds(of: rounds, within: pause)
             }
-            Round.noteEnds(of: rounds, within: Int64(Program.patience) * 1_000_000)
+            Round.recordEnds(of: rounds, within: Int64(Program.patience) * 1_000_000)
             for round in rounds {
                 let end = try #require(round.end, "\(round.faults): the command is still there")
                 let lease = try Int64(round.host.pageFields().validUntil)
@@ -254,7 +254,7 @@ private final class Round {
 
     /// Notes when the last process of each command has ended. Returns after `span` nanoseconds
     /// at the latest.
-    static func noteEnds(of rounds: [Round], within span: Int64) {
+    static func recordEnds(of rounds: [Round], within span: Int64) {
         let deadline = BootClock.now() + span
         while BootClock.now() < deadline, rounds.contains(where: { $0.end == nil }) {
             var ends = rounds.map {

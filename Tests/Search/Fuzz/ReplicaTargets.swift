@@ -43,8 +43,8 @@ struct Rehearsal {
     ]
 
     private init() {
-        let founders = Self.nodes.prefix(3).enumerated().map { at, node in
-            InitialList.Entry(name: node.name, addresses: ["10.0.0.\(at + 1):7377"])
+        let founders = Self.nodes.prefix(3).enumerated().map { index, node in
+            InitialList.Entry(name: node.name, addresses: ["10.0.0.\(index + 1):7377"])
         }
         for host in 0..<4 {
             let record = Record(

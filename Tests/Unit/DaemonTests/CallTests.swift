@@ -318,8 +318,8 @@ struct LastingCallTests {
         #expect(server.control?.hasWatchers == false)
         try caller.send(Call(.watch, more: true))
         #expect(server.control?.hasWatchers == true)
-        server.control?.tell(Array("{\"a\":1}\0".utf8))
-        server.control?.tell(Array("{\"b\":2}\0".utf8))
+        server.control?.broadcast(Array("{\"a\":1}\0".utf8))
+        server.control?.broadcast(Array("{\"b\":2}\0".utf8))
         let replies = try caller.replies()
         #expect(replies.count == 3)
         #expect(replies[0].contains(#""kind":"snapshot""#))
@@ -337,13 +337,13 @@ struct LastingCallTests {
         let event = [UInt8](repeating: UInt8(ascii: "x"), count: 60_000) + [0]
         var told = 0
         while server.control?.count == 2, told < 100 {
-            server.control?.tell(event)
+            server.control?.broadcast(event)
             told += 1
             #expect(try quick.replies().count >= 1)
         }
         #expect(server.control?.count == 1)
         #expect(told < 40, "\(told) events of 60 kB were kept for a program that does not read")
-        server.control?.tell(event)
+        server.control?.broadcast(event)
         #expect(try quick.replies().count == 1)
     }
 

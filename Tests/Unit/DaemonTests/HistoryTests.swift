@@ -27,7 +27,7 @@ struct HistoryTests {
     private func write(_ slots: ClosedRange<UInt64>) throws {
         var history = try History(in: temporary.path)
         try history.begin(nil)?()
-        for slot in slots { try history.note(Samples.decree(slot: slot), at: 1_795_224_001)() }
+        for slot in slots { try history.record(Samples.decree(slot: slot), at: 1_795_224_001)() }
     }
 
     private func slots(_ history: borrowing History) -> [UInt64] {
@@ -74,7 +74,7 @@ struct HistoryTests {
             decree(1, epoch: 1, .elected), decree(2, epoch: 2, .transfer, why),
             decree(3, epoch: 2, .down),
         ] {
-            try history.note(decree, at: 0)()
+            try history.record(decree, at: 0)()
         }
         let next = try History(in: temporary.path)
         let found = next.leaderChange
@@ -89,10 +89,10 @@ struct HistoryTests {
     )
     func missed() throws {
         var history = try History(in: temporary.path)
-        _ = history.note(decree(1, epoch: 1, .elected), at: 0)
-        _ = history.note(decree(3, epoch: 2, .down), at: 0)
+        _ = history.record(decree(1, epoch: 1, .elected), at: 0)
+        _ = history.record(decree(3, epoch: 2, .down), at: 0)
         let first = history.leaderChange
-        _ = history.note(decree(5, epoch: 3, .expired), at: 0)
+        _ = history.record(decree(5, epoch: 3, .expired), at: 0)
         let second = history.leaderChange
         #expect(first?.reason?.hasPrefix("unknown") == true)
         #expect(second?.decree == 5 && second?.reason == nil)
@@ -103,9 +103,9 @@ struct HistoryTests {
         try write(1...1)
         var history = try History(in: temporary.path)
         try history.begin(nil)?()
-        try history.note(Samples.decree(slot: 2), at: 20, Samples.at(20_000))()
+        try history.record(Samples.decree(slot: 2), at: 20, Samples.at(20_000))()
         #expect(history.correct(by: 50, at: Samples.at(50_000)) == nil)
-        try history.note(Samples.decree(slot: 3), at: 60, Samples.at(60_000))()
+        try history.record(Samples.decree(slot: 3), at: 60, Samples.at(60_000))()
         #expect(try lines()[1].contains("1970-01-01T00:00:20Z"))
         try history.correct(by: 1_795_224_100, at: Samples.at(100_000))?()
         let times = try lines().compactMap { HistoryEntry(line: Array($0.utf8))?.time }
@@ -132,11 +132,11 @@ struct HistoryTests {
         var history = try History(in: temporary.path)
         try history.begin(nil)?()
         // Drop the worker's job, as if the disk had no room for the line.
-        _ = history.note(Samples.decree(slot: 4), at: 1_795_224_001)
+        _ = history.record(Samples.decree(slot: 4), at: 1_795_224_001)
         let isFirst = history.lose()
         #expect(isFirst)
-        try history.note(Samples.decree(slot: 5), at: 1_795_224_001)()
-        try history.note(Samples.decree(slot: 6), at: 1_795_224_001)()
+        try history.record(Samples.decree(slot: 5), at: 1_795_224_001)()
+        try history.record(Samples.decree(slot: 6), at: 1_795_224_001)()
         #expect(try found() == [1, 2, 3, 4, 5, 6])
     }
 
@@ -182,7 +182,7 @@ struct HistoryTests {
         )
         var history = try History(in: temporary.path)
         #expect(history.remark?.contains("nothing depends on it") == true)
-        let job = history.note(Samples.decree(slot: 1), at: 0)
+        let job = history.record(Samples.decree(slot: 1), at: 0)
         #expect(throws: SystemError.self, "its line is lost") { try job() }
         #expect(slots(history) == [1])
     }

@@ -26,7 +26,7 @@ struct HoldTests {
 
     private func change(_ change: (SocketUnderTest) -> Void) {
         change(server)
-        server.followJobs()
+        server.stepJobControl()
     }
 
     /// The states in the replies to the holder. `…` means that more replies follow.
@@ -59,7 +59,7 @@ struct HoldTests {
         #expect(try holder.replies().isEmpty)
         #expect(server.heldWords.isEmpty)
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
-        server.followJobs()
+        server.stepJobControl()
         #expect(try holder.replies().count == 1)
         #expect(server.heldWords == [true])
     }
@@ -116,7 +116,7 @@ struct HoldTests {
             $0.jobs.holdLimit = .zero
             $0.handsOver = true
         }
-        server.followJobs()
+        server.stepJobControl()
         #expect(server.heldWords == [true, false])
         #expect(server.overdue == 1)
         #expect(try words() == ["held…", "let_go…"])
@@ -130,18 +130,18 @@ struct HoldTests {
         server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
         server.handsOver = true
-        server.jobs.follow(
+        server.jobs.resume(
             FormerRun(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
-        server.followJobs(at: now)
+        server.stepJobControl(at: now)
         #expect(server.heldWords == [true])
         let holder = try server.connect()
         try holder.send(Call(.hold, more: true))
         #expect(try holder.replies().count == 1)
         let end = server.jobs.deadline
-        server.followJobs(at: end)
+        server.stepJobControl(at: end)
         let reply = try Reply<HoldReply>(Array(#require(holder.replies().first).utf8))
         #expect(reply.content.state == .letGo)
         holder.close()
@@ -154,13 +154,13 @@ struct HoldTests {
         let server = try SocketUnderTest()
         server.jobClock = now
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: 6)
-        server.jobs.follow(
+        server.jobs.resume(
             FormerRun(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
-        server.followJobs(at: now)
-        server.followJobs(at: server.jobs.deadline)
+        server.stepJobControl(at: now)
+        server.stepJobControl(at: server.jobs.deadline)
         #expect(server.heldWords == [true, false])
     }
 
@@ -169,19 +169,19 @@ struct HoldTests {
         server.unitsMayRun = true
         server.jobs.holdLimit = .milliseconds(1)
         server.handsOver = true
-        server.jobs.follow(
+        server.jobs.resume(
             FormerRun(leaseEnd: .never),
             longestLease: .zero,
             at: now
         )
-        server.followJobs(at: now)
-        server.followJobs(at: now + .milliseconds(500))
+        server.stepJobControl(at: now)
+        server.stepJobControl(at: now + .milliseconds(500))
         #expect(server.aborts == 0)
         #expect(try words() == ["held…"])
-        server.followJobs(at: now + .milliseconds(1_000))
+        server.stepJobControl(at: now + .milliseconds(1_000))
         #expect(server.aborts == 0)
         #expect(try words() == ["let_go…"])
-        server.followJobs(at: now + .milliseconds(1_001))
+        server.stepJobControl(at: now + .milliseconds(1_001))
         #expect(server.aborts == 1)
     }
 
@@ -267,7 +267,7 @@ struct HoldTests {
         change { $0.unitsMayRun = true }
         change { $0.jobs.stop() }
         #expect(server.jobs.stopRequest == .final && !server.hasStopped)
-        server.followJobs(at: now + .seconds(10))
+        server.stepJobControl(at: now + .seconds(10))
         #expect(server.hasStopped && server.heldWords.last == true)
     }
 

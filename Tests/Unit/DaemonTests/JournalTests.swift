@@ -30,10 +30,10 @@ struct JournalLinesTests {
         let (end, descriptor) = pipe()
         defer { for one in [end, descriptor] { close(one) } }
         var plain = JournalLines(descriptor: descriptor, hasPriorities: false)
-        plain.say(.warning, "the disk is slow")
+        plain.log(.warning, "the disk is slow")
         var journal = JournalLines(descriptor: descriptor, hasPriorities: true)
-        journal.say(.warning, "the disk is slow")
-        journal.say(.error, "two\nlines")
+        journal.log(.warning, "the disk is slow")
+        journal.log(.error, "two\nlines")
         #expect(
             take(end) == """
                 electd: the disk is slow
@@ -50,7 +50,7 @@ struct JournalLinesTests {
         let (end, descriptor) = pipe()
         defer { for one in [end, descriptor] { close(one) } }
         var journal = JournalLines(descriptor: descriptor, hasPriorities: false)
-        journal.say(.notice, "labels a=\u{1B}]0;x\u{7} \u{9B}2J b\u{85}c\u{2028}é\nnext")
+        journal.log(.notice, "labels a=\u{1B}]0;x\u{7} \u{9B}2J b\u{85}c\u{2028}é\nnext")
         #expect(take(end) == "electd: labels a= ]0;x   2J b c é\nelectd: next\n")
     }
 
@@ -59,8 +59,8 @@ struct JournalLinesTests {
         let (end, descriptor) = pipe()
         defer { for one in [end, descriptor] { close(one) } }
         var journal = JournalLines(descriptor: descriptor, hasPriorities: false)
-        journal.say(.notice, String(repeating: "x", count: 5000))
-        journal.say(.notice, "next")
+        journal.log(.notice, String(repeating: "x", count: 5000))
+        journal.log(.notice, "next")
         let said = take(end)
         #expect(said.utf8.count == 4096 + "electd: next\n".utf8.count)
         #expect(said.hasSuffix("x\nelectd: next\n"))
@@ -72,9 +72,9 @@ struct JournalLinesTests {
         defer { for one in [end, descriptor] { close(one) } }
         var journal = JournalLines(descriptor: descriptor, hasPriorities: true)
         let long = String(repeating: "x", count: 1_000)
-        for _ in 0..<2_000 { journal.say(.info, long) }
+        for _ in 0..<2_000 { journal.log(.info, long) }
         while !take(end).isEmpty {}
-        journal.say(.info, "after")
+        journal.log(.info, "after")
         let lines = take(end).split(separator: "\n")
         #expect(lines.count == 2)
         #expect(lines.first?.hasPrefix("<4>") == true)
@@ -108,7 +108,7 @@ struct JournalLinesTests {
         defer { close(end) }
         let way = try UnixDatagram(to: "\(directory.path)/socket")
         var journal = JournalLines(entries: way, descriptor: -1)
-        journal.say(.notice, "leads: epoch=7", [JournalField("ELECTD_EPOCH", "7")])
+        journal.log(.notice, "leads: epoch=7", [JournalField("ELECTD_EPOCH", "7")])
         #expect(
             take(end) == """
                 MESSAGE=leads: epoch=7
@@ -128,9 +128,9 @@ struct JournalLinesTests {
         let way = try UnixDatagram(to: "\(directory.path)/socket")
         var journal = JournalLines(entries: way, descriptor: -1)
         let long = String(repeating: "x", count: 1_000)
-        for _ in 0..<2_000 { journal.say(.info, long) }
+        for _ in 0..<2_000 { journal.log(.info, long) }
         while !take(end).isEmpty {}
-        journal.say(.info, "after")
+        journal.log(.info, "after")
         #expect(take(end).contains("lines were lost before this one\nPRIORITY=4\n"))
         #expect(take(end).hasPrefix("MESSAGE=after\n"))
     }
@@ -147,12 +147,12 @@ struct JournalLinesTests {
         var journal = JournalLines(entries: way, descriptor: descriptor)
         for epoch in 1...3 {
             let place = bind(path)
-            journal.say(.notice, "leads: epoch=\(epoch)")
+            journal.log(.notice, "leads: epoch=\(epoch)")
             #expect(take(place).hasPrefix("MESSAGE=leads: epoch=\(epoch)\n"))
             close(place)
             // First the file of the closed socket is still there, then it is removed.
             for text in ["no listener", "no file"] {
-                journal.say(.warning, text)
+                journal.log(.warning, text)
                 #expect(take(end) == "<4>\(text)\n")
                 _ = unsafe unlink(path)
             }

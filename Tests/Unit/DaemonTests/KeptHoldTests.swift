@@ -24,7 +24,7 @@ struct KeptHoldTests {
         server.answer = FakeElectd.Samples.answer(.leader, leader: "db1", epoch: epoch)
         server.publishedAt = time
         server.answer.validUntil = UInt64(time + .seconds(300))
-        server.followJobs()
+        server.stepJobControl()
     }
 
     private func reply() throws -> KeepHoldReply? {
@@ -83,7 +83,7 @@ struct KeptHoldTests {
         renew()
         _ = try call()
         server.handsOver = true
-        server.followJobs()
+        server.stepJobControl()
         let last = try #require(try call())
         #expect(last.state == .letGo && last.workFor == 0 && last.endWithin <= 5000)
         #expect(server.heldWords == [true])
@@ -97,8 +97,8 @@ struct KeptHoldTests {
         renew()
         _ = try call()
         server.handsOver = true
-        server.followJobs()
-        server.followJobs(at: server.jobs.deadline)
+        server.stepJobControl()
+        server.stepJobControl(at: server.jobs.deadline)
         #expect(server.heldWords == [true, false])
         #expect(server.jobs.deadline == .never)
         #expect(try call() == KeepHoldReply(.letGo, epoch: 6))

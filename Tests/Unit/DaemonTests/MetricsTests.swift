@@ -12,7 +12,7 @@ struct MetricsTests {
     @Test("histogram buckets are cumulative, and the last one has everything")
     func histogram() {
         var histogram = Histogram()
-        for time: Int64 in [50, 100, 101, 20_000_000] { histogram.note(.microseconds(time)) }
+        for time: Int64 in [50, 100, 101, 20_000_000] { histogram.observe(.microseconds(time)) }
         var page = Exposition()
         page.add("t_seconds", "Times.", histogram)
         let lines = page.text.split(separator: "\n")
@@ -38,21 +38,21 @@ struct MetricsTests {
     func changes() {
         var counters = Counters()
         counters.begin(Samples.decree(epoch: 4))
-        counters.noteDecided(Samples.decree(slot: 8, epoch: 4, cause: .settings))
+        counters.countDecided(Samples.decree(slot: 8, epoch: 4, cause: .settings))
         #expect(Cause.allCases.allSatisfy { counters.leaderChanges($0) == 0 })
-        counters.noteDecided(Samples.decree(slot: 9, epoch: 5, cause: .transfer))
-        counters.noteDecided(Samples.decree(slot: 10, epoch: 6, cause: .transfer))
+        counters.countDecided(Samples.decree(slot: 9, epoch: 5, cause: .transfer))
+        counters.countDecided(Samples.decree(slot: 10, epoch: 6, cause: .transfer))
         #expect(counters.leaderChanges(.transfer) == 2)
     }
 
     @Test("the time without a leader is measured")
     func leaderless() {
         var counters = Counters()
-        counters.noteAnswer(.unsure, at: Samples.at(10))
-        counters.noteAnswer(.unsure, at: Samples.at(20))
+        counters.recordAnswer(.unsure, at: Samples.at(10))
+        counters.recordAnswer(.unsure, at: Samples.at(20))
         #expect(counters.leaderless(at: Samples.at(40)) == .milliseconds(30))
-        counters.noteAnswer(.follower, at: Samples.at(50))
-        counters.noteAnswer(.unsure, at: Samples.at(100))
+        counters.recordAnswer(.follower, at: Samples.at(50))
+        counters.recordAnswer(.unsure, at: Samples.at(100))
         #expect(counters.leaderless(at: Samples.at(101)) == .milliseconds(41))
     }
 
@@ -73,11 +73,11 @@ struct MetricsTests {
     func links() {
         var counters = Counters()
         let message = ack(sentAt: Samples.at(10))
-        counters.noteSent(Envelope(to: Samples.db2, number: 1, message: message))
-        counters.noteSent(Envelope(to: Samples.db2, number: 1, attempt: 1, message: message))
-        counters.noteReceived(message, from: Samples.db2, at: Samples.at(12))
-        counters.noteReceived(message, from: Samples.node("stranger"), at: Samples.at(12))
-        counters.noteDecided(Samples.decree())
+        counters.countSent(Envelope(to: Samples.db2, number: 1, message: message))
+        counters.countSent(Envelope(to: Samples.db2, number: 1, attempt: 1, message: message))
+        counters.countReceived(message, from: Samples.db2, at: Samples.at(12))
+        counters.countReceived(message, from: Samples.node("stranger"), at: Samples.at(12))
+        counters.countDecided(Samples.decree())
         #expect(counters.links.map(\.peer) == ["db2"])
         let link = counters.links[0]
         #expect((link.sent, link.resent, link.received, link.acks) == (2, 1, 1, 1))
@@ -87,7 +87,7 @@ struct MetricsTests {
     func roundTrips() {
         var counters = Counters()
         for sentAt in [Samples.at(10), .zero, Samples.at(13), Instant(nanoseconds: .min)] {
-            counters.noteReceived(ack(sentAt: sentAt), from: Samples.db2, at: Samples.at(12))
+            counters.countReceived(ack(sentAt: sentAt), from: Samples.db2, at: Samples.at(12))
         }
         #expect(counters.roundTrips.sum == .milliseconds(2))
         #expect(counters.roundTrips.counts.reduce(0, +) == 1)
@@ -98,7 +98,7 @@ struct MetricsTests {
 struct TimingTests {
     private func measured(_ milliseconds: Int64...) -> Measurements {
         var measured = Measurements()
-        for one in milliseconds { measured.note(.milliseconds(one)) }
+        for one in milliseconds { measured.record(.milliseconds(one)) }
         return measured
     }
 
@@ -109,12 +109,12 @@ struct TimingTests {
         let reply = measured(3, 1, 9).reply("sync")
         #expect(reply == Measured(name: "sync", count: 3, typical: 3_000_000, worst: 9_000_000))
         var many = measured(1000)
-        for _ in 0..<Measurements.count - 1 { many.note(.milliseconds(1)) }
+        for _ in 0..<Measurements.count - 1 { many.record(.milliseconds(1)) }
         #expect(many.worst == .milliseconds(1000))
-        many.note(.milliseconds(2))
+        many.record(.milliseconds(2))
         #expect(many.worst == .milliseconds(2), "old measurements are dropped")
         var idle = measured(1, 1)
-        idle.note(.seconds(9), at: Instant.now() + .seconds(-3600))
+        idle.record(.seconds(9), at: Instant.now() + .seconds(-3600))
         #expect(idle.worst == .milliseconds(1), "a stall is forgotten after an hour")
     }
 
@@ -186,7 +186,7 @@ struct TimingTests {
         func renew(at time: Int64, epoch: UInt64 = 4) {
             let decree = Samples.decree(epoch: epoch)
             let answer = Answer(standing: .leader, decree: decree, validUntil: .never)
-            delays.note(answer, renewedAt: Samples.at(time), at: Samples.at(time + 1))
+            delays.observe(answer, renewedAt: Samples.at(time), at: Samples.at(time + 1))
         }
         for time: Int64 in [1000, 1082, 1282, 1364, 9000] { renew(at: time) }
         renew(at: 10_000, epoch: 6)

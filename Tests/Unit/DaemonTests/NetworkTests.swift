@@ -400,7 +400,7 @@ struct DropNoticesTests {
     func wrongKey() throws {
         var notices = DropNotices()
         let counts = try counts(afterStrangers: 2)
-        notices.note(counts[0], counts[1], from: source)
+        notices.record(counts[0], counts[1], from: source)
         #expect(notices.deadline == .zero)
         let said = notices.due(at: Samples.at(5))
         #expect(said.count == 1)
@@ -412,11 +412,11 @@ struct DropNoticesTests {
     func rarely() throws {
         var notices = DropNotices()
         let counts = try counts(afterStrangers: 4)
-        notices.note(counts[0], counts[1], from: source)
+        notices.record(counts[0], counts[1], from: source)
         _ = notices.due(at: Samples.at(5))
         #expect(notices.deadline == nil)
-        notices.note(counts[1], counts[2], from: source)
-        notices.note(counts[2], counts[4], from: source)
+        notices.record(counts[1], counts[2], from: source)
+        notices.record(counts[2], counts[4], from: source)
         #expect(notices.due(at: Samples.at(10_004)).isEmpty)
         let said = notices.due(at: Samples.at(10_005))
         #expect(said.first?.hasPrefix("3 datagrams were dropped") == true)
@@ -434,13 +434,13 @@ struct FailedSendsTests {
         var failed = FailedSends()
         for second in 0..<100 as Range<Int64> {
             for host in 1...50 as ClosedRange<UInt8> {
-                failed.note(.wouldBlock, to: address(host), at: Samples.at(second * 1000))
+                failed.record(.wouldBlock, to: address(host), at: Samples.at(second * 1000))
             }
         }
         let first = failed.takeWarnings()
         #expect(first.count == FailedSends.namedMax && failed[.queueFull] == 5000)
         #expect(first[0].hasPrefix("cannot send to 10.0.0.1:7377: its queue is full; "))
-        failed.note(.notPermitted, to: address(1), at: Samples.at(160_000))
+        failed.record(.notPermitted, to: address(1), at: Samples.at(160_000))
         #expect(failed.takeWarnings().map { $0.hasSuffix("firewall of this host") } == [true])
         #expect(failed[.forbidden] == 1)
     }

@@ -115,10 +115,10 @@ final class NodeUnderTest {
         node.withdrawIfOver()
         for one in ready {
             switch one.token {
-            case Token.worker: node.takeCompletions()
-            case Token.resolver: node.takeAddresses()
-            case Token.companionFiles: node.takeFileChanges()
-            default: try node.takeDatagrams(from: 0)
+            case Token.worker: node.handleCompletions()
+            case Token.resolver: node.handleResolvedAddresses()
+            case Token.companionFiles: node.handleFileChanges()
+            default: try node.receiveDatagrams(from: 0)
             }
         }
         node.passTime(firing: node.timers)

@@ -34,7 +34,7 @@ import Testing
         ) {
             let failure = isReady ? nil : "a b"
             let time = time.map(Span.milliseconds)
-            readiness.take(name, failure: failure, for: time, from: connection, at: now)
+            readiness.record(name, failure: failure, for: time, from: connection, at: now)
             pass(0)
         }
 

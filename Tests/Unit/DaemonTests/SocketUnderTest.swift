@@ -41,7 +41,7 @@ final class SocketUnderTest: ControlHost {
     private(set) var hasStopped = false
 
     /// Takes steps of `jobs`, as the daemon does at the end of each turn.
-    func followJobs(at time: Instant? = nil) {
+    func stepJobControl(at time: Instant? = nil) {
         let now = time ?? jobClock ?? .now()
         var facts = JobControl.Facts()
         facts.election.handsOver = handsOver
@@ -68,7 +68,7 @@ final class SocketUnderTest: ControlHost {
             default: break
             }
         }
-        if !effects.isEmpty { followJobs(at: now) }
+        if !effects.isEmpty { stepJobControl(at: now) }
     }
 
     /// How many programs did not let go in time.
@@ -112,7 +112,7 @@ final class SocketUnderTest: ControlHost {
         guard !ready.isEmpty || control?.hasUnfinishedCalls ?? false else { return false }
         control?.beginTurn()
         for one in ready { control?.handle(one) }
-        followJobs()
+        stepJobControl()
         return true
     }
 

@@ -65,8 +65,8 @@ struct StatusReportTests {
     @Test("if all reachable voters are drained, the status names them and which host to start")
     mutating func allDrained() {
         var state = decree.state
-        for at in state.members.indices {
-            state.members[at].isDrained = state.members[at].id != Samples.db3
+        for index in state.members.indices {
+            state.members[index].isDrained = state.members[index].id != Samples.db3
         }
         state.leader = Samples.db3
         let drained = Decree(state, digest: SHA256Digest.self)
@@ -383,7 +383,7 @@ struct ReasonTests {
         let temporary = try TemporaryDirectory()
         var history = try History(in: temporary.path)
         try history.begin(nil)?()
-        try history.note(decree, at: 1_795_224_001)()
+        try history.record(decree, at: 1_795_224_001)()
         let read = try History(in: temporary.path)
         #expect(read.lines.compactMap { HistoryEntry(line: $0)?.cause } == [word])
 

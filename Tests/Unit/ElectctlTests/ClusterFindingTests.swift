@@ -11,10 +11,10 @@ struct ClusterFindingTests {
     private var status = Samples.status(Samples.answer())
 
     init() {
-        for at in status.members.indices {
-            status.members[at].role = .voter
-            status.members[at].priority = 100
-            status.members[at].drained = false
+        for index in status.members.indices {
+            status.members[index].role = .voter
+            status.members[index].priority = 100
+            status.members[index].drained = false
         }
     }
 
@@ -29,7 +29,7 @@ struct ClusterFindingTests {
 
     @Test("fewer than three voters, or one host that may lead, cannot fail over")
     mutating func noFailover() {
-        for at in status.members.indices.dropFirst() { status.members[at].drained = true }
+        for index in status.members.indices.dropFirst() { status.members[index].drained = true }
         let alone = examine(clusterOf: status, nil)
         #expect(alone.map(\.sentence) == ["the cluster cannot fail over: only one host may lead"])
         #expect(alone.map(\.isFault) == [false])

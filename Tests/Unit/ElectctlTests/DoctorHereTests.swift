@@ -124,7 +124,7 @@ struct DoctorHereTests {
         noNewPrivileges: Int = 1,
         locked: Int = 0,
         files: String = "8192",
-        expendability: Int = -900,
+        oomScoreAdjustment: Int = -900,
         policy: Int = 0
     ) -> [String] {
         let figures = ProcessFigures(
@@ -138,7 +138,7 @@ struct DoctorHereTests {
                 Limit                     Soft Limit           Hard Limit           Units
                 Max open files            \(files)                 1048576              files
                 """,
-            expendability: expendability,
+            oomScoreAdjustment: oomScoreAdjustment,
             policy: policy
         )
         return words(figures.examined())
@@ -154,8 +154,8 @@ struct DoctorHereTests {
         #expect(process(files: "unlimited") == [])
         #expect(process(policy: 2) == ["process-swappable"])
         #expect(process(locked: 9000, policy: 2) == [])
-        #expect(process(expendability: 0) == [])
-        #expect(process(expendability: 500) == ["process-expendable"])
+        #expect(process(oomScoreAdjustment: 0) == [])
+        #expect(process(oomScoreAdjustment: 500) == ["process-expendable"])
     }
 
     @Test("the figures of a process are read from /proc")

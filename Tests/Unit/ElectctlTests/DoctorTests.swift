@@ -310,9 +310,9 @@ struct DoctorTests {
     @Test("only a missing path between two running observers is measured again")
     func pathBetweenObservers() {
         var members = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure)).members
-        for at in 1...2 {
-            members[at].role = .observer
-            members[at].reachable = true
+        for index in 1...2 {
+            members[index].role = .observer
+            members[index].reachable = true
         }
         func isRepeated(_ hosts: MeasuredHost...) -> Bool {
             DaemonFigures.lacksPathBetweenObservers(hosts, of: members)

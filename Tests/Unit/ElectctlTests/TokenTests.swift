@@ -64,14 +64,14 @@ struct TokenTests {
         var token = token
         if hasID { token.clusterID = ClusterID([UInt8](1...16)) }
         let text = Array(token.text.utf8)
-        for at in Token.prefix.count..<text.count {
+        for index in Token.prefix.count..<text.count {
             var changed = text
             var shorter = text
-            changed[at] = UInt8(ascii: text[at] == UInt8(ascii: "0") ? "1" : "0")
-            shorter.remove(at: at)
+            changed[index] = UInt8(ascii: text[index] == UInt8(ascii: "0") ? "1" : "0")
+            shorter.remove(at: index)
             #expect(throws: Token.Fault.self) { try Token(in: changed) }
             #expect(throws: Token.Fault.self) { try Token(in: shorter) }
-            #expect(throws: Token.Fault.incomplete) { try Token(in: Array(text[..<at])) }
+            #expect(throws: Token.Fault.incomplete) { try Token(in: Array(text[..<index])) }
         }
     }
 

@@ -19,9 +19,9 @@ import Testing
     func nextBallot() {
         var candidate = Candidate()
         #expect(candidate.nextBallot(of: n1, after: Ballot(round: 4, owner: n2))?.round == 5)
-        candidate.note(Ballot(round: 9, owner: n3))
+        candidate.observe(Ballot(round: 9, owner: n3))
         #expect(candidate.nextBallot(of: n1, after: Ballot(round: 4, owner: n2))?.round == 10)
-        candidate.note(Ballot(round: Ballot.heardLimit - 1, owner: n3))
+        candidate.observe(Ballot(round: Ballot.heardLimit - 1, owner: n3))
         #expect(candidate.nextBallot(of: n1, after: .zero) == nil)
     }
 
@@ -52,9 +52,9 @@ import Testing
         let release = Release(ballot: Ballot(round: 1, owner: n1), successor: n2)
         candidate.leaderReleased(release, me: n3, until: .zero)
         let decree = ThreeVoters.decree()
-        candidate.note(decree)
+        candidate.observe(decree)
         #expect(candidate.departedLeader == n1 && candidate.successor == nil)
-        candidate.note(ThreeVoters.decree(6, after: decree, leader: n3))
+        candidate.observe(ThreeVoters.decree(6, after: decree, leader: n3))
         #expect(candidate.departedLeader == nil)
     }
 
@@ -133,7 +133,7 @@ import Testing
                 serves: true,
                 blank: blank
             )
-            canvass.note(reply, of: node, at: moment)
+            canvass.observe(reply, of: node, at: moment)
         }
         answer(n2, founding.digest, at: at(3))
         answer(n3, ToyDigest.digest([1]), at: at(4))

@@ -15,7 +15,7 @@ struct EffectsTests {
             case .write: "write"
             case .send: "send"
             case .publish: "publish"
-            case .tell: "tell"
+            case .emit: "tell"
             }
         }
     }

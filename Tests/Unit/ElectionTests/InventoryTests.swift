@@ -70,8 +70,8 @@ import Testing
 
     @Test("a host that has not announced the ability gets no inventory")
     func olderHost() throws {
-        let at = try #require(stage["n2"].replica?.place(of: stage["n3"].member.id))
-        stage["n2"].replica?.peers[at].abilities = []
+        let index = try #require(stage["n2"].replica?.index(of: stage["n3"].member.id))
+        stage["n2"].replica?.peers[index].abilities = []
         install("a.service", on: "n2")
         #expect(stage.tells("n2 -> n1 inventory") && !stage.tells("n2 -> n3 inventory"))
     }
@@ -81,8 +81,8 @@ import Testing
         install("a.service", on: "n1", "n3")
         install(address, on: "n2")
         #expect(stage["n2"].replica?.membersWithoutJob.map(\.name) == ["n2"])
-        let at = try #require(stage["n2"].replica?.place(of: stage["n3"].member.id))
-        stage["n2"].replica?.peers[at].abilities = []
+        let index = try #require(stage["n2"].replica?.index(of: stage["n3"].member.id))
+        stage["n2"].replica?.peers[index].abilities = []
         #expect(stage["n2"].replica?.membersWithoutJob == [])
     }
 

@@ -68,10 +68,10 @@ import Testing
     func promised() {
         var ballot = LeaderBallot(ballot: Ballot(round: 1, owner: ThreeVoters.n1))
         for voter in [ThreeVoters.n2, ThreeVoters.n3, ThreeVoters.n2] {
-            ballot.noteRefusal(of: voter)
+            ballot.recordRefusal(of: voter)
         }
         #expect(ballot.refusedBy == [ThreeVoters.n2, ThreeVoters.n3])
-        ballot.notePromise(of: ThreeVoters.n2)
+        ballot.recordPromise(of: ThreeVoters.n2)
         #expect(ballot.refusedBy == [ThreeVoters.n3])
     }
 

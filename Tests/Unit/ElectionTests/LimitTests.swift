@@ -30,7 +30,7 @@ struct LimitTests {
             state.slot = last.slot + 1
             state.lastRequest = RequestID(number)
             let next = Decree(state, digest: ToyDigest.self)
-            log.note(next, after: last)
+            log.record(next, after: last)
             last = next
         }
         #expect(log.slot(of: RequestID(1)) == nil && !log.isComplete(after: 5))
@@ -68,7 +68,7 @@ struct LimitTests {
         var member = Member(id: node("n1", 11))
         member.labels = [Label(key: "zone", value: "a")]
         Joiner(member: member, versions: 1...1, since: .zero, askedAt: .zero, place: ThreeVoters.n1)
-            .takePlace(in: &state) { _ in false }
+            .replaceMember(in: &state) { _ in false }
         #expect(state.members[0].id == member.id && state.members[0].labels == old)
     }
 }

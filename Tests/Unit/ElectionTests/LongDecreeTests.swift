@@ -38,13 +38,13 @@ import Testing
         filler.labels = []
         state.members.append(filler)
         let last = state.members.count - 1
-        func fill(_ count: Int, _ at: Int) {
+        func fill(_ count: Int, _ index: Int) {
             let label = Label(key: "k", value: String(repeating: "v", count: count - 5))
-            state.members[at].labels.append(label)
+            state.members[index].labels.append(label)
         }
-        for at in [0, 1, 2, last] {
-            state.members[at].labels = []
-            for _ in 0..<Member.labelLimit where room() > 500 { fill(200, at) }
+        for index in [0, 1, 2, last] {
+            state.members[index].labels = []
+            for _ in 0..<Member.labelLimit where room() > 500 { fill(200, index) }
         }
         while room() > 250 { fill(200, 0) }
         fill(room(), 0)
@@ -128,7 +128,7 @@ import Testing
     func genesis() {
         var replica = Replica<ToyDigest>(seed: 1)
         var members = (1...11).map(Self.large)
-        for at in members.indices { members[at].role = .voter }
+        for index in members.indices { members[index].role = .voter }
         let start = Recovered(
             record: Record(node: members[0].id, origin: .join),
             member: members[0],

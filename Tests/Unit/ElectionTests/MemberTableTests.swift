@@ -46,7 +46,7 @@ import Testing
     private mutating func exchange(_ count: Int, with place: Int) -> [[Int]?] {
         (0..<count).map { _ in
             let heartbeat = beat(to: place)
-            _ = heard.take(heartbeat, of: members)
+            _ = heard.merge(heartbeat, of: members)
             acknowledge(heartbeat, by: place)
             return heartbeat.changes?.entries.map(\.place)
         }
@@ -63,7 +63,7 @@ import Testing
     @Test("an observer gets the write numbers of the voters, and all others when it gets a vote")
     mutating func writeNumbers() {
         var places = exchange(1, with: 9)
-        for at in whole.table.indices { whole.table[at].writeNumber += 1 }
+        for index in whole.table.indices { whole.table[index].writeNumber += 1 }
         places += exchange(1, with: 9)
         members[9].role = .voter
         whole.slot = 6
@@ -84,28 +84,28 @@ import Testing
         var random = SplitMix64(seed: firstSeed)
         var late = beat(to: 1)
         for number in UInt8(21)...250 {
-            let at = 2 + Int(random.below(18))
+            let index = 2 + Int(random.below(18))
             switch random.below(12) {
             case 0: whole.ballot = Ballot(round: whole.ballot.round + 1, owner: ThreeVoters.n1)
             case 1, 2:
-                members.remove(at: at)
-                whole.table.remove(at: at)
+                members.remove(at: index)
+                whole.table.remove(at: index)
                 members.append(Self.member(number))
                 whole.table.append(Self.entry)
                 whole.slot += 1
-            case 3...7: whole.table[at].isHeard.toggle()
-            default: whole.table[at].writeNumber += 1
+            case 3...7: whole.table[index].isHeard.toggle()
+            default: whole.table[index].writeNumber += 1
             }
             let heartbeat = beat(to: 1)
             if random.below(3) == 0 {
                 late = heartbeat
                 continue
             }
-            let table = heard.take(heartbeat, of: members)
+            let table = heard.merge(heartbeat, of: members)
             #expect(table == whole.table)
             if random.below(3) > 0 { acknowledge(heartbeat, by: 1) }
             if late.slot == whole.slot, late.ballot == whole.ballot {
-                _ = heard.take(late, of: members)
+                _ = heard.merge(late, of: members)
             }
         }
     }

@@ -78,13 +78,14 @@ import Testing
     /// Reports the first line of the file that differs.
     private func compare(_ lines: [String], with scene: Story.Scene, in file: URL) {
         guard lines != scene.outcome else { return }
-        var at = 0
-        while at < lines.count, at < scene.outcome.count, lines[at] == scene.outcome[at] { at += 1 }
-        let written = at < scene.outcome.count ? scene.outcome[at] : "(nothing more)"
-        let came = at < lines.count ? lines[at] : "(nothing more)"
+        var index = 0
+        while index < lines.count, index < scene.outcome.count, lines[index] == scene.outcome[index]
+        { index += 1 }
+        let written = index < scene.outcome.count ? scene.outcome[index] : "(nothing more)"
+        let came = index < lines.count ? lines[index] : "(nothing more)"
         Issue.record(
             "written: \(written)\n   came: \(came)",
-            sourceLocation: location(file, scene.outcomeLine + at)
+            sourceLocation: location(file, scene.outcomeLine + index)
         )
     }
 
@@ -124,24 +125,24 @@ struct Story {
     init(_ text: String) {
         var lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
         if lines.last == "" { lines.removeLast() }
-        var at = 0
-        while at < lines.count, lines[at].isEmpty || lines[at].hasPrefix("#") {
-            opening.append(lines[at])
-            at += 1
+        var index = 0
+        while index < lines.count, lines[index].isEmpty || lines[index].hasPrefix("#") {
+            opening.append(lines[index])
+            index += 1
         }
-        while at < lines.count {
-            var scene = Scene(line: at + 1)
-            while at < lines.count, lines[at] != "----", !lines[at].isEmpty {
-                scene.commands.append(lines[at])
-                at += 1
+        while index < lines.count {
+            var scene = Scene(line: index + 1)
+            while index < lines.count, lines[index] != "----", !lines[index].isEmpty {
+                scene.commands.append(lines[index])
+                index += 1
             }
-            if at < lines.count, lines[at] == "----" { at += 1 }
-            scene.outcomeLine = at + 1
-            while at < lines.count, !lines[at].isEmpty {
-                scene.outcome.append(lines[at])
-                at += 1
+            if index < lines.count, lines[index] == "----" { index += 1 }
+            scene.outcomeLine = index + 1
+            while index < lines.count, !lines[index].isEmpty {
+                scene.outcome.append(lines[index])
+                index += 1
             }
-            while at < lines.count, lines[at].isEmpty { at += 1 }
+            while index < lines.count, lines[index].isEmpty { index += 1 }
             if !scene.commands.isEmpty { scenes.append(scene) }
         }
     }

@@ -78,9 +78,9 @@ private struct Example {
     /// The last line of the output is the exit status.
     func fits(_ output: [String]) -> Bool {
         var rest = output.dropLast().flatMap(Self.words)[...]
-        for (at, part) in parts.enumerated() {
+        for (index, part) in parts.enumerated() {
             guard let found = rest.firstRange(of: part) else { return false }
-            if at == 0, found.lowerBound != rest.startIndex { return false }
+            if index == 0, found.lowerBound != rest.startIndex { return false }
             rest = rest[found.upperBound...]
         }
         return rest.isEmpty

@@ -123,13 +123,13 @@ enum HalfGrant: Flaw {
 
     static func says(_ effects: Effects) -> Effects {
         var effects = effects
-        for at in effects.records.indices {
-            effects.records[at].maxLease = effects.records[at].maxLease * 2
+        for index in effects.records.indices {
+            effects.records[index].maxLease = effects.records[index].maxLease * 2
         }
-        for at in effects.messages.indices {
-            guard case .ack(var ack) = effects.messages[at].message.body else { continue }
+        for index in effects.messages.indices {
+            guard case .ack(var ack) = effects.messages[index].message.body else { continue }
             ack.lease = ack.lease * 2
-            effects.messages[at].message.body = .ack(ack)
+            effects.messages[index].message.body = .ack(ack)
         }
         return effects
     }

@@ -62,7 +62,7 @@ import Testing
     )
     func restart(noted: Int) {
         let run = FormerRun(addresses: .init(endsBy: host.now + .seconds(noted), digest: digest))
-        host.jobs.follow(run, longestLease: .seconds(8), at: host.now)
+        host.jobs.resume(run, longestLease: .seconds(8), at: host.now)
         expectHandoverAtExpiry()
     }
 
@@ -72,7 +72,7 @@ import Testing
     )
     func reconnected(noted: [String], waits: Bool) {
         let note = AddressNote(endsBy: .never, digest: AddressNote.digest(of: noted))
-        host.jobs.follow(FormerRun(addresses: note), longestLease: .seconds(8), at: host.now)
+        host.jobs.resume(FormerRun(addresses: note), longestLease: .seconds(8), at: host.now)
         for address in ["::1", nil] { host.change { $0.jobs.holdAddress(address, on: 7) } }
         #expect(host.jobs.local.isHeld == waits)
     }
@@ -80,7 +80,7 @@ import Testing
     @Test("an address that is added during that wait is not forgotten in a second restart")
     func addedMeanwhile() {
         let run = FormerRun(addresses: AddressNote(endsBy: .never, digest: digest))
-        host.jobs.follow(run, longestLease: .seconds(8), at: host.now)
+        host.jobs.resume(run, longestLease: .seconds(8), at: host.now)
         let note = AddressNote(endsBy: host.now + .seconds(12), digest: AddressNote.unknown)
         #expect(host.change { $0.jobs.holdAddress("::2", on: 8) }.contains(.noteAddresses(note)))
     }

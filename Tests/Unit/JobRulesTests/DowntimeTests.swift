@@ -21,7 +21,7 @@ import Testing
         private func second(_ count: Int) -> Instant { Instant.zero + .seconds(count) }
 
         private func note(_ leader: Downtime.Leadership?, _ time: Int) {
-            ended += downtime.note(leader, at: second(time)).map { period in
+            ended += downtime.update(leader, at: second(time)).map { period in
                 let begin = period.begin - second(0)
                 let end = period.end - second(0)
                 let cause = period.cause?.kind.rawValue ?? "lost"

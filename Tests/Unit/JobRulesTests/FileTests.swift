@@ -76,7 +76,7 @@ import Testing
     func age(verdict: GuardVerdict) {
         var files = JobFiles()
         func counts(version: Int?, atSecond second: Int) -> Bool {
-            files.noteUnits(
+            files.updateUnits(
                 listed: ["a"],
                 isGateOpen: false,
                 undemoted: nil,
@@ -110,7 +110,7 @@ import Testing
     func units() {
         var files = JobFiles()
         func units(_ listed: [String]?, isOpen: Bool) -> JobFiles.Units {
-            files.noteUnits(
+            files.updateUnits(
                 listed: listed,
                 isGateOpen: isOpen,
                 undemoted: ["b"],
@@ -122,7 +122,7 @@ import Testing
         #expect(units(["a"], isOpen: true) == .running(["a"]))
         #expect(units([], isOpen: false) == .stopping([], undemoted: ["b"]))
         #expect(units(nil, isOpen: false) == .none)
-        files.noteUnits(
+        files.updateUnits(
             listed: [],
             isGateOpen: false,
             undemoted: [],
@@ -136,7 +136,7 @@ import Testing
     func installed() {
         var files = JobFiles()
         func hasJob(_ text: String, isConnected: Bool = false, generator: Bool?) -> Bool {
-            files.noteReport(
+            files.recordReport(
                 UnitReport(text: text),
                 isCompanionConnected: isConnected,
                 generatorFoundJob: generator

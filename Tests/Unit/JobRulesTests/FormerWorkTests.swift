@@ -9,7 +9,7 @@ import Testing
     private let host = JobHost()
 
     private func stop(after run: FormerRun) {
-        host.jobs.follow(run, longestLease: .seconds(3), at: host.now)
+        host.jobs.resume(run, longestLease: .seconds(3), at: host.now)
         host.change { $0.jobs.stop() }
     }
 

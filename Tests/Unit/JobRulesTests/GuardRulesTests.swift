@@ -65,7 +65,7 @@ struct GuardRulesTests {
         var rules = GuardRules()
         let files = SwitchState(listed: ["a"])
         for _ in 0..<2 { #expect(rules.end(files).contains(.stop(["a"]))) }
-        rules.noteStop()
+        rules.recordStop()
         #expect(!rules.end(files).contains(.stop(["a"])))
     }
 

@@ -106,7 +106,7 @@ import Testing
             } == .absent
         )
         let run = FormerRun(leaseEnd: .never)
-        #expect(kind { $0.jobs.follow(run, longestLease: .zero, at: $0.now) } == .unknown)
+        #expect(kind { $0.jobs.resume(run, longestLease: .zero, at: $0.now) } == .unknown)
         host.pass(1000)
         var strict = ReadySettings()
         strict.conditions = [.init(kind: .command, value: "x")]

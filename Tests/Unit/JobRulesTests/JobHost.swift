@@ -70,7 +70,7 @@ final class JobHost {
         for time: Span? = nil,
         from: UInt64 = 1
     ) {
-        jobs.readiness.take(name, failure: failure, for: time, from: from, at: now)
+        jobs.readiness.record(name, failure: failure, for: time, from: from, at: now)
         step()
     }
 

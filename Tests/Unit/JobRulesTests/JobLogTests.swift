@@ -13,8 +13,8 @@ import Testing
         isDown: Bool = true,
         as result: String = "done"
     ) {
-        log.noteState(of: unit, isDown: isDown, job: job)
-        log.noteEnd(of: job, for: unit, result: result)
+        log.observeState(of: unit, isDown: isDown, job: job)
+        log.recordEnd(of: job, for: unit, result: result)
     }
 
     private func history(of unit: String) -> JobHistory? {
@@ -29,7 +29,7 @@ import Testing
         arguments: [[1, 2], [2, 1]]
     )
     mutating func overlapping(order: [UInt64]) {
-        for job in order { log.noteQueued(job, for: job == 1 ? "db" : "app") }
+        for job in order { log.recordQueued(job, for: job == 1 ? "db" : "app") }
         finish(2, of: "app")
         finish(1, of: "db")
         #expect(history(of: "db")?.earlierStops == [])
@@ -40,7 +40,7 @@ import Testing
 
     @Test("stops that were queued before electd-switch connected keep their order")
     mutating func found() {
-        log.noteConnection(stops: [(2, "app"), (1, "db")])
+        log.recordConnection(stops: [(2, "app"), (1, "db")])
         finish(2, of: "app")
         finish(1, of: "db")
         #expect(history(of: "app")?.earlierStops == ["db"])
@@ -51,8 +51,8 @@ import Testing
     @Test("neither a finished stop nor a start has caused a later stop")
     mutating func unrelated() {
         finish(1, of: "db")
-        log.noteQueued(2, for: "db")
-        log.noteState(of: "app", isDown: false, job: 3)
+        log.recordQueued(2, for: "db")
+        log.observeState(of: "app", isDown: false, job: 3)
         finish(3, of: "app")
         #expect(history(of: "app")?.wasStoppedAgain == false)
         #expect(history(of: "app")?.wasStopped == true && history(of: "app")?.earlierStops == [])
@@ -62,7 +62,7 @@ import Testing
 
     @Test("the start of a oneshot is no stop, although it succeeds and leaves the unit down")
     mutating func task() {
-        for isDown in [true, false] { log.noteState(of: "app", isDown: isDown, job: 1) }
+        for isDown in [true, false] { log.observeState(of: "app", isDown: isDown, job: 1) }
         finish(1, of: "app")
         #expect(history(of: "app") == JobHistory())
     }
@@ -84,10 +84,10 @@ import Testing
     func fatalReload(lastJob: UInt64) {
         var log = JobLog()
         var states = ["a": UnitState(active: "inactive")]
-        log.noteState(of: "a", isDown: false, isReloading: true, job: 1)
-        log.noteState(of: "a", isDown: false, isReloading: true, job: lastJob)
-        log.noteState(of: "a", isDown: true, job: lastJob)
-        log.noteEnd(of: lastJob, for: "a", result: "done")
+        log.observeState(of: "a", isDown: false, isReloading: true, job: 1)
+        log.observeState(of: "a", isDown: false, isReloading: true, job: lastJob)
+        log.observeState(of: "a", isDown: true, job: lastJob)
+        log.recordEnd(of: lastJob, for: "a", result: "done")
         log.complete(&states)
         #expect(states["a"]?.jobs.wasStopped == (lastJob == 2))
     }
@@ -96,10 +96,10 @@ import Testing
     func reloadBeforeStop() {
         var log = JobLog()
         var states = ["a": UnitState(active: "active", sub: "running", job: "stop")]
-        log.noteState(of: "a", isDown: false, isReloading: true, job: 1)
+        log.observeState(of: "a", isDown: false, isReloading: true, job: 1)
         log.complete(&states)
-        log.noteState(of: "a", isDown: true, job: 1)
-        log.noteEnd(of: 1, for: "a", result: "done")
+        log.observeState(of: "a", isDown: true, job: 1)
+        log.recordEnd(of: 1, for: "a", result: "done")
         log.complete(&states)
         #expect(states["a"]?.jobs.wasStopped == true)
     }

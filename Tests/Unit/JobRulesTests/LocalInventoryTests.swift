@@ -65,7 +65,7 @@ import Testing
             .init(kind: .link, value: "eth0"),
         ]
         for (connection, condition) in settings.conditions.enumerated() {
-            readiness.take(condition.name, failure: nil, from: UInt64(connection), at: .zero)
+            readiness.record(condition.name, failure: nil, from: UInt64(connection), at: .zero)
         }
         readiness.close(1)
         readiness.configure(settings, isWorking: false, at: .zero)

@@ -12,7 +12,7 @@ struct NotifierTests {
         // The test runner does not run as a service.
         #expect(!notifier.isSupervised)
         #expect(notifier.watchdogInterval == nil)
-        #expect(notifier.say("READY=1") == false)
+        #expect(notifier.notify("READY=1") == false)
         #expect(!notifier.finishTurn() && notifier.due == .never)
     }
 
@@ -25,12 +25,12 @@ struct NotifierTests {
         #expect(notifier.isSupervised)
         // The queue is limited by net.unix.max_dgram_qlen. A blocking call would never return.
         var taken = 0
-        while notifier.say("STATUS=\(taken)", "X=1"), taken < 100_000 { taken += 1 }
+        while notifier.notify("STATUS=\(taken)", "X=1"), taken < 100_000 { taken += 1 }
         #expect(taken > 0 && taken < 100_000)
         var chunk = [UInt8](repeating: 0, count: 100)
         let count = unsafe recv(manager, &chunk, chunk.count, Int32(MSG_DONTWAIT))
         #expect(String(decoding: chunk.prefix(max(0, count)), as: UTF8.self) == "STATUS=0\nX=1")
-        #expect(notifier.say("READY=1"))
+        #expect(notifier.notify("READY=1"))
     }
 
     @Test(
@@ -47,7 +47,7 @@ struct NotifierTests {
         }
         func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
         let notifier = Notifier(path: name, watchdog: .seconds(2))
-        while notifier.say("X=1") {}
+        while notifier.notify("X=1") {}
         #expect(!notifier.finishTurn(at: at(0)) && notifier.due == at(100))
         #expect(Set(received()) == ["X=1"])
         #expect(notifier.finishTurn(at: at(100)) && notifier.due == at(600))

@@ -20,10 +20,10 @@ extension PaxosMadeSimpleTests {
         assembly.accept(&proposer, "1:v", at: [n3])
         let told = proposer.chosen(by: three)
         #expect(told == "1:v")
-        for at in learners.indices {
-            let isNews = told.map { learners[at].learn($0) }
+        for index in learners.indices {
+            let isNews = told.map { learners[index].learn($0) }
             #expect(isNews == true)
-            #expect(learners[at].decided == "1:v")
+            #expect(learners[index].decided == "1:v")
         }
     }
 

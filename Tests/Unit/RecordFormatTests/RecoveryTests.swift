@@ -67,10 +67,10 @@ import Testing
     func rotten(side: Side) throws {
         let record = voter.numbered(8)
         let whole = Areas(record, record)
-        for at in whole.a.indices {
+        for index in whole.a.indices {
             var areas = whole
-            let bit: UInt8 = 1 << (at % 8)
-            if side == .a { areas.a[at] ^= bit } else { areas.b[at] ^= bit }
+            let bit: UInt8 = 1 << (index % 8)
+            if side == .a { areas.a[index] ^= bit } else { areas.b[index] ^= bit }
             var (recovered, slots) = try areas.recovered()
             #expect(recovered == record)
             // The first write repairs the damaged copy.
@@ -82,10 +82,10 @@ import Testing
     @Test("every wrong bit of a copy is detected")
     func everyBit() {
         let whole = Areas(RecordSample.joiner.record, nil)
-        for at in whole.a.indices {
+        for index in whole.a.indices {
             for bit in 0..<8 {
                 var areas = whole
-                areas.a[at] ^= 1 << bit
+                areas.a[index] ^= 1 << bit
                 #expect(areas.recovery() == .lost(.noWholeCopy))
             }
         }

@@ -70,12 +70,12 @@ import Testing
     func identityFile() throws {
         let directory = try created()
         let whole = identity.encoded(ToyHash.self)
-        for at in whole.indices {
+        for index in whole.indices {
             var bytes = whole
-            bytes[at] ^= 4
+            bytes[index] ^= 4
             directory.files["identity"] = bytes
             #expect(try memory(directory) == .lost(.brokenIdentity))
-            directory.files["identity"] = Array(whole.prefix(at))
+            directory.files["identity"] = Array(whole.prefix(index))
             #expect(try memory(directory) == .lost(.brokenIdentity))
         }
         directory.files["identity"] = whole + [0]

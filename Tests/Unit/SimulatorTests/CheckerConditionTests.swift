@@ -299,7 +299,7 @@ import Wire
             proposal(world.decree(slot: 2, epoch: 1, leader: 0, after: first))
         )
         #expect(world.violation == nil)
-        world.history.note(smaller)
+        world.history.record(smaller)
         world.newVotersAnswer(0, proposal(smaller))
         #expect(world.violation == nil, "another host has proposed it (R13)")
     }

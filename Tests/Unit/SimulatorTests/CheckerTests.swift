@@ -13,7 +13,7 @@ import Testing
 
     /// Lets all hosts accept a decree.
     mutating func choose(_ decree: Decree) {
-        world.history.note(decree)
+        world.history.record(decree)
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
         for host in world.hosts {
             #expect(world.history.accepted(host.node, ballot, decree.slot, decree.id) == nil)
@@ -57,7 +57,7 @@ import Testing
     mutating func epochBack() {
         world.hosts[0].page = page(.follower, epoch: 5, leader: 1)
         world.epochsNeverGoBackOnAHost(0)
-        _ = world.takeNewIdentity(0)
+        _ = world.createIdentity(0)
         world.hosts[0].page = page(.follower, epoch: 4, leader: 2)
         world.epochsNeverGoBackOnAHost(0)
         #expect(world.violation?.property == "epochsNeverGoBackOnAHost")
@@ -81,7 +81,7 @@ import Testing
         var history = GlobalHistory()
         let first = decree(slot: 1, epoch: 1, leader: 0)
         let third = decree(slot: 3, epoch: 1, leader: 0)
-        for decree in [first, third] { history.note(decree) }
+        for decree in [first, third] { history.record(decree) }
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
         let wrong = history.accepted(world.hosts[0].node, ballot, 3, third.id)
         #expect(wrong?.property == "slotsInOrder")
@@ -132,7 +132,7 @@ import Testing
         arguments: [Traffic(messages: 10_000, bytes: 1), Traffic(messages: 1, bytes: 1 << 20)]
     )
     mutating func idle(traffic: Traffic) {
-        world.history.note(decree(slot: 1, epoch: 1, leader: 0))
+        world.history.record(decree(slot: 1, epoch: 1, leader: 0))
         let ballot = Ballot(round: 1, owner: world.hosts[0].node)
         for host in world.hosts {
             let id = decree(slot: 1, epoch: 1, leader: 0).id
@@ -427,7 +427,7 @@ extension World {
 
     /// Lets all hosts accept a decree until it is chosen.
     mutating func choose(_ decree: Decree, _ ballot: UInt64 = 1) {
-        history.note(decree)
+        history.record(decree)
         let ballot = Ballot(round: ballot, owner: hosts[0].node)
         for host in hosts where history.chosen(decree.slot) == nil {
             _ = history.accepted(host.node, ballot, decree.slot, decree.id)

@@ -17,7 +17,7 @@ import Wire
         first = world.decree(slot: 1, epoch: 1, leader: 0)
         second = world.decree(slot: 2, epoch: 2, leader: 1, after: first)
         world.choose(first)
-        world.history.note(second)
+        world.history.record(second)
         for host in [1, 2] { _ = world.history.accepted(node(host), ballot(2, 1), 2, second.id) }
     }
 

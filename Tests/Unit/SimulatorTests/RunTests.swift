@@ -275,7 +275,9 @@ import Testing
     func story() {
         var lines = ["      1.000  n1  cut.1: links are cut, one way or both"]
         for _ in 0..<100 { lines.append("      2.000  n2  hears n1 -> n2 heartbeat 1.n1 slot=1") }
-        for at in 0..<30 { lines.append("      3.000  n2  hears n1 -> n2 prepare \(at).n1 slot=1") }
+        for index in 0..<30 {
+            lines.append("      3.000  n2  hears n1 -> n2 prepare \(index).n1 slot=1")
+        }
         lines.append("      4.000  n2  standing with ballot 9.n2")
         lines.append("      5.000  --  VIOLATED leasesNeverOverlap: two")
         let story = Story(lines, rows: 10).lines

@@ -166,8 +166,8 @@ import Wire
     func halfACommand() throws {
         for name in ["ask-set", "ask-set-settings"] {
             var ask = try sample(name)
-            let at = try #require(ask.fields.firstIndex { $0.tag == 45 })
-            ask.fields[at].value += [200, 0, 1, 1]
+            let index = try #require(ask.fields.firstIndex { $0.tag == 45 })
+            ask.fields[index].value += [200, 0, 1, 1]
             expect(ask.bytes, is: .fields(.value(tag: 45)))
         }
     }

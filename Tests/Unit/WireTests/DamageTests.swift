@@ -32,10 +32,10 @@ import Wire
     @Test("a message with one wrong bit does no harm", arguments: MessageSample.all)
     func bitFlips(sample: MessageSample) {
         let bytes = sample.message.encoded
-        for at in bytes.indices {
+        for index in bytes.indices {
             for bit in 0..<8 {
                 var damaged = bytes
-                damaged[at] ^= 1 << bit
+                damaged[index] ^= 1 << bit
                 takeIn(damaged)
             }
         }
@@ -52,8 +52,8 @@ import Wire
             let samples = MessageSample.all
             var bytes = samples[Int(chance.below(UInt64(samples.count)))].message.encoded
             for _ in 0...chance.below(4) {
-                let at = Int(chance.below(UInt64(bytes.count)))
-                bytes[at] = UInt8(truncatingIfNeeded: chance.next())
+                let index = Int(chance.below(UInt64(bytes.count)))
+                bytes[index] = UInt8(truncatingIfNeeded: chance.next())
             }
             takeIn(bytes)
         }

@@ -158,8 +158,8 @@ struct Row {
     /// The message with an additional field, at the place that its tag requires.
     func adding(_ tag: UInt8, _ value: [UInt8]) -> [UInt8] {
         var row = self
-        let at = fields.firstIndex { $0.tag > tag } ?? fields.count
-        row.fields.insert((tag, value), at: at)
+        let index = fields.firstIndex { $0.tag > tag } ?? fields.count
+        row.fields.insert((tag, value), at: index)
         return row.bytes
     }
 
@@ -173,8 +173,8 @@ struct Row {
     /// The message with another value in a field.
     func replacing(_ tag: UInt8, _ value: [UInt8]) -> [UInt8] {
         var row = self
-        for at in row.fields.indices where row.fields[at].tag == tag {
-            row.fields[at].value = value
+        for index in row.fields.indices where row.fields[index].tag == tag {
+            row.fields[index].value = value
         }
         return row.bytes
     }

@@ -80,7 +80,7 @@ struct MessageSample: CustomTestStringConvertible {
         ack.isReady = false
         ack.isRecovering = true
         samples.append(MessageSample("ack-recovering", "db2 waits after a failure.", .ack(ack)))
-        for at in samples.indices { samples[at].message.abilities = .tableChanges }
+        for index in samples.indices { samples[index].message.abilities = .tableChanges }
         return samples
     }
 

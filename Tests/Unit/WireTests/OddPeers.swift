@@ -230,13 +230,13 @@ extension OddPeers {
 
     static func fields(_ row: [UInt8]) -> [(tag: UInt8, value: [UInt8])]? {
         var fields: [(tag: UInt8, value: [UInt8])] = []
-        var at = 0
-        while at < row.count {
-            guard at + 3 <= row.count else { return nil }
-            let length = Int(row[at + 1]) << 8 | Int(row[at + 2])
-            guard at + 3 + length <= row.count else { return nil }
-            fields.append((row[at], Array(row[at + 3..<at + 3 + length])))
-            at += 3 + length
+        var index = 0
+        while index < row.count {
+            guard index + 3 <= row.count else { return nil }
+            let length = Int(row[index + 1]) << 8 | Int(row[index + 2])
+            guard index + 3 + length <= row.count else { return nil }
+            fields.append((row[index], Array(row[index + 3..<index + 3 + length])))
+            index += 3 + length
         }
         return fields
     }

@@ -91,13 +91,13 @@ import Wire
         var decrees = [Self.cluster(of: 20)]
         for number in 20..<80 {
             let next = Self.decree(after: decrees[decrees.count - 1]) { state in
-                let at = 3 + Int(random.below(17))
+                let index = 3 + Int(random.below(17))
                 switch random.below(4) {
-                case 0: state.members[at].isUp.toggle()
-                case 1: state.members[at].labels = [Label(key: "k", value: "\(random.next())")]
-                case 2: state.members.swapAt(at, 3)
+                case 0: state.members[index].isUp.toggle()
+                case 1: state.members[index].labels = [Label(key: "k", value: "\(random.next())")]
+                case 2: state.members.swapAt(index, 3)
                 default:
-                    state.members.remove(at: at)
+                    state.members.remove(at: index)
                     state.members.append(Self.observer(number))
                 }
             }
@@ -118,10 +118,10 @@ import Wire
         for other in [Sample.genesis, Self.cluster(of: 5), Self.cluster(of: 7)] {
             #expect(try read(bytes, with: other) == unusable)
         }
-        for at in bytes.indices {
+        for index in bytes.indices {
             for bit in 0..<8 {
                 var damaged = bytes
-                damaged[at] ^= 1 << bit
+                damaged[index] ^= 1 << bit
                 guard case .message(let message)? = try? read(damaged, with: base) else { continue }
                 #expect(message.body == .decided(next))
             }

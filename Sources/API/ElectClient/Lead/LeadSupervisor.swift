@@ -55,7 +55,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
                 hold.close()
                 readiness.renew()
             } else if let reply = try receive().last, reply.state != .lost {
-                try noteGrant()
+                try recordGrant()
                 var deadlines = WorkDeadlines(epoch: reply.epoch)
                 deadlines.update(from: reply)
                 if let fields = page?.read() { deadlines.update(from: fields) }
@@ -83,7 +83,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
             do throws(ClientError) {
                 for reply in try receive() {
                     deadlines.update(from: reply)
-                    if reply.state == .held { try noteGrant() }
+                    if reply.state == .held { try recordGrant() }
                 }
             } catch {
                 failure = error
@@ -139,7 +139,7 @@ struct LeadSupervisor<Success: Sendable>: ~Copyable {
         mutating get { page?.restartedAt == lastRestart && wasDisconnected }
     }
 
-    private mutating func noteGrant() throws(ClientError) {
+    private mutating func recordGrant() throws(ClientError) {
         // A restarted electd may have created a new page.
         page = try openPage()
         lastRestart = page?.restartedAt

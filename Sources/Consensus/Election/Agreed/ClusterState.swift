@@ -161,17 +161,19 @@ public struct ClusterState: Hashable, Sendable {
     public var voters: [NodeID] {
         var voters: [NodeID] = []
         voters.reserveCapacity(members.count)
-        for at in members.indices where members[at].role.votes { voters.append(members[at].id) }
+        for index in members.indices where members[index].role.votes {
+            voters.append(members[index].id)
+        }
         return voters
     }
 
     public func member(_ id: NodeID) -> Member? {
-        place(of: id).map { members[$0] }
+        index(of: id).map { members[$0] }
     }
 
     /// The member's index in `members`, which lets callers avoid copying the large `Member` value.
-    func place(of id: NodeID) -> Int? {
-        for at in members.indices where members[at].id == id { return at }
+    func index(of id: NodeID) -> Int? {
+        for position in members.indices where members[position].id == id { return position }
         return nil
     }
 

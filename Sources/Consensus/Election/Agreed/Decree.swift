@@ -89,7 +89,7 @@ public final class Decree: Chained {
     public var leader: NodeID { state.leader }
     public var epoch: UInt64 { state.epoch }
     func mayLead(_ id: NodeID) -> Bool {
-        state.place(of: id).map { state.members[$0].mayLead } ?? false
+        state.index(of: id).map { state.members[$0].mayLead } ?? false
     }
     /// The digest of the first decree is the name of the cluster.
     public var cluster: ClusterID { state.cluster ?? id }

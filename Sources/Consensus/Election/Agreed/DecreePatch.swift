@@ -64,12 +64,12 @@ extension DecreePatch {
         self.init(base: base.slot, result: decree.id, steps: [])
         var remaining = RawField.all(in: base.bytes)[...]
         for field in RawField.all(in: decree.bytes) {
-            guard let at = remaining.firstIndex(where: field.isCounterpart) else {
+            guard let index = remaining.firstIndex(where: field.isCounterpart) else {
                 insert(field.bytes)
                 continue
             }
-            describe(field, by: remaining[at])
-            if at == remaining.startIndex { remaining.removeFirst() }
+            describe(field, by: remaining[index])
+            if index == remaining.startIndex { remaining.removeFirst() }
         }
     }
 

@@ -138,7 +138,7 @@ public struct Field: Sendable {
 
     private func number(in range: Range<Int>) -> UInt64 {
         var value: UInt64 = 0
-        for at in range { value = value << 8 | UInt64(source[at]) }
+        for index in range { value = value << 8 | UInt64(source[index]) }
         return value
     }
 

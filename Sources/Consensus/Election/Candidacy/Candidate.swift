@@ -25,7 +25,7 @@ struct Candidate: Hashable, Sendable {
     var stepDown: StepDown?
     private var pause = PauseSeen()
 
-    mutating func note(_ ballot: Ballot) { highestRound = max(highestRound, ballot.round) }
+    mutating func observe(_ ballot: Ballot) { highestRound = max(highestRound, ballot.round) }
 
     /// A ballot above all that this host has seen; nil if its round would reach the limit from
     /// which other hosts refuse it.
@@ -46,7 +46,7 @@ struct Candidate: Hashable, Sendable {
         wait(until: now + Span(nanoseconds: Int64(random.below(UInt64(bound)))))
     }
 
-    mutating func note(_ decree: Decree) {
+    mutating func observe(_ decree: Decree) {
         slowestAnswer = .zero
         if successor == decree.leader || decree.leader != departedLeader { departedLeader = nil }
         if successor != decree.leader { successor = nil }
@@ -110,7 +110,7 @@ struct Candidate: Hashable, Sendable {
         departedLeader = me
     }
 
-    mutating func notePause(_ agreed: Pause?, at now: Instant) {
+    mutating func recordPause(_ agreed: Pause?, at now: Instant) {
         guard let agreed, agreed.since != pause.since else { return }
         pause = PauseSeen(since: agreed.since, until: now + agreed.span)
     }
@@ -144,7 +144,7 @@ struct Candidate: Hashable, Sendable {
     }
 
     mutating func forgetIncidentals(promised: Ballot, at now: Instant) {
-        note(promised)
+        observe(promised)
         setbacks = 0
         slowestAnswer = .zero
         contactRetry = ContactRetry(due: .never)
@@ -212,17 +212,17 @@ struct Canvassing: Hashable, Sendable {
     let since: Instant
     private(set) var replies: [Reply] = []
 
-    mutating func note(_ reply: CanvassReply, of node: NodeID, at now: Instant) {
+    mutating func observe(_ reply: CanvassReply, of node: NodeID, at now: Instant) {
         replies.removeAll { $0.node == node }
         replies.append(Reply(node: node, reply: reply, at: now))
     }
 
     func reply(of node: NodeID) -> Reply? {
-        place(of: node).map { replies[$0] }
+        index(of: node).map { replies[$0] }
     }
 
     func freeAt(of node: NodeID, askAgain: Span) -> Instant? {
-        place(of: node).map { replies[$0].freeAt(askAgain: askAgain) }
+        index(of: node).map { replies[$0].freeAt(askAgain: askAgain) }
     }
 
     /// When a majority will be free, or should be asked again; nil before a majority has answered.
@@ -238,8 +238,8 @@ struct Canvassing: Hashable, Sendable {
     }
 
     /// The index of the node's reply, which lets callers avoid copying the large value.
-    private func place(of node: NodeID) -> Int? {
-        for at in replies.indices where replies[at].node == node { return at }
+    private func index(of node: NodeID) -> Int? {
+        for position in replies.indices where replies[position].node == node { return position }
         return nil
     }
 
@@ -266,19 +266,20 @@ package enum Succession {
     ) -> Int {
         if decree.leader == node { return 0 }
         let members = decree.state.members
-        guard let own = decree.state.place(of: node) else { return members.count }
-        func tieBreaker(_ at: Int) -> (Int, Int) {
-            (handicap(members[at].id), at)
+        guard let own = decree.state.index(of: node) else { return members.count }
+        func tieBreaker(_ index: Int) -> (Int, Int) {
+            (handicap(members[index].id), index)
         }
         var rank = present ? 1 : 0
-        for at in members.indices where at != own {
-            guard members[at].mayLead, members[at].isUp, members[at].id != decree.leader else {
+        for index in members.indices where index != own {
+            guard members[index].mayLead, members[index].isUp, members[index].id != decree.leader
+            else {
                 continue
             }
             let goesFirst =
-                members[at].priority > members[own].priority
-                || (members[at].priority == members[own].priority
-                    && tieBreaker(at) < tieBreaker(own))
+                members[index].priority > members[own].priority
+                || (members[index].priority == members[own].priority
+                    && tieBreaker(index) < tieBreaker(own))
             if goesFirst || !members[own].isUp { rank += 1 }
         }
         return rank

@@ -29,7 +29,7 @@ extension Replica {
     /// this contest puts it behind all other voters once more.
     var placesLost: Int { candidate.contest.ownBallots * electorate.count }
 
-    mutating func noteNewBallot(of owner: NodeID, at now: Instant) {
+    mutating func recordNewBallot(of owner: NodeID, at now: Instant) {
         let length = learner.decided?.bytes.count ?? founding.expectedLength
         guard length >= Decree.longLength else { return }
         candidate.contest.newBallot(

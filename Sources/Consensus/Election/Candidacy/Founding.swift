@@ -29,7 +29,7 @@ struct Founding: Hashable, Sendable {
     /// what makes a decree long.
     var expectedLength: Int { labelBytes * (list?.entries.count ?? 0) }
 
-    mutating func note(_ founder: Member) {
+    mutating func add(_ founder: Member) {
         let bytes = founder.labels.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
         labelBytes = max(labelBytes, bytes)
     }
@@ -105,8 +105,9 @@ extension Replica {
     var knownFounders: [NodeID] {
         guard let list = founding.list else { return [] }
         var known = [me]
-        for at in peers.indices where peers[at].copies.run != nil && peers[at].id.name != me.name {
-            let node = peers[at].id
+        for index in peers.indices
+        where peers[index].copies.run != nil && peers[index].id.name != me.name {
+            let node = peers[index].id
             if list.entries.contains(where: { $0.name == node.name }) { known.append(node) }
         }
         return known
@@ -182,7 +183,7 @@ extension Replica {
             if peer(node)?.shownSlot == 0 { complain(of: node, .notBlank(node)) }
             return
         }
-        founding.note(blank.member)
+        founding.add(blank.member)
         checkList(blank.list, blank.names, of: node)
         checkVersions(of: node)
     }
@@ -229,6 +230,6 @@ extension Replica {
     }
 
     mutating func complain(of node: NodeID, _ event: Event) {
-        if founding.complain(of: node) { tell(event) }
+        if founding.complain(of: node) { emit(event) }
     }
 }

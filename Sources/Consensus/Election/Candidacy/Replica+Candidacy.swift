@@ -103,7 +103,7 @@ extension Replica {
     }
 
     mutating func canvass(at now: Instant) {
-        if phase == .resting { tell(.canvassing(slot: voter.slot)) }
+        if phase == .resting { emit(.canvassing(slot: voter.slot)) }
         phase = .canvassing(Canvassing(slot: voter.slot, since: now))
         candidate.contactRetry.asked(next: now + settings.contactInterval)
         for node in electorate where node != me {
@@ -127,7 +127,7 @@ extension Replica {
         }
         if isDeparting { return countDeparture() }
         guard isElector(node) else { return }
-        candidate.note(reply.promised)
+        candidate.observe(reply.promised)
         if let since = reply.endedPause, since == learner.decided?.state.pause?.since {
             candidate.endPause()
         }
@@ -137,7 +137,7 @@ extension Replica {
         }
         if learner.decided == nil { checkFounder(reply.blank, node) }
         candidate.answered(after: now - canvassing.since)
-        canvassing.note(reply, of: node, at: now)
+        canvassing.observe(reply, of: node, at: now)
         phase = .canvassing(canvassing)
     }
 
@@ -185,8 +185,8 @@ extension Replica {
             candidate.wait(until: now + settings.lease)
             return abandonBallots()
         }
-        voter.take(ballot, &recordState)
-        noteNewBallot(of: me, at: now)
+        voter.promiseOwn(ballot, &recordState)
+        recordNewBallot(of: me, at: now)
         leader.begin(ballot, after: learner.decided, at: now)
         // The proposal has ended with the old ballot, and so has a hand-over that rests on it.
         if handover == .proposing { handover.abort() }
@@ -198,7 +198,7 @@ extension Replica {
         }
         phase = .holdingBallot
         stopResendingCandidacy()
-        tell(.standing(ballot), after: recordState.after(.promised))
+        emit(.standing(ballot), after: recordState.after(.promised))
         fetchPromises(at: now)
     }
 
@@ -237,14 +237,14 @@ extension Replica {
             return contradicted(by: node, oddity, at: now)
         }
         leader.receive(promise, from: node)
-        noteWrite(reply.writeNumber, of: node, at: now)
+        recordWrite(reply.writeNumber, of: node, at: now)
         stopResending(.prepare, to: node)
     }
 
     mutating func handleRefusal(_ refusal: Refusal, from node: NodeID, at now: Instant) {
         guard isElector(node) else { return }
         if refusal.reason == .copied, node != me { return toldOfCopy() }
-        candidate.note(refusal.promised)
+        candidate.observe(refusal.promised)
         guard phase == .holdingBallot, let newest = leader.ballots.last,
             refusal.ballot == newest.ballot
         else { return }
@@ -371,7 +371,7 @@ extension Replica {
 
     /// Notes a leader whose lease lasts until `end`, and postpones `retryContact` until one lease
     /// after that.
-    mutating func noteLeader(until end: Instant) {
+    mutating func recordLeader(until end: Instant) {
         let next = end + settings.lease
         guard candidate.contactRetry.leaderHeard(next: next, isResting: phase == .resting) else {
             return

@@ -44,47 +44,48 @@ extension Replica {
         for topic in Inventory.Topic.allCases {
             let version = job.inventory.versions[topic]
             guard version > 0, isVoter else { continue }
-            for at in peers.indices where peers[at].inventory.acknowledged[topic] < version {
-                guard isDue(topic, toPeerAt: at, at: now) else { continue }
-                peers[at].inventory.sent[topic] = version
+            for index in peers.indices where peers[index].inventory.acknowledged[topic] < version {
+                guard isDue(topic, toPeerAt: index, at: now) else { continue }
+                peers[index].inventory.sent[topic] = version
                 var update = InventoryUpdate(run: own.run, topic: topic, version: version)
                 update.items = job.inventory.lists[topic]
-                ask(peers[at].id, .inventory(topic), .inventory(update), at: now)
+                ask(peers[index].id, .inventory(topic), .inventory(update), at: now)
             }
         }
     }
 
-    private func isDue(_ topic: Inventory.Topic, toPeerAt at: Int, at now: Instant) -> Bool {
-        let node = peers[at].id
-        guard peers[at].abilities.contains(.inventories), peers[at].copies.run != nil,
+    private func isDue(_ topic: Inventory.Topic, toPeerAt index: Int, at now: Instant) -> Bool {
+        let node = peers[index].id
+        guard peers[index].abilities.contains(.inventories), peers[index].copies.run != nil,
             topic.isForObservers ? isMember(node) : learner.decided?.quorum.contains(node) == true
         else { return false }
-        if peers[at].inventory.sent[topic] < job.inventory.versions[topic] { return true }
+        if peers[index].inventory.sent[topic] < job.inventory.versions[topic] { return true }
         // An update that was given up is tried again when the peer is back. Followers do not talk
         // to each other, so they learn that from the leader.
-        let answersLeader = heardLeader(at: now) != nil && peers[at].liveness.answersLeader
+        let answersLeader = heardLeader(at: now) != nil && peers[index].liveness.answersLeader
         return (answersLeader || isHeard(node, at: now)) && !isAsking(node, .inventory(topic))
     }
 
     mutating func handleInventory(_ update: InventoryUpdate, from node: NodeID) {
-        guard isMember(node), let at = place(of: node), peers[at].copies.run == update.run else {
+        guard isMember(node), let index = index(of: node), peers[index].copies.run == update.run
+        else {
             return
         }
         let topic = update.topic
         let version = update.version
-        if version > peers[at].inventory.received[topic] {
-            peers[at].inventory.received[topic] = version
-            peers[at].inventory.lists[topic] = update.items
+        if version > peers[index].inventory.received[topic] {
+            peers[index].inventory.received[topic] = version
+            peers[index].inventory.lists[topic] = update.items
             updateJobMemory()
         }
         send(to: node, .inventoryAck(InventoryUpdate(run: own.run, topic: topic, version: version)))
     }
 
     mutating func handleInventoryAck(_ ack: InventoryUpdate, from node: NodeID) {
-        guard let at = place(of: node), peers[at].copies.run == ack.run,
-            peers[at].inventory.sent[ack.topic] == ack.version
+        guard let index = index(of: node), peers[index].copies.run == ack.run,
+            peers[index].inventory.sent[ack.topic] == ack.version
         else { return }
-        peers[at].inventory.acknowledged[ack.topic] = ack.version
+        peers[index].inventory.acknowledged[ack.topic] = ack.version
         stopResending(.inventory(ack.topic), to: node)
     }
 }

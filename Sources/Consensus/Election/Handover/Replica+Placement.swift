@@ -25,7 +25,7 @@ extension Replica {
             host.isReady = isReady
             host.failures = job.local.failures
             host.hasJob = job.local.hasJob
-        } else if let index = place(of: member.id) {
+        } else if let index = index(of: member.id) {
             // Observers send no updates, so their lists may be outdated.
             if member.role.votes { host.read(peers[index].inventory.lists) }
             peers[index].describe(in: &host, at: lastStep)

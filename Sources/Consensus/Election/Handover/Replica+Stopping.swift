@@ -13,7 +13,7 @@ extension Replica {
         // Only a leader waits for its commands. A follower that lingers could be named as
         // successor.
         commands.finish(by: carriesOut(at: now) ? now + settings.lease : now)
-        if isHalted { return tell(.stopped) }
+        if isHalted { return emit(.stopped) }
         // The daemon stops a leader that is still held only when it has given up waiting.
         if carriesOut(at: now), !leader.isHeld {
             handover = .stopping(until: now + settings.lease)
@@ -71,6 +71,6 @@ extension Replica {
         last.isStopping = true
         for node in electorate where node != me && isMember(me) { send(to: node, .hello(last)) }
         halt()
-        tell(.stopped)
+        emit(.stopped)
     }
 }

@@ -48,7 +48,9 @@ struct Leader: Hashable, Sendable {
     /// inherited lease.
     func renewedUntil(by decided: Decree) -> Instant {
         var end = Instant.zero
-        for at in ballots.indices { end = max(end, ballots[at].leaseEnd(by: decided) ?? .zero) }
+        for index in ballots.indices {
+            end = max(end, ballots[index].leaseEnd(by: decided) ?? .zero)
+        }
         return end
     }
 
@@ -100,7 +102,7 @@ struct Leader: Hashable, Sendable {
 
     // Keeping the lease during a `Transition` (R24, change of voters).
 
-    mutating func notePublished(_ answer: Answer) {
+    mutating func recordPublished(_ answer: Answer) {
         let end = answer.standing == .leader ? answer.validUntil : .zero
         publishedEnd = isHeld ? max(publishedEnd, end) : end
     }
@@ -164,39 +166,39 @@ struct Leader: Hashable, Sendable {
     }
 
     func isPrepared(for slot: Slot, by quorum: Quorum) -> Bool {
-        guard let at = ballots.indices.last else { return false }
-        return ballots[at].proposer.isPrepared(for: slot, by: quorum)
+        guard let index = ballots.indices.last else { return false }
+        return ballots[index].proposer.isPrepared(for: slot, by: quorum)
     }
 
-    func holds(_ ballot: Ballot) -> Bool { place(of: ballot) != nil }
+    func holds(_ ballot: Ballot) -> Bool { index(of: ballot) != nil }
 
-    private func place(of ballot: Ballot) -> Int? { ballots.firstIndex { $0.ballot == ballot } }
+    private func index(of ballot: Ballot) -> Int? { ballots.firstIndex { $0.ballot == ballot } }
 
     mutating func receive(_ promise: Promise<Decree>, from node: NodeID) {
-        guard let at = place(of: promise.ballot) else { return }
-        ballots[at].proposer.receive(promise, from: node)
-        ballots[at].notePromise(of: node)
+        guard let index = index(of: promise.ballot) else { return }
+        ballots[index].proposer.receive(promise, from: node)
+        ballots[index].recordPromise(of: node)
     }
 
     /// Notes a voter that is bound to another node. Returns whether the others can make a quorum.
     mutating func refused(by node: NodeID, of quorum: Quorum) -> Bool {
-        guard let at = ballots.indices.last else { return false }
-        ballots[at].noteRefusal(of: node)
-        return quorum.isMet { !ballots[at].refusedBy.contains($0) }
+        guard let index = ballots.indices.last else { return false }
+        ballots[index].recordRefusal(of: node)
+        return quorum.isMet { !ballots[index].refusedBy.contains($0) }
     }
 
     /// Phase 2 under the newest ballot (R13, proposing).
     mutating func propose(_ decree: Decree, to quorum: Quorum, lease: Span, at now: Instant) {
-        guard let at = ballots.indices.last else { return }
-        let accept = ballots[at].proposer.propose(decree, for: decree.slot, quorum: quorum)
+        guard let index = ballots.indices.last else { return }
+        let accept = ballots[index].proposer.propose(decree, for: decree.slot, quorum: quorum)
         proposal = AcceptRequest(accept: accept, sentAt: now, lease: lease)
     }
 
     /// Returns the decree if it is chosen now (R12, chosen).
     mutating func receive(_ accepted: Accepted, from node: NodeID, of quorum: Quorum) -> Decree? {
-        guard let at = place(of: accepted.ballot) else { return nil }
-        ballots[at].proposer.receive(accepted, from: node)
-        return ballots[at].proposer.chosen(by: quorum)
+        guard let index = index(of: accepted.ballot) else { return nil }
+        ballots[index].proposer.receive(accepted, from: node)
+        return ballots[index].proposer.chosen(by: quorum)
     }
 
     mutating func chose(_ decree: Decree, after before: Decree?, at now: Instant) {
@@ -206,32 +208,34 @@ struct Leader: Hashable, Sendable {
     }
 
     mutating func count(_ voter: NodeID, under ballot: Ballot, until end: Instant) {
-        if let at = place(of: ballot) { ballots[at].count(voter, until: end) }
+        if let index = index(of: ballot) { ballots[index].count(voter, until: end) }
     }
 
     /// Sets the deadline by which the newest ballot must get a lease (R17, a leader that hears
     /// nothing).
     mutating func giveTime(until end: Instant) {
-        if let at = ballots.indices.last { ballots[at].deadline = end }
+        if let index = ballots.indices.last { ballots[index].deadline = end }
     }
 
     mutating func limitTime(to end: Instant) {
-        if let at = ballots.indices.last { ballots[at].deadline = min(ballots[at].deadline, end) }
+        if let index = ballots.indices.last {
+            ballots[index].deadline = min(ballots[index].deadline, end)
+        }
     }
 
     /// Returns whether this is the first request for grants under the newest ballot.
-    mutating func noteAsked() -> Bool {
-        guard let at = ballots.indices.last, !ballots[at].hasAsked else { return false }
-        ballots[at].hasAsked = true
+    mutating func recordAsked() -> Bool {
+        guard let index = ballots.indices.last, !ballots[index].hasAsked else { return false }
+        ballots[index].hasAsked = true
         return true
     }
 
     /// When the newest ballot is given up: never before its lease has ended (R17, a leader that
     /// hears nothing).
     func giveUpDue(_ quorum: Quorum?) -> Instant {
-        guard let at = ballots.indices.last else { return .never }
-        guard let quorum else { return ballots[at].deadline }
-        return max(ballots[at].deadline, ballots[at].grantedUntil(by: quorum) ?? .zero)
+        guard let index = ballots.indices.last else { return .never }
+        guard let quorum else { return ballots[index].deadline }
+        return max(ballots[index].deadline, ballots[index].grantedUntil(by: quorum) ?? .zero)
     }
 }
 
@@ -262,18 +266,18 @@ struct LeaderBallot: Hashable, Sendable {
 
     var ballot: Ballot { proposer.ballot }
 
-    mutating func noteRefusal(of voter: NodeID) {
+    mutating func recordRefusal(of voter: NodeID) {
         guard !refusedBy.contains(voter) else { return }
         refusedBy.append(voter)
         refusedBy.sort()
     }
 
-    mutating func notePromise(of voter: NodeID) { refusedBy.removeAll { $0 == voter } }
+    mutating func recordPromise(of voter: NodeID) { refusedBy.removeAll { $0 == voter } }
 
     mutating func count(_ voter: NodeID, until end: Instant) {
-        if let at = grants.firstIndex(where: { $0.voter == voter }) {
-            guard grants[at].until < end else { return }
-            grants.remove(at: at)
+        if let index = grants.firstIndex(where: { $0.voter == voter }) {
+            guard grants[index].until < end else { return }
+            grants.remove(at: index)
         }
         let grant = Grant(voter: voter, until: end)
         grants.insert(grant, at: grants.firstIndex { grant.isBefore($0) } ?? grants.endIndex)

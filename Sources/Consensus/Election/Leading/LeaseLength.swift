@@ -55,7 +55,7 @@ struct JoinBurst: Hashable, Sendable {
     private static var memory: Span { .milliseconds(60_000) }
     private static var calm: Span { .milliseconds(2000) }
 
-    mutating func note(_ state: ClusterState, after old: ClusterState, at now: Instant) {
+    mutating func observe(_ state: ClusterState, after old: ClusterState, at now: Instant) {
         if state.settings.lease < old.settings.lease { isTried = true }
         let joined = state.members.count - old.members.count
         guard joined > 0 else { return }
@@ -65,7 +65,7 @@ struct JoinBurst: Hashable, Sendable {
         isTried = false
     }
 
-    mutating func noteSlowNetwork(at now: Instant) { busyAt = now }
+    mutating func recordSlowNetwork(at now: Instant) { busyAt = now }
 
     func hasJustPassed(at now: Instant) -> Bool {
         count >= Self.least && !isTried && now - lastAt <= Self.memory && now - busyAt >= Self.calm
@@ -139,7 +139,7 @@ extension Replica {
             let needs = leaseNeeds()
             // Syncs do not count here: until the next decree, the last ones are those of the burst.
             if set.heartbeat * 2 + needs.trip * 2 > set.lease {
-                leader.joins.noteSlowNetwork(at: now)
+                leader.joins.recordSlowNetwork(at: now)
             }
             let new = maintenance.adapt(
                 state.settings,
@@ -154,11 +154,11 @@ extension Replica {
         return true
     }
 
-    mutating func noteLease(_ new: Settings, after old: Settings?) {
+    mutating func recordLease(_ new: Settings, after old: Settings?) {
         if (leader.demand.length ?? .zero) <= new.lease { leader.demand.end() }
         let isAdapted =
             old?.configuredLeaseMilliseconds != nil || new.configuredLeaseMilliseconds != nil
         guard isAdapted, old?.lease != new.lease else { return }
-        tell(.leaseAdapted(new.lease, set: new.withConfiguredLease?.lease ?? new.lease))
+        emit(.leaseAdapted(new.lease, set: new.withConfiguredLease?.lease ?? new.lease))
     }
 }

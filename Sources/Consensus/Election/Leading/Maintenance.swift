@@ -49,7 +49,7 @@ struct Maintenance: Hashable, Sendable {
     mutating func hurry(at now: Instant) { due = now }
 
     /// Returns whether to look for changes now.
-    mutating func takeTurn(nextHeartbeat: Instant, at now: Instant) -> Bool {
+    mutating func beginTurn(nextHeartbeat: Instant, at now: Instant) -> Bool {
         guard min(due, nextHeartbeat) <= now else { return false }
         due = .never
         return true
@@ -97,7 +97,7 @@ struct Maintenance: Hashable, Sendable {
     }
 
     /// Notes a request to join. A host with a new name is admitted at once, as an observer.
-    mutating func note(_ join: Join, replacing old: NodeID?, at now: Instant) {
+    mutating func recordJoin(_ join: Join, replacing old: NodeID?, at now: Instant) {
         let member = join.newMember
         let since = min(
             joiners.first { $0.member.id == member.id }?.since ?? now,
@@ -115,7 +115,7 @@ struct Maintenance: Hashable, Sendable {
     mutating func dropJoiner(_ node: NodeID) { joiners.removeAll { $0.member.id == node } }
 
     /// Notes a host that waits for an operator. `electctl status` shows it on every member.
-    mutating func noteApplicant(_ node: NodeID, at now: Instant) {
+    mutating func recordApplicant(_ node: NodeID, at now: Instant) {
         applicants.removeAll { $0.id.name == node.name || now - $0.at > Self.joinLife }
         applicants.append(Applicant(id: node, at: now))
         if applicants.count > Heartbeat.applicantLimit { applicants.removeFirst() }

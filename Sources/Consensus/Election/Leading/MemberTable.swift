@@ -75,32 +75,34 @@ struct SentTable: Hashable, Sendable {
             slot = heartbeat.slot
             version = next
         }
-        for (at, entry) in heartbeat.table.enumerated() where entry != rows[at].entry {
-            rows[at].entry.writeNumber = entry.writeNumber
-            if rows[at].votes || rows[at].entry != entry { rows[at].changedForAllIn = next }
-            rows[at].entry = entry
-            rows[at].changedIn = next
+        for (index, entry) in heartbeat.table.enumerated() where entry != rows[index].entry {
+            rows[index].entry.writeNumber = entry.writeNumber
+            if rows[index].votes || rows[index].entry != entry {
+                rows[index].changedForAllIn = next
+            }
+            rows[index].entry = entry
+            rows[index].changedIn = next
             version = next
         }
     }
 
     mutating func acknowledged(_ ack: Ack, by node: NodeID) {
         guard ack.ballot == ballot, ack.slot == slot, ack.tableVersion ?? 0 <= version,
-            let at = place(of: node)
+            let index = index(of: node)
         else { return }
-        rows[at].acknowledged = ack.tableVersion
+        rows[index].acknowledged = ack.tableVersion
     }
 
     /// The node may have restarted, so its next heartbeat has the whole table.
     mutating func startOver(for node: NodeID) {
-        if let at = place(of: node) { rows[at].acknowledged = nil }
+        if let index = index(of: node) { rows[index].acknowledged = nil }
     }
 
     /// Returns the heartbeat of the last `update` without the entries that the node has.
     func shorten(_ whole: Heartbeat, for node: NodeID) -> Heartbeat {
         var heartbeat = whole
         heartbeat.tableVersion = version
-        guard let own = place(of: node), let since = rows[own].acknowledged else {
+        guard let own = index(of: node), let since = rows[own].acknowledged else {
             return heartbeat
         }
         let votes = rows[own].votes
@@ -117,7 +119,7 @@ struct SentTable: Hashable, Sendable {
         return heartbeat
     }
 
-    private func place(of node: NodeID) -> Int? { rows.indices.first { rows[$0].node == node } }
+    private func index(of node: NodeID) -> Int? { rows.indices.first { rows[$0].node == node } }
 }
 
 /// A follower's copy of the leader's table.
@@ -133,7 +135,7 @@ struct HeardTable: Hashable, Sendable {
     /// Updates this copy from a heartbeat, and returns an entry for each member. Returns nil if
     /// this host has missed a change. Its ack then carries no version, which makes the leader send
     /// the whole table.
-    mutating func take(_ heartbeat: Heartbeat, of members: [Member]) -> [Heartbeat.TableEntry]? {
+    mutating func merge(_ heartbeat: Heartbeat, of members: [Member]) -> [Heartbeat.TableEntry]? {
         if let own = version(under: heartbeat.ballot), let sent = heartbeat.tableVersion,
             sent < own, heartbeat.slot == slot
         {

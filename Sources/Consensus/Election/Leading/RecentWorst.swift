@@ -10,7 +10,7 @@ struct RecentWorst: Hashable, Sendable {
 
     private static var period: Span { .milliseconds(10_000) }
 
-    mutating func note(_ sample: Span, at now: Instant) {
+    mutating func add(_ sample: Span, at now: Instant) {
         let age = now - since
         if age >= Self.period * 2 {
             since = now
@@ -26,7 +26,7 @@ struct RecentWorst: Hashable, Sendable {
 
     func value(at now: Instant) -> Span {
         var aged = self
-        aged.note(.zero, at: now)
+        aged.add(.zero, at: now)
         return max(aged.present, aged.previous)
     }
 }

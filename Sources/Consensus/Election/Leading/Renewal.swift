@@ -30,8 +30,8 @@ struct Renewal: Hashable, Sendable {
     }
 
     mutating func granted(by voter: NodeID, sentAt: Instant, of quorum: Quorum) {
-        if let at = replies.firstIndex(where: { $0.voter == voter }) {
-            replies[at].sentAt = max(replies[at].sentAt, sentAt)
+        if let index = replies.firstIndex(where: { $0.voter == voter }) {
+            replies[index].sentAt = max(replies[index].sentAt, sentAt)
         } else {
             replies.removeAll { !quorum.contains($0.voter) }
             replies.append(Reply(voter: voter, sentAt: sentAt))
@@ -85,9 +85,9 @@ extension Replica {
         var timeouts = [RoundTrip.shortest]
         for voter in quorum.voters where voter != me {
             guard let last = leader.renewal.lastGranted(by: voter), now - last < lease,
-                let at = place(of: voter)
+                let index = index(of: voter)
             else { continue }
-            timeouts.append(peers[at].roundTrip.heartbeatTimeout(isLate: leader.renewal.isOpen))
+            timeouts.append(peers[index].roundTrip.heartbeatTimeout(isLate: leader.renewal.isOpen))
         }
         guard timeouts.count >= quorum.needed else { return RoundTrip.beforeAnySample }
         timeouts.sort()

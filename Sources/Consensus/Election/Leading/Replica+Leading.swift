@@ -72,8 +72,8 @@ extension Replica {
     /// first (R13, proposing; R14, who leads). Next comes a decree that makes this host the leader
     /// (R21, successor), then the commands of operators, and then automatic changes.
     private mutating func nextDecree(at now: Instant) -> Decree? {
-        guard let at = leader.ballots.indices.last else { return nil }
-        let pending = leader.ballots[at].proposer.pending(for: voter.slot, by: phaseOneQuorum)
+        guard let index = leader.ballots.indices.last else { return nil }
+        let pending = leader.ballots[index].proposer.pending(for: voter.slot, by: phaseOneQuorum)
         queue.proposesPendingValue = pending != nil
         if let pending { return pending.value }
         guard let decided = learner.decided else { return foundingDecree() }
@@ -116,7 +116,7 @@ extension Replica {
         leader.propose(decree, to: phaseOneQuorum, lease: firstLease, at: now)
         guard let request = leader.proposal else { return }
         if learner.decided?.leader == me, request.accept.value.leader != me { handover.propose() }
-        if leader.noteAsked() { giveTime(at: now) }
+        if leader.recordAsked() { giveTime(at: now) }
         for node in choosers(of: request.accept.value).voters {
             ask(node, .accept, .accept(request), at: now)
         }
@@ -131,7 +131,7 @@ extension Replica {
     mutating func handleAccepted(_ reply: AcceptedReply, from node: NodeID, at now: Instant) {
         let ballot = reply.accepted.ballot
         guard isElector(node), leader.holds(ballot) else { return }
-        noteWrite(reply.writeNumber, of: node, at: now)
+        recordWrite(reply.writeNumber, of: node, at: now)
         count(node, under: ballot, sentAt: reply.sentAt, lease: reply.lease, at: now)
         guard let accept = leader.proposal?.accept, accept.value.id == reply.decree,
             accept.ballot == ballot
@@ -187,7 +187,7 @@ extension Replica {
         guard let decided = learner.decided, let newest = leader.ballots.indices.last else {
             return
         }
-        if leader.noteAsked() { giveTime(at: now) }
+        if leader.recordAsked() { giveTime(at: now) }
         var heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
         sentTable.update(to: heartbeat, of: decided.state.members)
         for (member, entry) in zip(decided.state.members, heartbeat.table) where !entry.isHeard {
@@ -229,7 +229,7 @@ extension Replica {
     /// decree. A voter grants nothing until it has learned the decree, and on a slow link another
     /// full copy may come too late. If the voter has accepted the decree, the digest is enough.
     private func decree(missedBy node: NodeID) -> DecreeID? {
-        guard let at = place(of: node), peers[at].shownSlot < learner.slot else { return nil }
+        guard let index = index(of: node), peers[index].shownSlot < learner.slot else { return nil }
         return learner.decided?.id
     }
 
@@ -263,9 +263,9 @@ extension Replica {
         guard leader.holds(ack.ballot), ack.sentAt <= now else { return }
         if node != me, !(peer(node)?.liveness.isLate(ack) ?? false) {
             withPeer(node) { $0.acknowledged(ack, at: now) }
-            noteWrite(ack.writeNumber, of: node, at: now)
+            recordWrite(ack.writeNumber, of: node, at: now)
             sentTable.acknowledged(ack, by: node)
-            noteAnswer(ack, of: node, at: now)
+            recordAnswer(ack, of: node, at: now)
         }
         guard isElector(node) else { return }
         count(node, under: ack.ballot, sentAt: ack.sentAt, lease: ack.lease, at: now)

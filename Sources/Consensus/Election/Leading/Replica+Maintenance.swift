@@ -11,10 +11,10 @@ extension Replica {
         leader.scheduleHeartbeat(at: now)
         maintenance.begin(epoch: epoch, at: now)
         job.local.state?.since = now
-        for at in peers.indices { peers[at].heartbeatHistory.begin() }
+        for index in peers.indices { peers[index].heartbeatHistory.begin() }
     }
 
-    mutating func noteAnswer(_ ack: Ack, of node: NodeID, at now: Instant) {
+    mutating func recordAnswer(_ ack: Ack, of node: NodeID, at now: Instant) {
         // Its greeting was forgotten while it was one of many strangers.
         if spoken(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
         guard let beat = maintenance.number(sentAt: ack.sentAt) else {
@@ -33,7 +33,9 @@ extension Replica {
     }
 
     mutating func nextMaintenance(after decided: Decree, at now: Instant) -> Decree? {
-        guard maintenance.takeTurn(nextHeartbeat: leader.nextHeartbeat, at: now) else { return nil }
+        guard maintenance.beginTurn(nextHeartbeat: leader.nextHeartbeat, at: now) else {
+            return nil
+        }
         // A new leader has measured no member before its first decree is on disk.
         guard leaseEnd(at: now) != nil, decided.leader == me, maintenance.epoch == decided.epoch
         else {
@@ -63,18 +65,18 @@ extension Replica {
     /// Marks members as down after a clean stop or a long silence, and as up when they are back.
     private mutating func changeView(_ state: inout ClusterState, at now: Instant) -> Bool {
         var changed: [Int] = []
-        for at in state.members.indices where state.members[at].id != me {
-            let node = state.members[at].id
-            let isUp = state.members[at].isUp
-            if isUp ? isMissed(node, at: now) : isBack(node, at: now) { changed.append(at) }
+        for index in state.members.indices where state.members[index].id != me {
+            let node = state.members[index].id
+            let isUp = state.members[index].isUp
+            if isUp ? isMissed(node, at: now) : isBack(node, at: now) { changed.append(index) }
         }
         guard maintenance.batchView(hasChanged: !changed.isEmpty, at: now) else { return false }
         let fallen = changed.filter { state.members[$0].isUp }
         let stopped = fallen.filter { peer(state.members[$0].id)?.liveness.hasStopped == true }
         // Members that are silent get a later decree than those that have stopped, because a decree
         // has only one cause.
-        for at in changed where !state.members[at].isUp { state.members[at].isUp = true }
-        for at in stopped.isEmpty ? fallen : stopped { state.members[at].isUp = false }
+        for index in changed where !state.members[index].isUp { state.members[index].isUp = true }
+        for index in stopped.isEmpty ? fallen : stopped { state.members[index].isUp = false }
         state.cause = fallen.isEmpty ? .up : .down
         state.askedBy = stopped.first.map { state.members[$0].id.name } ?? ""
         return true

@@ -192,11 +192,11 @@ struct ChangeRules {
             state.cause = .settings
             return
         }
-        let at = try Self.find(name, in: state)
-        if state.voters == [state.members[at].id] {
+        let index = try Self.find(name, in: state)
+        if state.voters == [state.members[index].id] {
             throw Refused("\(name) is the only voter; make another member a voter first")
         }
-        let role = state.members.remove(at: at).role
+        let role = state.members.remove(at: index).role
         if let replacement = state.replacements(to: role).first(where: {
             isFit(state.members[$0].id)
         }) {
@@ -212,16 +212,16 @@ struct ChangeRules {
         _ name: String,
         by other: String
     ) throws(Refused) {
-        let at = try Self.find(name, in: state)
+        let index = try Self.find(name, in: state)
         let from = try Self.find(other, in: state)
         guard !state.members[from].role.votes else {
             throw Refused("\(other) is a voter itself; remove \(name) instead")
         }
         var member = state.members[from]
-        member.role = state.members[at].role
+        member.role = state.members[index].role
         member.asked = nil
-        member.priority = state.members[at].priority
-        state.members[at] = member
+        member.priority = state.members[index].priority
+        state.members[index] = member
         state.members.remove(at: from)
         state.cause = .replaced
     }
@@ -242,7 +242,7 @@ struct ChangeRules {
                 isTemporary: true
             )
         }
-        joiner.takePlace(in: &state, where: fits)
+        joiner.replaceMember(in: &state, where: fits)
     }
 
     private func set(
@@ -250,8 +250,8 @@ struct ChangeRules {
         _ name: String,
         _ change: MemberChange
     ) throws(Refused) {
-        let at = try Self.find(name, in: state)
-        var member = state.members[at]
+        let index = try Self.find(name, in: state)
+        var member = state.members[index]
         let was = member
         if let role = change.role {
             member.role = role
@@ -264,7 +264,7 @@ struct ChangeRules {
         }
         member.labels = change.labels(after: member.labels)
         if let objection = member.objection { throw Refused(objection) }
-        state.members[at] = member
+        state.members[index] = member
         if !was.role.votes, member.role.votes {
             state.cause = .promoted
         } else {
@@ -319,7 +319,7 @@ struct ChangeRules {
     }
 
     private static func find(_ name: String, in state: ClusterState) throws(Refused) -> Int {
-        if let at = state.members.firstIndex(where: { $0.id.name == name }) { return at }
+        if let index = state.members.firstIndex(where: { $0.id.name == name }) { return index }
         let names = state.members.prefix(9).map(\.id.name).joined(separator: ", ")
         let more = state.members.count > 9 ? ", …" : ""
         throw Refused("there is no member \(name); the members are \(names)\(more)")
@@ -495,7 +495,7 @@ struct ChangeRules {
         for joiner in joiners where joiner.place != nil && mayTake(joiner) {
             guard isFit(joiner.member.id) else { continue }
             var state = next
-            joiner.takePlace(in: &state, where: fits)
+            joiner.replaceMember(in: &state, where: fits)
             if fits(state), hasQuorum(state) { return state }
         }
         return nil

@@ -20,7 +20,7 @@ struct CommandLog: Hashable, Sendable {
     private static let limit = 256
 
     /// - Parameter before: This host's newest decree until now; nil at the start of a run.
-    mutating func note(_ decree: Decree, after before: Decree?) {
+    mutating func record(_ decree: Decree, after before: Decree?) {
         // If the last command is still the same, the skipped decrees have carried out none.
         guard let id = decree.state.lastRequest, id != before?.state.lastRequest else { return }
         if decree.slot - 1 != before?.slot { completeAfter = decree.slot }

@@ -72,8 +72,8 @@ struct CommandQueue: Hashable, Sendable {
             inHand = order
             return true
         }
-        guard let at = waiting.firstIndex(where: { $0.id == ask.id }) else { return false }
-        update(&waiting[at])
+        guard let index = waiting.firstIndex(where: { $0.id == ask.id }) else { return false }
+        update(&waiting[index])
         return true
     }
 
@@ -114,12 +114,12 @@ struct CommandQueue: Hashable, Sendable {
     }
 
     mutating func extendStop(until end: Instant) {
-        for at in waiting.indices where waiting[at].isStop { waiting[at].deadline = end }
+        for index in waiting.indices where waiting[index].isStop { waiting[index].deadline = end }
     }
 
     mutating func forgetIncidentals() {
-        for at in waiting.indices { waiting[at].deadline = .zero }
-        for at in verdicts.indices { verdicts[at].time = .zero }
+        for index in waiting.indices { waiting[index].deadline = .zero }
+        for index in verdicts.indices { verdicts[index].time = .zero }
     }
 
     /// Empties the queue when this host gives up its ballots, and returns the commands that still

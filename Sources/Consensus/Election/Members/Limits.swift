@@ -34,9 +34,9 @@ extension ClusterState {
         state.cluster = nil
         state.settings = Settings()
         state.pause = nil
-        for at in members.indices {
-            state.members[at].isDrained = false
-            state.members[at].asked = nil
+        for index in members.indices {
+            state.members[index].isDrained = false
+            state.members[index].asked = nil
         }
         return state.encoded.count
     }

@@ -107,7 +107,7 @@ extension Replica {
 
     mutating func heardOtherCluster(_ body: Message.Body, from node: NodeID, at now: Instant) {
         let isNews = withPeer(node) { $0.namedOtherCluster(at: now) }
-        if isNews { tell(.otherCluster(node)) }
+        if isNews { emit(.otherCluster(node)) }
         guard isMember(me), electorate.contains(node), let state = learner.decided?.state else {
             return
         }
@@ -172,7 +172,7 @@ extension Replica {
     /// Otherwise hosts that return together could elect a leader before a survivor reaches them.
     /// The delay does not count from the start of the process, because the network may come up much
     /// later.
-    mutating func noteReturn(of node: NodeID, at now: Instant) {
+    mutating func recordReturn(of node: NodeID, at now: Instant) {
         guard recovery.isAdrift(at: now), let voters = learner.decided?.quorum.voters,
             voters.contains(node)
         else { return }

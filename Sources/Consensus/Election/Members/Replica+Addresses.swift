@@ -37,7 +37,7 @@ extension Replica {
 
     /// The address that a member's messages come from; nil if the decree has that address.
     func newAddress(of node: NodeID, by decree: Decree) -> String? {
-        guard let at = place(of: node), let address = peers[at].address.location,
+        guard let index = index(of: node), let address = peers[index].address.location,
             let member = decree.state.member(node), !member.allAddresses.contains(address)
         else { return nil }
         return address
@@ -53,23 +53,25 @@ extension Replica {
         -> Bool
     {
         let before = state.members
-        for at in state.members.indices {
-            let member = state.members[at]
+        for index in state.members.indices {
+            let member = state.members[index]
             guard let learned = member.learnedAddress, location(of: member.id, at: now) != learned
             else { continue }
             if isHome(member.id, at: now) || isTaken(learned, from: member.id, in: state, at: now) {
-                state.members[at].learnedAddress = nil
+                state.members[index].learnedAddress = nil
             }
         }
         let mayLearn = maintenance.mayLearnAddress(at: now)
-        for at in state.members.indices where mayLearn {
-            let member = state.members[at]
+        for index in state.members.indices where mayLearn {
+            let member = state.members[index]
             guard let address = location(of: member.id, at: now),
                 !member.allAddresses.contains(address),
                 !isTaken(address, from: member.id, in: state, at: now)
             else { continue }
-            state.members[at].learnedAddress = address
-            if !own.limits.hasRoom(for: state, after: decided.state) { state.members[at] = member }
+            state.members[index].learnedAddress = address
+            if !own.limits.hasRoom(for: state, after: decided.state) {
+                state.members[index] = member
+            }
         }
         if state.members == before { return false }
         state.cause = .address

@@ -15,9 +15,9 @@ extension Replica {
 
     mutating func open(_ ask: Ask, members: [Member]? = nil, retriesIfPostponed: Bool = false) {
         if let objection = ask.command.objection {
-            return tell(.answered(ask.id, .refused(objection)))
+            return emit(.answered(ask.id, .refused(objection)))
         }
-        guard !isHalted, commands.takesMore else { return tell(.answered(ask.id, .noLeader)) }
+        guard !isHalted, commands.takesMore else { return emit(.answered(ask.id, .noLeader)) }
         commands.all.append(
             OpenCommand(
                 ask,
@@ -31,7 +31,7 @@ extension Replica {
     /// The caller waits no longer, and gets the result as it stands. The command is not sent again,
     /// because it could then overtake the next command of that caller.
     mutating func abandon(_ id: RequestID) {
-        if let at = commands.all.firstIndex(where: { $0.id == id }) { close(at) }
+        if let index = commands.all.firstIndex(where: { $0.id == id }) { close(index) }
     }
 
     /// Whether a process that stops should still wait for the results of its commands.
@@ -51,24 +51,24 @@ extension Replica {
         guard !commands.isEmpty else { return }
         if commands.end <= now { closeAllCommands() }
         for id in commands.all.map(\.id) {
-            guard let at = commands.all.firstIndex(where: { $0.id == id }) else { continue }
-            commands.all[at].wake(at: now)
+            guard let index = commands.all.firstIndex(where: { $0.id == id }) else { continue }
+            commands.all[index].wake(at: now)
             do throws(Refused) {
-                try advanceCommand(at, at: now)
+                try advanceCommand(index, at: now)
             } catch {
-                close(at, commands.all[at].copy == nil ? .refused(error.sentence) : .unknown)
+                close(index, commands.all[index].copy == nil ? .refused(error.sentence) : .unknown)
             }
         }
     }
 
-    private mutating func advanceCommand(_ at: Int, at now: Instant) throws(Refused) {
-        let removesThisHost = commands.all[at].ask.command == .remove(name: me.name)
-        if removesThisHost, isMember(me) { commands.all[at].isLeave = true }
-        let command = commands.all[at]
+    private mutating func advanceCommand(_ index: Int, at now: Instant) throws(Refused) {
+        let removesThisHost = commands.all[index].ask.command == .remove(name: me.name)
+        if removesThisHost, isMember(me) { commands.all[index].isLeave = true }
+        let command = commands.all[index]
         let target = commandTarget(at: now)
         if command.ask.command == .resume { try resume(command, hasLeader: target != nil, at: now) }
         guard let (leader, ticket) = target, let decided = learner.decided else {
-            if command.members != nil, command.copy == nil { close(at) }
+            if command.members != nil, command.copy == nil { close(index) }
             return
         }
         guard command.isDue(under: ticket.ballot) else { return }
@@ -77,16 +77,16 @@ extension Replica {
         if command.isLeave, !recordState.keepsMembership(of: me) { return }
         // A decree that this host has skipped may have carried the command out.
         guard command.clearedThrough == decided.slot, command.members == nil || leader == me else {
-            return close(at)
+            return close(index)
         }
         // The leader might choose this host, which is about to exit.
-        if isStopping, leader != me, case .transfer = command.ask.command { return close(at) }
+        if isStopping, leader != me, case .transfer = command.ask.command { return close(index) }
         let readable = try readable(command.ask.command, by: leader)
-        commands.all[at].send(readable, to: leader, epoch: decided.epoch, with: ticket)
-        let message = commands.all[at].message
+        commands.all[index].send(readable, to: leader, epoch: decided.epoch, with: ticket)
+        let message = commands.all[index].message
         if let former = command.copy?.leader, former != leader { stopResending(.ask, to: former) }
         if leader == me {
-            take(Order(ask: message, from: me, members: command.members), at: now)
+            enqueue(Order(ask: message, from: me, members: command.members), at: now)
         } else {
             ask(leader, .ask, .ask(message), at: now)
         }
@@ -129,17 +129,17 @@ extension Replica {
     mutating func handleAnswer(_ answer: AskAnswer, from node: NodeID, at now: Instant) {
         // A refusal of an earlier copy says nothing about the present one. An older release
         // returns no ticket.
-        let at = commands.all.firstIndex { command in
+        let index = commands.all.firstIndex { command in
             command.ask.id == answer.id && command.stage == .sent && command.copy?.leader == node
                 && (answer.ticket ?? command.copy?.ticket) == command.copy?.ticket
         }
-        guard let at else { return }
+        guard let index else { return }
         let later = now + settings.heartbeat
         switch answer.outcome {
-        case .noLeader, .unknown: commands.all[at].rest(until: later)
-        case .postponed(let why) where commands.all[at].retriesIfPostponed:
-            commands.all[at].postpone(because: why, in: learner.slot, until: later)
-        case .done, .refused, .postponed: return close(at, answer.outcome)
+        case .noLeader, .unknown: commands.all[index].rest(until: later)
+        case .postponed(let why) where commands.all[index].retriesIfPostponed:
+            commands.all[index].postpone(because: why, in: learner.slot, until: later)
+        case .done, .refused, .postponed: return close(index, answer.outcome)
         }
         retransmitOldest()
     }
@@ -147,26 +147,26 @@ extension Replica {
     /// Completes the open commands that a newly learned decree shows to be done. Each decree names
     /// the last command that was carried out, so this works even if the leader's answer is lost.
     mutating func settleCommands(by decree: Decree) {
-        for (at, command) in commands.all.enumerated().reversed() {
+        for (index, command) in commands.all.enumerated().reversed() {
             if let slot = commandLog.slot(of: command.ask.id) {
-                close(at, .done(slot: slot))
+                close(index, .done(slot: slot))
             } else if command.isLeave, !isMember(me) {
-                close(at, .done(slot: decree.slot))
+                close(index, .done(slot: decree.slot))
             } else if command.copy == nil || commandLog.isComplete(after: command.clearedThrough) {
-                commands.all[at].clearedThrough = decree.slot
+                commands.all[index].clearedThrough = decree.slot
             }
         }
     }
 
     /// Ends a command with this outcome, or else with the one that it has so far.
-    private mutating func close(_ at: Int, _ outcome: Outcome? = nil) {
-        let command = commands.all.remove(at: at)
+    private mutating func close(_ index: Int, _ outcome: Outcome? = nil) {
+        let command = commands.all.remove(at: index)
         let outcome = outcome ?? command.outcomeSoFar
         var after: RecordID?
         if case .done = outcome { after = recordState.after(.decided) }
         if command.isLeave, outcome.mayHaveTakenEffect { commands.mayHaveLeft = true }
         if command.stage == .sent { retransmitOldest() }
-        tell(.answered(command.id, outcome), after: after)
+        emit(.answered(command.id, outcome), after: after)
     }
 
     // The end of a pause.
@@ -185,14 +185,15 @@ extension Replica {
     /// If a `resume` is open on this host, carries it out in the same decree that makes this host
     /// the leader.
     mutating func resumeByElection(_ state: inout ClusterState) {
-        guard state.pause != nil, let at = resumingCommand, let ballot = leader.ballots.last?.ballot
+        guard state.pause != nil, let index = resumingCommand,
+            let ballot = leader.ballots.last?.ballot
         else { return }
         let ticket = Ticket(ballot: ballot, sentAt: .zero)
-        commands.all[at].send(.resume, to: me, epoch: state.epoch, with: ticket)
+        commands.all[index].send(.resume, to: me, epoch: state.epoch, with: ticket)
         retransmitOldest()
         if state.reason == nil { state.askedBy = me.name }
         state.pause = nil
-        state.lastRequest = commands.all[at].ask.id
+        state.lastRequest = commands.all[index].ask.id
     }
 
     /// Refuses a `resume` that cannot succeed here. Without a leader, a host can end a pause only

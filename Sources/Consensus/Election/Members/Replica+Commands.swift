@@ -27,16 +27,16 @@ extension Replica {
 
     mutating func handleAsk(_ ask: Ask, from node: NodeID, at now: Instant) {
         let order = Order(ask: ask, from: node)
-        guard let ticket = ask.attempt?.ticket else { return take(order, at: now) }
+        guard let ticket = ask.attempt?.ticket else { return enqueue(order, at: now) }
         // This host may have forgotten that it refused an earlier copy, in this run or another one.
         let isLate = queue.forgottenUntil.map { ticket.sentAt <= $0 } ?? false
-        take(order, isStale: isLate || !leader.holds(ticket.ballot), at: now)
+        enqueue(order, isStale: isLate || !leader.holds(ticket.ballot), at: now)
     }
 
     /// Queues a command, making sure that it takes effect at most once. A duplicate gets the
     /// earlier result. If this host cannot tell whether the command is a duplicate, it replies
     /// `noLeader`, and the asker tries again.
-    mutating func take(_ order: Order, isStale: Bool = false, at now: Instant) {
+    mutating func enqueue(_ order: Order, isStale: Bool = false, at now: Instant) {
         if queue.update(order.ask) { return }
         if let slot = commandLog.slot(of: order.id) { return reply(to: order, .done(slot: slot)) }
         // A leader that has just restarted takes a later copy, as soon as it has a ballot.

@@ -24,10 +24,10 @@ extension Replica {
         if peer(node)?.copies.run != hello.run { sentTable.startOver(for: node) }
         let isCopy = withPeer(node) { $0.greeted(hello, session: session, quiet: quiet, at: now) }
         if isCopy {
-            tell(.copied(node))
+            emit(.copied(node))
             refuse(node, .zero, .copied)
         } else if let older {
-            tell(older)
+            emit(older)
         }
         if let why = hello.resignation, node == learner.decided?.leader {
             candidate.leaderResigned(why)
@@ -64,14 +64,14 @@ extension Replica {
     mutating func checkImage(told number: UInt64, in run: UInt64? = nil, by node: NodeID) {
         let isMadeTwice = number >= own.firstWrite && run.map { $0 != own.run } ?? false
         guard number > recordState.written || isMadeTwice, !isHalted else { return }
-        tell(.olderImage(told: number, own: recordState.written, by: node))
+        emit(.olderImage(told: number, own: recordState.written, by: node))
         halt()
     }
 
     /// Halts because a voter reports that two copies of this host are running. Both copies halt,
     /// since neither can know which is the right one (R23b, copies and old images).
     mutating func toldOfCopy() {
-        tell(.copied(me))
+        emit(.copied(me))
         halt()
     }
 }

@@ -27,25 +27,25 @@ struct Joiner: Hashable, Sendable {
     /// Replaces the old identity with this one, which inherits its role and priority. The labels
     /// are merged: new values win, and old labels are dropped as far as the limits require. If even
     /// the new labels alone do not fit, the old ones are kept instead.
-    func takePlace(in state: inout ClusterState, where fits: (ClusterState) -> Bool) {
-        guard let at = state.members.firstIndex(where: { $0.id == place }) else { return }
-        let old = state.members[at].labels
-        state.members[at].id = member.id
-        if !member.addresses.isEmpty { state.members[at].addresses = member.addresses }
-        state.members[at].isUp = true
-        state.members[at].learnedAddress = nil
-        if !state.members[at].wantsVote { state.members[at].asked = nil }
+    func replaceMember(in state: inout ClusterState, where fits: (ClusterState) -> Bool) {
+        guard let index = state.members.firstIndex(where: { $0.id == place }) else { return }
+        let old = state.members[index].labels
+        state.members[index].id = member.id
+        if !member.addresses.isEmpty { state.members[index].addresses = member.addresses }
+        state.members[index].isUp = true
+        state.members[index].learnedAddress = nil
+        if !state.members[index].wantsVote { state.members[index].asked = nil }
         state.cause = .replaced
         state.askedBy = member.id.name
         // Only the host itself says whether it stays.
         let keys = member.labels.map(\.key) + [ForgetAfter.label]
         var labels = member.labels + old.filter { !keys.contains($0.key) }
         while labels.count >= member.labels.count {
-            state.members[at].labels = labels
+            state.members[index].labels = labels
             if labels.count <= Member.labelLimit, fits(state) { return }
             guard labels.popLast() != nil else { break }
         }
-        state.members[at].labels = old.filter { $0.key != ForgetAfter.label || member.isPassing }
+        state.members[index].labels = old.filter { $0.key != ForgetAfter.label || member.isPassing }
     }
 }
 
@@ -127,12 +127,12 @@ struct RepeatedNotice: Hashable, Sendable {
     private var reportedAt: Instant?
 
     /// Returns whether to report the sentence: it is a new one, or the interval has passed.
-    mutating func note(_ sentence: String, at now: Instant) -> Bool {
+    mutating func recordIfNew(_ sentence: String, at now: Instant) -> Bool {
         if text != sentence {
             text = sentence
             reportedAt = nil
         }
-        return reportedAt.note(now, after: .reportInterval)
+        return reportedAt.fireIfDue(now, after: .reportInterval)
     }
 }
 
@@ -168,8 +168,8 @@ extension Replica {
         guard isJoining else { return }
         joining.answered(answer, heartbeat: settings.heartbeat, at: now)
         guard case .refused(let sentence) = answer else { return }
-        let isNews = joining.refusal.note(sentence, at: now)
-        if isNews { tell(.joinRefused(node, sentence)) }
+        let isNews = joining.refusal.recordIfNew(sentence, at: now)
+        if isNews { emit(.joinRefused(node, sentence)) }
     }
 
     // The leader.
@@ -194,17 +194,17 @@ extension Replica {
         guard carriesOut(at: now) else { return send(to: node, .joinAnswer(.notLeader)) }
         if let objection = objection(to: join, decided.state, at: now) {
             if isUnannounced(node.name, in: decided.state) {
-                maintenance.noteApplicant(node, at: now)
+                maintenance.recordApplicant(node, at: now)
             }
             return refuseJoin(of: node, objection, at: now)
         }
         let old = decided.state.member(named: node.name)
-        maintenance.note(join, replacing: old?.id, at: now)
+        maintenance.recordJoin(join, replacing: old?.id, at: now)
         guard let old else { return }
         if replacesByItself, !keepsPlace(old, from: join.member, in: decided.state) {
             return send(to: node, .joinAnswer(.watched))
         }
-        maintenance.noteApplicant(node, at: now)
+        maintenance.recordApplicant(node, at: now)
         let command = "run 'electctl replace \(node) --by \(node)'"
         refuseJoin(
             of: node,
@@ -294,8 +294,8 @@ extension Replica {
 
     private mutating func refuseJoin(of node: NodeID, _ sentence: String, at now: Instant) {
         send(to: node, .joinAnswer(.refused(sentence)))
-        let isNews = withPeer(node) { $0.joinRefusal.note(sentence, at: now) }
-        if isNews { tell(.joinRefused(node, sentence)) }
+        let isNews = withPeer(node) { $0.joinRefusal.recordIfNew(sentence, at: now) }
+        if isNews { emit(.joinRefused(node, sentence)) }
     }
 
     mutating func dropJoiners(at now: Instant) {

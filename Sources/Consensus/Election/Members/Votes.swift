@@ -49,8 +49,8 @@ extension ClusterState {
     fileprivate func exchange(where isFit: (Member) -> Bool) -> (taker: Int, giver: Int)? {
         guard settings.autoPromote else { return nil }
         for taker in waiting where !members[taker].isPassing && isFit(members[taker]) {
-            let givers = members.indices.filter { at in
-                let member = members[at]
+            let givers = members.indices.filter { index in
+                let member = members[index]
                 return member.isPassing && member.role == members[taker].asked
                     && member.id != leader && (members[taker].priority > 0 || !member.mayLead)
             }
@@ -67,9 +67,9 @@ extension ClusterState {
         !promotion { _ in true }.isEmpty || exchange { _ in true } != nil
     }
 
-    mutating func promote(_ at: Int) {
-        members[at].role = members[at].asked ?? .observer
-        members[at].asked = nil
+    mutating func promote(_ index: Int) {
+        members[index].role = members[index].asked ?? .observer
+        members[index].asked = nil
     }
 
     /// The indices of the waiting members that could be promoted to this role, after a voter that
@@ -87,7 +87,7 @@ extension ChangeRules {
         let promoted = next.promotion { isFit($0.id) }
         guard !promoted.isEmpty else { return nil }
         var state = next
-        for at in promoted { state.promote(at) }
+        for index in promoted { state.promote(index) }
         state.cause = .promoted
         return hasQuorum(state) ? state : nil
     }

@@ -81,7 +81,7 @@ struct RecordState: Hashable, Sendable {
         writing = nil
         syncTimes.append(min(now - began, RoundTrip.longestSample))
         if syncTimes.count > 3 { syncTimes.removeFirst() }
-        recentSync.note(now - began, at: now)
+        recentSync.add(now - began, at: now)
     }
 
     /// The median of the last three syncs, or the shorter of two. One slow sync does not change it.
@@ -131,7 +131,7 @@ struct RecordState: Hashable, Sendable {
         began = .zero
         syncTimes = []
         recentSync = RecentWorst()
-        for at in messages.indices { messages[at].what.forgetIncidentals() }
+        for index in messages.indices { messages[index].what.forgetIncidentals() }
     }
 }
 

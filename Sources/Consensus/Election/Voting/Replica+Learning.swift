@@ -19,7 +19,7 @@ extension Replica {
             // This decree is learned all the same, because there must not be two lines of decrees
             // with a leader each.
             if decree.slot == voter.slot, decree.state.previous != ours.id {
-                tell(.chosenTwice(node, slot: ours.slot))
+                emit(.chosenTwice(node, slot: ours.slot))
             }
         }
         // Another proposer got this decree chosen, so our own ballots are obsolete.
@@ -35,7 +35,7 @@ extension Replica {
             || (isFounder && voter.promised > .zero && decree.slot > 1
                 && decree.state.member(named: me.name) == nil)
         joining.restart(isMember: isExpected)
-        if !isExpected, let event = foundedBefore(decree, by: node) { tell(event) }
+        if !isExpected, let event = foundedBefore(decree, by: node) { emit(event) }
         decide(decree, at: now)
         if case .canvassing = phase { abandonBallots() }
         if isMember(me) || !joining.wasMember {
@@ -92,22 +92,22 @@ extension Replica {
         let isForgotten = isForgotten(by: decree)
         let newest = learner.decided
         guard learner.learn(decree) else { return }
-        commandLog.note(decree, after: newest)
-        recentDecrees.note(decree)
+        commandLog.record(decree, after: newest)
+        recentDecrees.remember(decree)
         if isForgotten { joining = Joining() }
-        noteLease(decree.state.settings, after: before?.settings)
-        if let before { leader.joins.note(decree.state, after: before, at: now) }
+        recordLease(decree.state.settings, after: before?.settings)
+        if let before { leader.joins.observe(decree.state, after: before, at: now) }
         if let old = before?.leader, old != decree.leader {
             let hasRunOut = candidate.resignation.take() != nil || decree.state.cause == .expired
-            if hasRunOut, let at = place(of: old) { peers[at].liveness.lostLeadership() }
+            if hasRunOut, let index = index(of: old) { peers[index].liveness.lostLeadership() }
         }
         voter.open(decree.slot + 1, &recordState)
         recordState.changed(.decided)
         if founding.end() { recordState.changed(.origin) }
         leader.disinherit()
-        candidate.note(decree)
+        candidate.observe(decree)
         candidate.contactRetry.postpone(until: now + settings.lease)
-        candidate.notePause(decree.state.pause, at: now)
+        candidate.recordPause(decree.state.pause, at: now)
         stopResending(.join)
         // A request that outlived its admission would undo a later removal.
         for joiner in maintenance.joiners where isMember(joiner.member.id) {
@@ -116,14 +116,16 @@ extension Replica {
         joining.restart(isMember: isMember(me))
         meetMembers(at: now)
         updateJobMemory()
-        for at in peers.indices {
+        for index in peers.indices {
             // The members will report again whether this host has moved.
-            peers[at].address.hearsThisHost(from: nil)
-            peers[at].base = .presumed
-            if peers[at].shownSlot >= decree.slot { peers[at].requests.stopResending(.decided) }
+            peers[index].address.hearsThisHost(from: nil)
+            peers[index].base = .presumed
+            if peers[index].shownSlot >= decree.slot {
+                peers[index].requests.stopResending(.decided)
+            }
         }
         outgoing.decided(decree)
-        tell(.decided(decree), after: recordState.after(.decided))
+        emit(.decided(decree), after: recordState.after(.decided))
         settleCommands(by: decree)
     }
 
@@ -152,7 +154,7 @@ extension Replica {
     }
 
     mutating func removed() {
-        tell(.removed, after: recordState.after(.decided))
+        emit(.removed, after: recordState.after(.decided))
         // The decree must still reach the disk, because the tombstone rests on it. So the run does
         // not halt yet.
         abandonBallots()

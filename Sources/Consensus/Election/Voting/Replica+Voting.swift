@@ -19,8 +19,8 @@ extension Replica {
             return founding.list?.entries.count == 1 || knownFounders.count > 1
         }
         if decided.quorum.isAlone(me) { return true }
-        for at in peers.indices where peers[at].copies.run != nil {
-            if decided.quorum.contains(peers[at].id) { return true }
+        for index in peers.indices where peers[index].copies.run != nil {
+            if decided.quorum.contains(peers[index].id) { return true }
         }
         return false
     }
@@ -47,7 +47,7 @@ extension Replica {
         if let refusal = voter.refusal(of: ballot, wait: wait) {
             return send(to: node, .refuse(refusal))
         }
-        if ballot > voter.promised { noteNewBallot(of: node, at: now) }
+        if ballot > voter.promised { recordNewBallot(of: node, at: now) }
         let answer = voter.promise(
             request.prepare,
             preference: successionStep * 2,
@@ -112,7 +112,7 @@ extension Replica {
         // after a start).
         if node != me, node == decided.leader { follow(heartbeat, of: node, at: now) }
         guard !isHalted else { return }
-        if node == decided.leader { noteNewestSlot(by: heartbeat, at: now) }
+        if node == decided.leader { recordNewestSlot(by: heartbeat, at: now) }
         var after: RecordID?
         let grants = isVoter || heartbeat.isForFutureVoter
         if grants {
@@ -164,15 +164,15 @@ extension Replica {
                 job: HeardJob(heartbeat, after: heardLeader?.job, at: now)
             )
             publishing.leaderHeard(in: heartbeat.slot)
-            noteLeader(until: now + heartbeat.leaseLeft)
+            recordLeader(until: now + heartbeat.leaseLeft)
             candidate.leaderHeard()
             leader.demand.end()
             endRelease(at: now)
             withPeer(node) { $0.leads(at: now) }
         }
         let members = decided.state.members
-        guard let table = heardTable.take(heartbeat, of: members) else {
-            let place = decided.state.place(of: me)
+        guard let table = heardTable.merge(heartbeat, of: members) else {
+            let place = decided.state.index(of: me)
             if let own = heartbeat.changes?.entries.first(where: { $0.place == place }) {
                 checkImage(told: own.entry.writeNumber, by: node)
             }
@@ -218,8 +218,8 @@ extension Replica {
     /// Reports a message that was dropped because it contradicts what is known. The sender repeats
     /// the message, so this is reported once a minute at most.
     mutating func contradicted(by node: NodeID, _ what: String, at now: Instant) {
-        guard node != me else { return tell(.contradiction(node, what)) }
+        guard node != me else { return emit(.contradiction(node, what)) }
         let isNews = withPeer(node) { $0.contradicted(at: now) }
-        if isNews { tell(.contradiction(node, what)) }
+        if isNews { emit(.contradiction(node, what)) }
     }
 }

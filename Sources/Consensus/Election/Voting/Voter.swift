@@ -64,7 +64,7 @@ struct Voter: Hashable, Sendable {
     ) -> Answer<PromiseReply>? {
         let was = promised
         guard case .promise(let promise) = acceptor.receive(prepare) else { return nil }
-        note(promise.ballot, was: was, &recordState)
+        storePromise(promise.ballot, was: was, &recordState)
         voterGuard.prefer(promise.ballot.owner, until: now + preference)
         let after = recordState.after(.promised, .accepted, .decided)
         return (PromiseReply(promise: promise, writeNumber: recordState.number(after)), after)
@@ -82,7 +82,7 @@ struct Voter: Hashable, Sendable {
         let was = promised
         let had = acceptor.accepted
         guard case .accepted(let accepted) = acceptor.receive(request.accept) else { return nil }
-        note(ballot, was: was, &recordState)
+        storePromise(ballot, was: was, &recordState)
         if acceptor.accepted != had { recordState.changed(.accepted) }
         let isGranted = !isFirst && !voterGuard.isReleased(ballot)
         if isGranted { grant(request.lease, to: ballot.owner, &recordState, at: now) }
@@ -106,7 +106,7 @@ struct Voter: Hashable, Sendable {
     ) -> RecordID? {
         let was = promised
         acceptor.promise(heartbeat.ballot)
-        note(heartbeat.ballot, was: was, &recordState)
+        storePromise(heartbeat.ballot, was: was, &recordState)
         grant(heartbeat.lease, to: heartbeat.ballot.owner, &recordState, at: now)
         return recordState.after(.promised, .maxLease)
     }
@@ -138,10 +138,10 @@ struct Voter: Hashable, Sendable {
     }
 
     /// Promises this host's own new ballot (R3, ballots).
-    mutating func take(_ ballot: Ballot, _ recordState: inout RecordState) {
+    mutating func promiseOwn(_ ballot: Ballot, _ recordState: inout RecordState) {
         let was = promised
         acceptor.promise(ballot)
-        note(ballot, was: was, &recordState)
+        storePromise(ballot, was: was, &recordState)
     }
 
     mutating func release(_ ballot: Ballot) { voterGuard.release(ballot, promised: promised) }
@@ -151,7 +151,7 @@ struct Voter: Hashable, Sendable {
         recordState.changed(.accepted)
     }
 
-    private func note(_ ballot: Ballot, was: Ballot, _ recordState: inout RecordState) {
+    private func storePromise(_ ballot: Ballot, was: Ballot, _ recordState: inout RecordState) {
         if ballot != was { recordState.changed(.promised) }
     }
 }

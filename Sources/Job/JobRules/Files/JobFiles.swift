@@ -44,7 +44,7 @@ package struct JobFiles {
     /// - Parameters:
     ///   - version: Returns a number that changes whenever the verdict's file is rewritten.
     ///   - now: A time taken before any of the files was read.
-    package mutating func noteUnits(
+    package mutating func updateUnits(
         listed: [String]?,
         isGateOpen: @autoclosure () -> Bool,
         undemoted: @autoclosure () -> [String]?,
@@ -72,7 +72,7 @@ package struct JobFiles {
     ///
     /// - Parameter generatorFoundJob: Whether the generator has found leader units. Nil for a
     ///   daemon with a non-default runtime directory, which the generator does not serve.
-    package mutating func noteReport(
+    package mutating func recordReport(
         _ report: UnitReport,
         isCompanionConnected: Bool,
         generatorFoundJob: @autoclosure () -> Bool?

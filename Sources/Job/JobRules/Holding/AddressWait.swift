@@ -46,7 +46,7 @@ struct AddressWait {
 
     /// Keeps the note up to date. The wait begins when a holder is killed, and an inherited wait ends
     /// when exactly the noted addresses are held again.
-    mutating func follow(
+    mutating func update(
         _ claims: [Claim],
         leaseEnd: Instant,
         at now: Instant

@@ -100,7 +100,7 @@ struct Claim {
 
     mutating func lose() { if !isWaiting { phase = .lost } }
 
-    mutating func follow(_ terms: Terms, at now: Instant, _ effects: inout [JobControl.Effect]) {
+    mutating func update(_ terms: Terms, at now: Instant, _ effects: inout [JobControl.Effect]) {
         let old = phase
         if terms.lease?.epoch != epoch { lose() }
         if let lease = terms.lease, phase != .lost {

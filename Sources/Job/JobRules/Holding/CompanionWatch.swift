@@ -43,7 +43,7 @@ package struct CompanionWatch {
 
     /// Records a report. The first one on a connection does not extend `validUntil`, because an
     /// electd-switch in a crash loop would otherwise look healthy.
-    mutating func take(failure: String?, moveAfter: Span?, from sender: UInt64, at now: Instant) {
+    mutating func record(failure: String?, moveAfter: Span?, from sender: UInt64, at now: Instant) {
         self.moveAfter = moveAfter
         if failure == nil, sender == connection { validUntil = now + JobTimeout.companionReport }
         connection = sender

@@ -79,7 +79,7 @@ package struct JobControl {
     ///
     /// - Parameter longestLease: An upper bound for the length of any lease that may still be
     ///   valid.
-    package mutating func follow(
+    package mutating func resume(
         _ run: FormerRun,
         longestLease: Span,
         reconnectTimeout: Span = JobTimeout.reconnect,
@@ -148,14 +148,14 @@ package struct JobControl {
         addresses.expire(facts.leadership, at: now)
         readiness.update(facts, staysLeader: facts.lease != nil && !wantsHandover(facts), at: now)
         return announceHold(facts) ?? writeFiles(facts, at: now) ?? announceReadiness(facts)
-            ?? followHolders(facts, at: now) ?? nameSlowHolders(facts, at: now)
+            ?? updateHolders(facts, at: now) ?? nameSlowHolders(facts, at: now)
             ?? announceState(facts, at: now) ?? []
     }
 
     /// Tells the replica that the leadership is held. It must know before a program is granted a
     /// hold, or it could release the voters while the program starts its work. Likewise, it must
     /// know about listed units before it learns of a reason to hand over, such as a failed check.
-    /// While the daemon is stopping, `followHolders` alone decides whether the units hold the
+    /// While the daemon is stopping, `updateHolders` alone decides whether the units hold the
     /// leadership.
     private mutating func announceHold(_ facts: Facts) -> [Effect]? {
         let grantsHold = facts.lease != nil && !mustEnd(facts) && claims.contains { !$0.isLost }
@@ -186,7 +186,7 @@ package struct JobControl {
 
     /// Passes this host's readiness, units and timer runs to the replica. They go in one update,
     /// because a leader that becomes unready chooses its successor at once, and that choice depends
-    /// on whether it has the job. This rule precedes `followHolders`, so that the latest timer runs
+    /// on whether it has the job. This rule precedes `updateHolders`, so that the latest timer runs
     /// are passed on before the hand-over can proceed.
     private mutating func announceReadiness(_ facts: Facts) -> [Effect]? {
         let reason = readiness.cause
@@ -202,7 +202,7 @@ package struct JobControl {
         }
     }
 
-    private mutating func followHolders(_ facts: Facts, at now: Instant) -> [Effect]? {
+    private mutating func updateHolders(_ facts: Facts, at now: Instant) -> [Effect]? {
         var units = UnitWait.Decision.release
         if let unitWait = waitForUnits(facts, at: now) {
             units = unitWait.decision
@@ -224,7 +224,7 @@ package struct JobControl {
             units = facts.lease == nil ? .letLeaseExpire : .wait
         }
 
-        var effects = followClaims(facts, at: now)
+        var effects = updateClaims(facts, at: now)
         let waits = units == .wait || awaitsPrograms
         if let change = update({ $0.isHeld = waits || units == .letLeaseExpire }) {
             effects += change
@@ -258,7 +258,7 @@ package struct JobControl {
         )
     }
 
-    private mutating func followClaims(_ facts: Facts, at now: Instant) -> [Effect] {
+    private mutating func updateClaims(_ facts: Facts, at now: Instant) -> [Effect] {
         var effects: [Effect] = []
         let terms = Claim.Terms(
             lease: facts.lease,
@@ -273,11 +273,11 @@ package struct JobControl {
                     .warn("\(late) within \(holdLimit.exactText): continuing the hand-over")
                 )
             }
-            claims[index].follow(terms, at: now, &effects)
+            claims[index].update(terms, at: now, &effects)
             invariant(local.isHeld || !claims[index].delays, "the replica does not know of a hold")
         }
         if let lease = facts.lease {
-            effects += addresses.follow(claims, leaseEnd: lease.validUntil, at: now)
+            effects += addresses.update(claims, leaseEnd: lease.validUntil, at: now)
         }
         claims.removeAll { $0.isOver || $0.isAbandoned }
         return effects

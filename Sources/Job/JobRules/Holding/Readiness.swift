@@ -136,7 +136,7 @@ package struct Readiness {
     /// A call of SetReady.
     ///
     /// - Parameter time: how long the statement lasts; nil for as long as its connection.
-    package mutating func take(
+    package mutating func record(
         _ name: String,
         failure: String?,
         for time: Span? = nil,
@@ -144,7 +144,7 @@ package struct Readiness {
         at now: Instant
     ) {
         if name == CompanionWatch.name {
-            return companion.take(failure: failure, moveAfter: time, from: connection, at: now)
+            return companion.record(failure: failure, moveAfter: time, from: connection, at: now)
         }
         statements.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
         var statement = Statement(name: name, connection: connection, failure: failure)

@@ -17,7 +17,7 @@ package struct GuardRules {
         case kill([String], due: Instant?)
         case removeAddresses(of: [String])
         case fence
-        /// Asks systemd to stop the units, and calls `noteStop` if it has replied. Only systemd can
+        /// Asks systemd to stop the units, and calls `recordStop` if it has replied. Only systemd can
         /// run a demotion, close a socket, or cancel a restart that has passed the gate.
         case stop([String])
         /// Stops the listed units through systemd in place of electd-switch, and writes the result
@@ -141,5 +141,5 @@ package struct GuardRules {
         return actions + [.close]
     }
 
-    package mutating func noteStop() { hasStopped = true }
+    package mutating func recordStop() { hasStopped = true }
 }

@@ -63,7 +63,7 @@ package struct JobLog {
 
     /// Records a new job. systemd may announce the jobs of one transaction in any order, so their
     /// IDs decide which is older.
-    package mutating func noteQueued(_ id: UInt64, for unit: String) {
+    package mutating func recordQueued(_ id: UInt64, for unit: String) {
         guard queued[unit]?.id != id else { return }
         for (other, job) in queued where id < job.id { queued[other]?.earlier.insert(id) }
         queued[unit] = Job(id: id, earlier: Set(queued.values.map(\.id).filter { $0 < id }))
@@ -71,22 +71,22 @@ package struct JobLog {
 
     /// Records the stop jobs that are already queued when a connection to systemd begins. Their
     /// events were missed, but their IDs still show their order.
-    package mutating func noteConnection(stops: [(id: UInt64, unit: String)]) {
+    package mutating func recordConnection(stops: [(id: UInt64, unit: String)]) {
         for stop in stops where queued[stop.unit]?.id != stop.id {
-            noteState(of: stop.unit, isDown: false, job: stop.id)
+            observeState(of: stop.unit, isDown: false, job: stop.id)
             queued[stop.unit]?.wasQueuedUnseen = true
         }
     }
 
     /// - Parameter job: The ID of the unit's queued job; 0 if it has none.
-    package mutating func noteState(
+    package mutating func observeState(
         of unit: String,
         isDown: Bool,
         isReloading: Bool = false,
         job: UInt64
     ) {
         if job != 0 {
-            noteQueued(job, for: unit)
+            recordQueued(job, for: unit)
             queued[unit]?.course.add(isDown: isDown)
         }
         if !isDown { histories[unit] = nil }
@@ -99,7 +99,7 @@ package struct JobLog {
     }
 
     /// - Parameter result: as in the signal JobRemoved of org.freedesktop.systemd1(5).
-    package mutating func noteEnd(of id: UInt64, for unit: String, result: String) {
+    package mutating func recordEnd(of id: UInt64, for unit: String, result: String) {
         guard let job = queued[unit], job.id == id else { return }
         queued[unit] = nil
         var history = JobHistory()

@@ -135,9 +135,9 @@ extension String {
     }
 
     private var instanceRange: Range<Index>? {
-        guard let at = utf8.firstIndex(of: UInt8(ascii: "@")),
-            let dot = utf8.lastIndex(of: UInt8(ascii: ".")), at < dot
+        guard let index = utf8.firstIndex(of: UInt8(ascii: "@")),
+            let dot = utf8.lastIndex(of: UInt8(ascii: ".")), index < dot
         else { return nil }
-        return utf8.index(after: at)..<dot
+        return utf8.index(after: index)..<dot
     }
 }

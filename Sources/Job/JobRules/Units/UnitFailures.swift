@@ -92,7 +92,7 @@ package struct UnitFailures {
             restarts[unit] = seen[unit].isDown && restarts[unit] == nil ? nil : seen[unit].restarts
         }
         countRuns(seen, hasFailed: failure != nil, at: now)
-        noteHealth(seen, hasFailed: failure != nil, at: now)
+        recordHealth(seen, hasFailed: failure != nil, at: now)
         if failure == nil { judged = nil }
         if let failure {
             let since = series?.since ?? now
@@ -125,7 +125,7 @@ package struct UnitFailures {
     }
 
     /// Suspends and later withdraws the verdict when the units have been repaired, in whichever way.
-    private mutating func noteHealth(_ seen: Observation, hasFailed: Bool, at now: Instant) {
+    private mutating func recordHealth(_ seen: Observation, hasFailed: Bool, at now: Instant) {
         if hasFailed { runsAgain = false }
         guard verdict != nil else { return }
         let isHealthy =

@@ -54,7 +54,7 @@ struct History: ~Copyable {
         guard newest.map({ $0.decree < decided.slot }) ?? true else {
             return needsRewriting ? rewrite() : nil
         }
-        return note(decided, at: time(nil))
+        return record(decided, at: time(nil))
     }
 
     /// Corrects the times of this run if the wall clock was set: some hosts boot without a clock,
@@ -82,7 +82,7 @@ struct History: ~Copyable {
     var lastChange: String { noted.last?.entry.changeWithReason ?? "" }
 
     /// Adds a decree, which must be on disk.
-    mutating func note(
+    mutating func record(
         _ decree: Decree,
         at seconds: Int,
         _ now: Instant = .now()

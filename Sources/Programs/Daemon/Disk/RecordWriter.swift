@@ -90,7 +90,7 @@ struct RecordWriter: ~Copyable {
             } else if completion.id != Self.mirrorJob {
                 outcomes.append(.stored(RecordID(completion.id)))
                 underWay = nil
-                syncs.note(completion.duration)
+                syncs.record(completion.duration)
                 mirrorAt = .now() + Self.quiet
             }
         }

@@ -40,7 +40,7 @@ struct CompanionFiles: ~Copyable {
     /// When the loop must wake up for that. Heartbeats usually wake it earlier.
     var deadline: Instant? { files.units == .none ? nil : pollAt + pollInterval / 2 }
 
-    mutating func noteChange() { hasChanged = true }
+    mutating func recordChange() { hasChanged = true }
 
     /// - Parameters:
     ///   - connections: those of all programs that hold the leadership, or wait for it.
@@ -71,7 +71,7 @@ struct CompanionFiles: ~Copyable {
 
     private mutating func readUnits(at now: Instant) {
         var new = files
-        new.noteUnits(
+        new.updateUnits(
             listed: text(of: .units).map { [String](text: $0) },
             isGateOpen: has(.permitted),
             undemoted: text(of: .undemoted).map { [String](text: $0) },
@@ -87,7 +87,7 @@ struct CompanionFiles: ~Copyable {
         let report = text == reportText ? files.report : UnitReport(text: text)
         let isFirstDaemon = directory == SwitchFile.directory()
         reportText = text
-        files.noteReport(
+        files.recordReport(
             report,
             isCompanionConnected: connection != nil,
             generatorFoundJob: isFirstDaemon

@@ -14,7 +14,7 @@ extension ControlServer {
     func setReady(_ call: SetReady, of connection: Connection) {
         guard host.jobs.readiness.isOpen(call.name) || allows(connection) else { return }
         let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
-        host.jobs.readiness.take(
+        host.jobs.readiness.record(
             call.name,
             failure: call.isReady ? nil : String(decoding: reason, as: UTF8.self).printable,
             for: call.milliseconds.map(Span.milliseconds),
@@ -26,7 +26,7 @@ extension ControlServer {
             configuredAt: call.name.contains("=") ? UInt64(host.jobs.readiness.configuredAt) : nil
         )
         if !reply.counts, let name = try? OperatorValue.name(call.name) { warnOfUnlisted(name) }
-        say(reply.reply(), to: connection)
+        send(reply.reply(), to: connection)
     }
 
     /// Without this warning, a forgotten `Program=` would only show when a failover does not happen.
@@ -68,7 +68,7 @@ extension ControlServer {
             letGoBy: news.letGoBy.map(UInt64.init)
         )
         if state == .lost { return finish(connection, reply.reply()) }
-        say(reply.reply(continues: true), to: connection)
+        send(reply.reply(continues: true), to: connection)
     }
 
     /// The process at the other end of a connection; 0 if it is unknown.

@@ -35,7 +35,7 @@ extension Node {
         guard new != old else { return }
         jobReporter.missingUnits = new
         writeFiles(at: .now())
-        for missing in new where !old.contains(missing) { say(.notice, missing.sentence) }
+        for missing in new where !old.contains(missing) { log(.notice, missing.sentence) }
     }
 
     /// Publishes a change of the state, and logs each outage that has ended.
@@ -52,7 +52,7 @@ extension Node {
                 job: state
             )
         }
-        let ended = jobReporter.downtime.note(leadership, at: now)
+        let ended = jobReporter.downtime.update(leadership, at: now)
         for period in ended { report(period, at: now) }
         let old = jobReporter.shown
         let new = (state, leader, replica.membersWithoutJob)
@@ -64,8 +64,8 @@ extension Node {
         guard let state, state != old.state, state.isNews || old.state?.isNews == true,
             let text = status(at: now).job?.text
         else { return }
-        if let priority = state.priority { say(priority, text) }
-        tell(kind: "job", cause: nil, text: text)
+        if let priority = state.priority { log(priority, text) }
+        emit(kind: "job", cause: nil, text: text)
     }
 
     private func report(_ period: Downtime.Period, at now: Instant) {
@@ -80,7 +80,7 @@ extension Node {
             text: "\(lack) for \(length.roundedText), after \(cause)"
         )
         jobReporter.lastOutage = outage
-        say(.notice, outage.text)
+        log(.notice, outage.text)
     }
 }
 

@@ -23,9 +23,9 @@ extension Node {
     }
 
     /// Most turns only answer a question of a local program, and leave nothing to do here.
-    func followJobsIfDue(at now: Instant) {
+    func stepJobControlIfDue(at now: Instant) {
         guard jobsDueAt <= now else { return }
-        followJobs()
+        stepJobControl()
         jobsDueAt = min(jobs.deadline, companion.pollAt)
         reportReadiness()
         reportJobState()
@@ -33,7 +33,7 @@ extension Node {
     }
 
     /// Takes steps of `JobControl` until it has no effect left.
-    func followJobs() {
+    func stepJobControl() {
         while true {
             let now = Instant.now()
             let effects = jobs.step(jobFacts(at: now), at: now)
@@ -79,7 +79,7 @@ extension Node {
             reporter.publisher.promisedUntil = max(reporter.publisher.promisedUntil, end)
         case .noteAddresses(let note): reporter.publisher.addresses = note
         case .reply(let news, let token): control?.reply(news, to: token)
-        case .log(let text): say(.notice, text)
+        case .log(let text): log(.notice, text)
         case .warn(let text): warn(text)
         case .ask(let request): ask(.job(request))
         }
@@ -116,7 +116,7 @@ extension Node {
     }
 
     private func report(_ text: String, isGood: Bool) {
-        say(isGood ? .notice : .warning, text)
-        tell(kind: "readiness", cause: nil, text: text)
+        log(isGood ? .notice : .warning, text)
+        emit(kind: "readiness", cause: nil, text: text)
     }
 }

@@ -64,15 +64,15 @@ final class Server {
             try timer.arm(at: due)
             let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
             node.withdrawIfOver()
-            node.noteWake(due: due)
+            node.recordWake(due: due)
             // The cluster comes first, so that no local program delays a heartbeat.
-            for one in ready where one.token < Token.listener { try take(one) }
+            for one in ready where one.token < Token.listener { try handle(one) }
             control.beginTurn()
             for one in ready where one.token >= Token.listener { control.handle(one) }
             node.passTime(firing: timers)
             node.finishTurn()
             let now = Instant.now()
-            for remark in node.network.followInterfaces(at: now) { node.warn(remark) }
+            for remark in node.network.refreshInterfaces(at: now) { node.warn(remark) }
             checkFiles(at: now)
             manager.finishTurn(canStore: node.writer.isAlive, at: now)
             if let exit = node.lifetime.exit {
@@ -95,28 +95,28 @@ final class Server {
     private func reportSpin() {
         let owner = timers.first { $0.isDue(at: .now()) }?.owner ?? "the event loop"
         let text = "a deadline of \(owner) stays in the past: report this bug, and restart electd"
-        node.say(.error, text)
+        node.log(.error, text)
         assertionFailure(text)
     }
 
-    private func take(_ ready: Ready) throws(SystemError) {
+    private func handle(_ ready: Ready) throws(SystemError) {
         switch ready.token {
         case Token.timer:
             timer.acknowledge()
             manager.heardTimer()
-        case Token.signals: try takeSignals()
-        case Token.worker: node.takeCompletions()
-        case Token.resolver: node.takeAddresses()
-        case Token.companionFiles: node.takeFileChanges()
+        case Token.signals: try handleSignals()
+        case Token.worker: node.handleCompletions()
+        case Token.resolver: node.handleResolvedAddresses()
+        case Token.companionFiles: node.handleFileChanges()
         case Token.sockets:
             let port = Int(ready.token - Token.sockets.lowerBound)
-            if ready.error { node.takeErrors(from: port) }
-            try node.takeDatagrams(from: port)
+            if ready.error { node.receiveErrors(from: port) }
+            try node.receiveDatagrams(from: port)
         default: broken("unknown token \(ready.token)")
         }
     }
 
-    private func takeSignals() throws(SystemError) {
+    private func handleSignals() throws(SystemError) {
         while let signal = try signals.next() {
             switch signal {
             case SIGHUP: manager.reload(reload, status: { node.status(at: .now()) })

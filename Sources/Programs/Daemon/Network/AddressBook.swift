@@ -141,7 +141,7 @@ struct AddressBook {
     }
 
     /// Looks up addresses with a zone again, after an interface was created again.
-    mutating func followInterfaces(at now: Instant) {
+    mutating func refreshInterfaces(at now: Instant) {
         for index in entries.indices where entries[index].found.contains(where: { $0.scope != 0 }) {
             entries[index].dueAt = now
         }

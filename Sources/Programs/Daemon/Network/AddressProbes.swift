@@ -44,11 +44,11 @@ struct AddressProbes {
     mutating func probes(at now: Instant) -> [(
         bytes: [UInt8], node: NodeID, address: SocketAddress
     )] {
-        targets.indices.filter { !targets[$0].isAnswered }.map { at in
+        targets.indices.filter { !targets[$0].isAnswered }.map { index in
             lastSentAt = max(now, lastSentAt) + Span(nanoseconds: 1)
-            targets[at].sentAt = targets[at].sentAt.suffix(Self.probesMax - 1) + [lastSentAt]
+            targets[index].sentAt = targets[index].sentAt.suffix(Self.probesMax - 1) + [lastSentAt]
             let probe = Probe(sentAt: lastSentAt, prompts: false)
-            let target = targets[at]
+            let target = targets[index]
             let bytes =
                 target.isFullSize ? probe.encoded(length: Sessions.wholeBytesMax) : probe.encoded
             return (bytes, target.node, target.address)
@@ -56,10 +56,10 @@ struct AddressProbes {
     }
 
     /// Returns whether this is the reply to one of these probes.
-    mutating func take(_ reply: ProbeReply, from node: NodeID) -> Bool {
-        let at = targets.firstIndex { $0.sentAt.contains(reply.sentAt) && $0.node == node }
-        if let at { targets[at].isAnswered = true }
-        return at != nil
+    mutating func accept(_ reply: ProbeReply, from node: NodeID) -> Bool {
+        let index = targets.firstIndex { $0.sentAt.contains(reply.sentAt) && $0.node == node }
+        if let index { targets[index].isAnswered = true }
+        return index != nil
     }
 
     /// The addresses of a member, without names that are not resolved.

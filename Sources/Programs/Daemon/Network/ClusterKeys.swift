@@ -59,7 +59,7 @@ struct StoredKeys: Equatable {
             stored = try directory.open(Self.file).read(at: 0, count: Self.lengthMax)
         }
         if isMember, !stored.isEmpty {
-            take(stored)
+            restore(stored)
             if !ring.keys.contains(key), !wasReplaced(key) { ring = ring.adding(key) }
         }
         // A full disk must not prevent a start.
@@ -69,7 +69,7 @@ struct StoredKeys: Equatable {
     private static let lengthMax =
         (KeyRing.countMax + replacedMax + ClusterState.memberLimit + 2) * ClusterKey.length
 
-    private mutating func take(_ stored: [UInt8]) {
+    private mutating func restore(_ stored: [UInt8]) {
         let blocks = stride(from: 0, to: stored.count, by: ClusterKey.length).map { start in
             Array(stored[start...].prefix(ClusterKey.length))
         }
@@ -259,8 +259,8 @@ extension Node {
         guard let key = ClusterKey(bytes: asked.key) else { throw .invalidParameter("key") }
         var change = keyChange(of: membersNow, force: asked.force)
         let reachable = replica.view(at: .now()).members.filter(\.isReachable).map(\.id)
-        for (at, other) in change.others.enumerated() where reachable.contains(other.id) {
-            change.others[at].isVouchedFor = network.connectsOnDemand(to: other.id)
+        for (index, other) in change.others.enumerated() where reachable.contains(other.id) {
+            change.others[index].isVouchedFor = network.connectsOnDemand(to: other.id)
         }
         if let objection = change.objection(to: key) { throw .refused(objection) }
         let isChange = clusterKeys.ring.keys != [key]
@@ -270,7 +270,7 @@ extension Node {
     }
 
     /// Takes the key of the key file after a reload. Returns whether this host uses another key now.
-    func takeKey(_ key: ClusterKey) -> Bool {
+    func adoptKey(_ key: ClusterKey) -> Bool {
         if let objection = keyChange(of: membersNow).objection(toOld: key) {
             warn(objection)
             return false
@@ -297,7 +297,7 @@ extension Node {
         keys.replaceOldKeys()
         replaceKeys(keys)
         keyIsRecentUntil = .now() + Self.keyChangeInterval
-        say(.notice, "the members have the new cluster key: the old one is no longer accepted")
+        log(.notice, "the members have the new cluster key: the old one is no longer accepted")
     }
 
     private func replaceKeys(_ keys: StoredKeys) {

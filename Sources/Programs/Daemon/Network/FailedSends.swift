@@ -41,7 +41,7 @@ struct FailedSends {
 
     subscript(cause: Failure) -> UInt64 { counts[cause] ?? 0 }
 
-    mutating func note(_ errno: Errno, to address: SocketAddress, at now: Instant) {
+    mutating func record(_ errno: Errno, to address: SocketAddress, at now: Instant) {
         let cause = Failure(errno)
         counts[cause, default: 0] += 1
         if now - failedAt >= Self.calm { named = [] }

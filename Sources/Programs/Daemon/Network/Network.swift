@@ -67,16 +67,16 @@ struct Network: ~Copyable {
     }
 
     /// Returns a remark for each interface that was created again.
-    mutating func followInterfaces(at now: Instant) -> [String] {
-        let remarks = sockets.followInterfaces(at: now)
+    mutating func refreshInterfaces(at now: Instant) -> [String] {
+        let remarks = sockets.refreshInterfaces(at: now)
         if !remarks.isEmpty {
-            book.followInterfaces(at: now)
+            book.refreshInterfaces(at: now)
             lookUp(at: now)
         }
         return remarks
     }
 
-    mutating func follow(lease: Span) { sessions.lease = lease }
+    mutating func update(lease: Span) { sessions.lease = lease }
 
     mutating func receive(from port: Int) throws(SystemError) -> Received? {
         guard let arrival = try sockets.receive(from: port, into: &buffer) else { return nil }
@@ -85,7 +85,7 @@ struct Network: ~Copyable {
         let source = arrival.source
         // A datagram that is too long is truncated here, and the session drops it.
         let datagram = Array(buffer[..<arrival.count])
-        if own.take(datagram) { return Received(events: [], at: now) }
+        if own.accept(datagram) { return Received(events: [], at: now) }
         let before = sessions.drops
         let effects = sessions.receive(
             datagram,
@@ -93,7 +93,7 @@ struct Network: ~Copyable {
             at: now,
             using: &random
         )
-        notices.note(before, sessions.drops, from: source, at: now)
+        notices.record(before, sessions.drops, from: source, at: now)
         send(effects.outgoing, at: now)
         return Received(events: effects.events, at: now)
     }
@@ -126,7 +126,7 @@ struct Network: ~Copyable {
     }
 
     /// Must be called when the expected addresses have changed.
-    private mutating func followAddresses() {
+    private mutating func refreshAddresses() {
         observedAddresses.judgeAnew()
         members = [:]
         for contact in contacts {
@@ -185,7 +185,7 @@ struct Network: ~Copyable {
         }
         contacts = wanted
         let objections = book.want(wanted.flatMap(\.addresses), at: now)
-        followAddresses()
+        refreshAddresses()
         for contact in wanted { begin(with: contact, at: now) }
         lookUp(at: now)
         return objections
@@ -233,7 +233,7 @@ struct Network: ~Copyable {
                 failures.append("\(error); trying again")
             }
             guard hasMoved else { continue }
-            followAddresses()
+            refreshAddresses()
             for (contact, old) in zip(contacts, before) where endpoints(of: contact) != old {
                 if contact.node == nil { sessions.abandon(old) }
                 begin(with: contact, at: now)
@@ -277,8 +277,8 @@ struct Network: ~Copyable {
         for one in outgoing {
             switch sockets.send(one.datagram, to: one.endpoint, at: now) {
             case .sent: datagramsSent += 1
-            case .wouldBlock: failedSends.note(.wouldBlock, to: one.endpoint, at: now)
-            case .failed(let errno): failedSends.note(errno, to: one.endpoint, at: now)
+            case .wouldBlock: failedSends.record(.wouldBlock, to: one.endpoint, at: now)
+            case .failed(let errno): failedSends.record(errno, to: one.endpoint, at: now)
             case nil: break
             }
         }

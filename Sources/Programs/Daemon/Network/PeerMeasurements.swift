@@ -210,7 +210,7 @@ extension Node {
 
     func heard(_ reply: ProbeReply, of node: NodeID, at now: Instant) {
         guard replica.answer(at: now).decree?.state.member(node) != nil,
-            !measurements.addresses.take(reply, from: node)
+            !measurements.addresses.accept(reply, from: node)
         else { return }
         measurements.heard(reply, from: node, at: now)
     }
@@ -239,12 +239,12 @@ extension Node {
         let decree = replica.answer(at: now).decree
         let members = decree?.state.members ?? []
         var hosts = measurements.results(for: members.map(\.id), me: me)
-        for (at, member) in members.enumerated() {
+        for (index, member) in members.enumerated() {
             let isOwn = member.id == me
             let slot = isOwn ? decree?.slot : nil
-            hosts[at].missingDecree = measurements.slot(missedBy: member.id, own: slot)
+            hosts[index].missingDecree = measurements.slot(missedBy: member.id, own: slot)
             guard !isOwn else { continue }
-            hosts[at].addresses = measurements.addresses.results(for: member) {
+            hosts[index].addresses = measurements.addresses.results(for: member) {
                 network.sessions.hasAnswered(member.id.key, at: $0)
             }
         }
@@ -304,7 +304,7 @@ struct OwnAddresses {
         }
     }
 
-    mutating func take(_ datagram: [UInt8]) -> Bool {
+    mutating func accept(_ datagram: [UInt8]) -> Bool {
         guard let index = targets.firstIndex(where: { $0.datagram == datagram }) else {
             return false
         }

@@ -56,7 +56,7 @@ struct SetupMistakes {
     private var incompatible: [NodeID] = []
     private var hasNotedName = false
 
-    mutating func note(
+    mutating func record(
         _ kind: Obstacle.Kind,
         at source: SocketAddress,
         at now: Instant
@@ -69,7 +69,7 @@ struct SetupMistakes {
         return isNew ? "\(found.sentence); \(found.step)" : nil
     }
 
-    mutating func noteOwnAddress(_ source: SocketAddress) -> String? {
+    mutating func recordOwnAddress(_ source: SocketAddress) -> String? {
         guard !ownAddresses.contains(source) else { return nil }
         ownAddresses = ownAddresses.suffix(15) + [source]
         return
@@ -77,7 +77,7 @@ struct SetupMistakes {
             + "host runs with a copy of its state directory"
     }
 
-    mutating func noteVersions(
+    mutating func checkVersions(
         _ theirs: ClosedRange<UInt8>,
         of node: NodeID,
         ours: ClosedRange<UInt8>
@@ -94,7 +94,7 @@ struct SetupMistakes {
 
     /// Only the host that proposes the first decree uses the configured name. But if the names
     /// differ, the operator may have meant another cluster.
-    mutating func noteClusterName(_ name: String, configured: String) -> String? {
+    mutating func checkClusterName(_ name: String, configured: String) -> String? {
         guard configured != name, !hasNotedName else { return nil }
         hasNotedName = true
         return
@@ -105,16 +105,16 @@ struct SetupMistakes {
 
 extension Node {
     func checkName(of node: NodeID, at source: SocketAddress, at now: Instant) {
-        if node.name == me.name, node != me { note(.sameName(node.name), at: source, at: now) }
+        if node.name == me.name, node != me { record(.sameName(node.name), at: source, at: now) }
     }
 
-    func noteOwnAddress(_ source: SocketAddress, at now: Instant) {
+    func recordOwnAddress(_ source: SocketAddress, at now: Instant) {
         if case .bootstrap(let list) = state.record.origin,
             let entry = list.entries.first(where: { $0.addresses.contains("\(source)") }),
             entry.name != me.name
         {
-            note(.otherName(own: me.name, listed: entry.name), at: source, at: now)
-        } else if !listens(at: source), let warning = mistakes.noteOwnAddress(source) {
+            record(.otherName(own: me.name, listed: entry.name), at: source, at: now)
+        } else if !listens(at: source), let warning = mistakes.recordOwnAddress(source) {
             warn(warning)
         }
     }
@@ -126,14 +126,14 @@ extension Node {
         return network.listening.contains(where: everywhere.contains) && address.isOfThisHost
     }
 
-    private func note(_ kind: Obstacle.Kind, at source: SocketAddress, at now: Instant) {
+    private func record(_ kind: Obstacle.Kind, at source: SocketAddress, at now: Instant) {
         guard reporter.publisher.published.decree == nil else { return }
-        if let warning = mistakes.note(kind, at: source, at: now) { warn(warning) }
+        if let warning = mistakes.record(kind, at: source, at: now) { warn(warning) }
     }
 
     func checkClusterName(of decree: Decree) {
         let configured = reporter.status.clusterName
-        let warning = mistakes.noteClusterName(decree.state.name, configured: configured)
+        let warning = mistakes.checkClusterName(decree.state.name, configured: configured)
         if let warning { warn(warning) }
     }
 
@@ -177,7 +177,7 @@ struct DropNotices {
 
     init() {}
 
-    mutating func note(
+    mutating func record(
         _ before: DropCounts,
         _ after: DropCounts,
         from source: SocketAddress,

@@ -41,7 +41,7 @@ struct Sockets {
     /// Listeners whose address has a zone, with the address as configured: `fe80::1%eth0`.
     private var zoned: [(listener: Int, host: String)] = []
     private var loop: EventLoop?
-    /// When to call `followInterfaces`.
+    /// When to call `refreshInterfaces`.
     private(set) var deadline: Instant?
     private(set) var remarks: [String] = []
 
@@ -97,7 +97,7 @@ struct Sockets {
 
     /// Binds again to interfaces that were created again: a socket keeps the old interface index.
     /// Returns a remark for each.
-    mutating func followInterfaces(at now: Instant) -> [String] {
+    mutating func refreshInterfaces(at now: Instant) -> [String] {
         guard let deadline, deadline <= now else { return [] }
         self.deadline = now + Self.checkInterval
         var remarks: [String] = []

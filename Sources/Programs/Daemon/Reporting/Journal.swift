@@ -45,13 +45,13 @@ struct JournalLines: ~Copyable {
     }
 
     /// Each line of the text becomes an entry.
-    mutating func say(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
+    mutating func log(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
         for line in text.split(separator: "\n") {
             let line = line.printable
             switch enter(priority, line, fields) {
             case .bytes: break
             case .wouldBlock: lost += 1
-            case .closed: sayOne(priority, line)
+            case .closed: logLine(priority, line)
             }
         }
     }
@@ -85,7 +85,7 @@ struct JournalLines: ~Copyable {
         return entry
     }
 
-    private mutating func sayOne(_ priority: Priority, _ line: String) {
+    private mutating func logLine(_ priority: Priority, _ line: String) {
         var watched = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
         guard unsafe poll(&watched, 1, 0) == 1, watched.revents & Int16(POLLOUT) != 0 else {
             lost += 1

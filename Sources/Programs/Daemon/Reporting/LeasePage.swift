@@ -160,7 +160,7 @@ struct LeasePage: ~Copyable {
     }
 
     /// The lease stays. A program that loses its connection can tell this from a crash.
-    func noteRestart(at now: Instant) {
+    func recordRestart(at now: Instant) {
         let odd = beginWriting()
         mapping.store64(UInt64(now), at: LeasePageLayout.restartedAtOffset, .relaxed)
         mapping.store32(odd &+ 1, at: LeasePageLayout.sequenceOffset, .release)

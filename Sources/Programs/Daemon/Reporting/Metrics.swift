@@ -29,7 +29,7 @@ struct Counters {
     /// Starts from the decree on disk, whose leader does not count as a change.
     mutating func begin(_ decided: Decree?) { epoch = decided?.epoch ?? 0 }
 
-    mutating func noteSent(_ envelope: Envelope) {
+    mutating func countSent(_ envelope: Envelope) {
         change(envelope.to) { link in
             link.sent += 1
             if envelope.attempt > 0 { link.resent += 1 }
@@ -37,18 +37,18 @@ struct Counters {
         }
     }
 
-    mutating func noteReceived(_ message: Message, from node: NodeID, at now: Instant) {
+    mutating func countReceived(_ message: Message, from node: NodeID, at now: Instant) {
         change(node) { link in
             link.received += 1
             if case .ack = message.body { link.acks += 1 }
         }
         // The peer returns our send time, so check that it makes sense.
         if case .ack(let ack) = message.body, ack.sentAt <= now, ack.sentAt > .zero {
-            roundTrips.note(now - ack.sentAt)
+            roundTrips.observe(now - ack.sentAt)
         }
     }
 
-    mutating func noteDecided(_ decree: Decree) {
+    mutating func countDecided(_ decree: Decree) {
         links.removeAll { decree.state.member(named: $0.peer) == nil }
         guard decree.epoch != epoch else { return }
         epoch = decree.epoch
@@ -56,7 +56,7 @@ struct Counters {
     }
 
     /// Must be called when the answer of this host changes.
-    mutating func noteAnswer(_ standing: Standing, at now: Instant) {
+    mutating func recordAnswer(_ standing: Standing, at now: Instant) {
         if standing == .unsure {
             leaderlessSince = leaderlessSince ?? now
         } else {
@@ -448,7 +448,7 @@ struct Histogram {
     private(set) var counts = [UInt64](repeating: 0, count: bounds.count + 1)
     private(set) var sum = Span.zero
 
-    mutating func note(_ span: Span) {
+    mutating func observe(_ span: Span) {
         counts[Self.bounds.firstIndex { span <= $0 } ?? Self.bounds.count] += 1
         sum = sum + min(span, Self.longest)
     }

@@ -88,7 +88,7 @@ extension Node {
         writeFiles(at: now)
         control?.answerChanged()
         let text = "withdrawn: this host now says \(answer.standing)"
-        tell(kind: "withdrawn", cause: cause ?? "expired", text: text)
+        emit(kind: "withdrawn", cause: cause ?? "expired", text: text)
     }
 
     func publish() {
@@ -100,7 +100,7 @@ extension Node {
             reporter.sureUntil = answer.validUntil
             reporter.successorDue = nil
         }
-        reporter.renewals.note(answer, renewedAt: renewedAt, at: now)
+        reporter.renewals.observe(answer, renewedAt: renewedAt, at: now)
         guard reporter.publisher.announce(answer, renewedAt: renewedAt, at: now) else {
             if reporter.publisher.published != before { reporter.hasNewAnswer = true }
             return
@@ -111,16 +111,16 @@ extension Node {
     }
 
     func writeFiles(at now: Instant) {
-        reporter.counters.noteAnswer(reporter.publisher.published.standing, at: now)
+        reporter.counters.recordAnswer(reporter.publisher.published.standing, at: now)
         let status = status(at: now)
-        manager?.note(status)
+        manager?.update(status)
         if let error = reporter.publisher.write(status, at: now) {
             warn("cannot write the status files: \(error)")
         }
     }
 
     func finishTurn() {
-        followJobsIfDue(at: .now())
+        stepJobControlIfDue(at: .now())
         reportIgnoredLines()
         storeOutlived()
         storeLeaveRequest()
@@ -129,7 +129,7 @@ extension Node {
         for notice in network.dueNotices(at: now) { warn(notice) }
         if let due = reporter.successorDue, due <= now {
             reporter.successorDue = nil
-            say(Event.unsure.priority, Event.unsure.sentence(on: me), Event.unsure.fields)
+            log(Event.unsure.priority, Event.unsure.sentence(on: me), Event.unsure.fields)
         }
         if let notice = joinNotice(at: now) { warn(notice) }
         if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
@@ -146,24 +146,24 @@ extension Node {
 
     // MARK: Events
 
-    func tell(_ event: Event) {
+    func emit(_ event: Event) {
         var change = ""
         if case .decided(let decree) = event {
-            writer.doAside(reporter.history.note(decree, at: time(nil)))
+            writer.doAside(reporter.history.record(decree, at: time(nil)))
             change = ": \(reporter.history.lastChange)"
         }
         if case .unsure = event, Instant.now() < reporter.sureUntil {
             // The leader has given up a lease that had not ended.
             reporter.successorDue = .now() + max(lease, .seconds(2))
-            say(.info, "\(me.name) waits for the next leader", event.fields)
+            log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
-            say(event.priority, event.sentence(on: me) + change, event.fields)
+            log(event.priority, event.sentence(on: me) + change, event.fields)
         }
-        tell(kind: event.kind, cause: event.cause, text: event.description + change)
+        emit(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {
         case .answered(let id, let outcome): control?.answered(id, outcome)
         case .decided(let decree):
-            reporter.counters.noteDecided(decree)
+            reporter.counters.countDecided(decree)
             checkClusterName(of: decree)
             connect(at: .now())
         case .stopped: lifetime.end(with: .success)
@@ -178,7 +178,7 @@ extension Node {
         }
     }
 
-    func tell(kind: String, cause: String?, text: String) {
+    func emit(kind: String, cause: String?, text: String) {
         reporter.sequence += 1
         guard let control, control.hasWatchers else { return }
         let status = status(at: .now())
@@ -189,19 +189,19 @@ extension Node {
             text: text,
             status: status
         )
-        control.tell(reply.reply(continues: true))
+        control.broadcast(reply.reply(continues: true))
     }
 
-    func say(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
+    func log(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
         let cluster =
             reporter.publisher.published.decree?.state.name ?? reporter.status.clusterName
         let field = JournalField("ELECTD_CLUSTER", cluster)
-        reporter.journal.say(priority, text, fields + [field])
+        reporter.journal.log(priority, text, fields + [field])
     }
 
     /// - Parameter due: the latest time at which the loop had to wake up.
-    func noteWake(due: Instant) {
+    func recordWake(due: Instant) {
         let now = Instant.now()
-        if now >= due { reporter.lateness.note(now - due) }
+        if now >= due { reporter.lateness.record(now - due) }
     }
 }

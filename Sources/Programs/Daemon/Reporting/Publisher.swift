@@ -150,7 +150,7 @@ struct Publisher: ~Copyable {
         set { page.addresses = newValue }
     }
 
-    func noteRestart(at now: Instant) { page.noteRestart(at: now) }
+    func recordRestart(at now: Instant) { page.recordRestart(at: now) }
 
     mutating func close(_ status: Status, at now: Instant) {
         page.close(after: published, at: now)

@@ -16,7 +16,7 @@ struct RenewalDelays {
     private static let outage = Span.seconds(5)
     private static let hour: Int64 = 3_600_000_000_000
 
-    mutating func note(_ answer: Answer, renewedAt: Instant, at now: Instant) {
+    mutating func observe(_ answer: Answer, renewedAt: Instant, at now: Instant) {
         guard answer.standing == .leader, renewedAt > last?.renewedAt ?? .zero,
             let decree = answer.decree
         else { return }
@@ -30,7 +30,7 @@ struct RenewalDelays {
         guard let due = before, due <= now else { return }
         let delay = now - due
         let hour = now.nanoseconds / Self.hour
-        histogram.note(delay)
+        histogram.observe(delay)
         guard delay <= max(Self.outage, settings.lease) else { return }
         if hourly.last?.hour != hour { hourly = hourly.suffix(24) + [(hour, .zero)] }
         hourly[hourly.count - 1].delay = max(hourly[hourly.count - 1].delay, delay)

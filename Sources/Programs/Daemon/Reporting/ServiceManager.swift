@@ -22,11 +22,11 @@ final class ServiceManager {
     var deadline: Instant { notifier.due }
 
     func ready(_ status: Status, at now: Instant) {
-        note(status)
+        update(status)
         finishTurn(canStore: true, at: now)
     }
 
-    func note(_ status: Status) {
+    func update(_ status: Status) {
         guard notifier.isSupervised, !isStopping else { return }
         notifier.status = status.managerLine + (refused ? " configuration=refused" : "")
     }
@@ -41,16 +41,16 @@ final class ServiceManager {
 
     /// - Parameter reload: returns whether the configuration was accepted.
     func reload(_ reload: () -> Bool, status: () -> Status) {
-        notifier.sayReloading(at: monotonicMicroseconds())
+        notifier.notifyReloading(at: monotonicMicroseconds())
         refused = !reload()
-        note(status())
+        update(status())
     }
 
     func stopping(within span: Span) {
         guard !isStopping else { return }
         isStopping = true
         let microseconds = (span + .seconds(1)).wholeMicroseconds
-        notifier.say("STOPPING=1", "EXTEND_TIMEOUT_USEC=\(microseconds)")
+        notifier.notify("STOPPING=1", "EXTEND_TIMEOUT_USEC=\(microseconds)")
     }
 }
 

@@ -41,7 +41,7 @@ struct TimingReport {
 
     var reply: TimingReply {
         var trips = Measurements()
-        for trip in roundTrips { trips.note(trip) }
+        for trip in roundTrips { trips.record(trip) }
         let trip = roundTrips.isEmpty ? RoundTrip.beforeAnySample : trips.worst
         let sync = syncs.worst
         let late = lateness.worst * 2
@@ -108,8 +108,8 @@ struct Measurements {
     static let count = 256
     static let life = Span.seconds(3600)
 
-    mutating func note(_ span: Span, at now: Instant = .now()) {
-        histogram.note(span)
+    mutating func record(_ span: Span, at now: Instant = .now()) {
+        histogram.observe(span)
         if samples.count < Self.count {
             samples.append((span, now))
         } else {

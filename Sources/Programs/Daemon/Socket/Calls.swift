@@ -16,19 +16,19 @@ extension ControlServer {
         connection.isOneway = call.oneway
         switch call.request {
         case .getLeader:
-            say(host.leaderBytes(at: now), to: connection)
+            send(host.leaderBytes(at: now), to: connection)
         case .getStatus:
-            say(StatusReply(status: host.status(at: now)).reply(), to: connection)
+            send(StatusReply(status: host.status(at: now)).reply(), to: connection)
         case .waitLeader(let wait):
             let until = timeLimit(wait.timeoutMilliseconds, from: now)
             if let reply = reply(to: wait, at: now) {
-                say(reply, to: connection)
+                send(reply, to: connection)
             } else {
                 connection.waitsFor = .leader(wait, until: until)
             }
         case .watch:
             connection.waitsFor = .events
-            say(snapshot(at: now), to: connection)
+            send(snapshot(at: now), to: connection)
         case .hold:
             connection.waitsFor = .hold
             host.jobs.hold(connection.token)
@@ -41,13 +41,13 @@ extension ControlServer {
             let command = asked.change.command(here: host.name)
             begin(command, force: asked.force, timeout: asked.timeoutMilliseconds, of: connection)
         case .getHistory(let limit):
-            say(host.historyBytes(limit: Int(clamping: limit ?? .max)), to: connection)
+            send(host.historyBytes(limit: Int(clamping: limit ?? .max)), to: connection)
         case .listMembers:
-            say(host.members(at: now).reply(), to: connection)
+            send(host.members(at: now).reply(), to: connection)
         case .getTiming:
-            say(host.timing(at: now).reply(), to: connection)
+            send(host.timing(at: now).reply(), to: connection)
         case .getMetrics:
-            say(MetricsReply(text: host.metrics(at: now)).reply(), to: connection)
+            send(MetricsReply(text: host.metrics(at: now)).reply(), to: connection)
         case .measure:
             connection.waitsFor = .findings(until: host.beginMeasuring(at: now)) { [unowned host] in
                 host.measured(at: .now()).reply()
@@ -56,22 +56,22 @@ extension ControlServer {
             guard allows(connection) else { return }
             do throws(ControlError) {
                 let reply = try host.rotateKey(asked)
-                if reply.without.isEmpty { return say(reply.reply(), to: connection) }
+                if reply.without.isEmpty { return send(reply.reply(), to: connection) }
                 // Meanwhile, handshakes show which members have the key already.
                 connection.waitsFor = .findings(until: now + Self.keyTrial) { [unowned host] in
                     let without = host.status(at: .now()).withoutNewKey
                     return RotateKeyReply(isChange: reply.isChange, without: without).reply()
                 }
             } catch {
-                say(error.reply(), to: connection)
+                send(error.reply(), to: connection)
             }
         case .getInfo:
-            say(ServiceInfo(version: version).reply(), to: connection)
+            send(ServiceInfo(version: version).reply(), to: connection)
         case .getInterfaceDescription(let name):
             let reply =
                 Interface(rawValue: name).map { InterfaceDescription($0).reply() }
                 ?? ControlError.interfaceNotFound(name).reply()
-            say(reply, to: connection)
+            send(reply, to: connection)
         }
     }
 
@@ -94,13 +94,13 @@ extension ControlServer {
                 + "use sudo, or have yourself added to that group"
         )
         let error = mayChange(connection.stream) ? objection.map { .refused($0) } : denied
-        if let error { say(error.reply(), to: connection) }
+        if let error { send(error.reply(), to: connection) }
         return error == nil
     }
 
     func answerChanged() {
         for connection in connections {
-            followCommand(of: connection)
+            replyIfDecided(of: connection)
             guard case .leader(let wait, _) = connection.waitsFor else { continue }
             if let reply = reply(to: wait, at: .now()) { finish(connection, reply) }
         }

@@ -100,7 +100,7 @@ extension ControlServer {
             case .done(let slot):
                 command.slot = slot
                 connection.waitsFor = .command(command)
-                followCommand(of: connection)
+                replyIfDecided(of: connection)
             case .refused(let why), .postponed(let why):
                 finish(connection, ControlError.refused(why).reply())
             case .noLeader, .unknown:
@@ -116,7 +116,7 @@ extension ControlServer {
     }
 
     /// Replies to a command that was carried out, as soon as this host has its decree.
-    func followCommand(of connection: Connection) {
+    func replyIfDecided(of connection: Connection) {
         guard case .command(var command) = connection.waitsFor else { return }
         guard let slot = command.slot else {
             command.leader = host.leader(at: .now()).leader ?? command.leader

@@ -152,7 +152,7 @@ final class Connection {
     }
 
     /// Returns false if the connection must be closed: the program is gone, or too much is waiting.
-    func say(_ bytes: [UInt8], upTo most: Int = outputMax, at now: Instant) -> Bool {
+    func enqueue(_ bytes: [UInt8], upTo most: Int = outputMax, at now: Instant) -> Bool {
         if hasOutput { return queue(bytes, upTo: most) }
         var done = 0
         while done < bytes.count {

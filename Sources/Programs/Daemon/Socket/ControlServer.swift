@@ -137,8 +137,8 @@ final class ControlServer {
 
     func expire(at now: Instant) {
         if let acceptAgainAt, acceptAgainAt <= now { resumeAccepting() }
-        while let at = orphans.firstIndex(where: { $0.until <= now }) {
-            host.ask(.abandon(orphans.remove(at: at).id))
+        while let index = orphans.firstIndex(where: { $0.until <= now }) {
+            host.ask(.abandon(orphans.remove(at: index).id))
         }
         for connection in connections {
             guard let deadline = connection.deadline, deadline <= now else { continue }
@@ -151,7 +151,7 @@ final class ControlServer {
                 // The previous call may have been oneway, and then nothing would close the connection.
                 connection.isEnding = true
                 connection.isOneway = false
-                say(connection.incompleteCall.reply(), to: connection)
+                send(connection.incompleteCall.reply(), to: connection)
             case .findings(_, let reply): finish(connection, reply())
             case .command(let command): checkCommand(command, of: connection, at: now)
             default: finish(connection, ControlError.timedOut(Self.timedOutText).reply())
@@ -163,10 +163,10 @@ final class ControlServer {
         timed out: see 'electctl status', or use a longer timeout
         """
 
-    func tell(_ reply: [UInt8]) {
+    func broadcast(_ reply: [UInt8]) {
         for connection in connections {
             guard case .events = connection.waitsFor else { continue }
-            say(reply, to: connection)
+            send(reply, to: connection)
         }
     }
 
@@ -224,13 +224,13 @@ final class ControlServer {
             case .call(.holdAddress(let call, let isOneway)):
                 connection.isOneway = isOneway
                 host.jobs.holdAddress(call.address, on: connection.token)
-                say(HoldAddress.reply, to: connection)
+                send(HoldAddress.reply, to: connection)
             case .call(.request(let call)):
                 begin(call, of: connection)
             case .fault(let error, let isOneway):
                 if case .malformed = error { connection.isEnding = true }
                 connection.isOneway = isOneway
-                say(error.reply(), to: connection)
+                send(error.reply(), to: connection)
             }
             served += 1
             callsLeft -= 1
@@ -253,7 +253,7 @@ final class ControlServer {
         try? loop.modify(connection.stream.descriptor, interest, token: connection.token)
     }
 
-    func say(
+    func send(
         _ bytes: [UInt8],
         to connection: Connection
     ) {
@@ -267,7 +267,7 @@ final class ControlServer {
         // Share the limit, so that many programs together cannot use more memory.
         let share = Self.outputMax / max(1, connections.count)
         let most = max(1 << 16, min(Connection.outputMax, share))
-        guard connection.say(bytes, upTo: most, at: now) else { return close(connection) }
+        guard connection.enqueue(bytes, upTo: most, at: now) else { return close(connection) }
         updateInterest(connection)
     }
 
@@ -278,7 +278,7 @@ final class ControlServer {
     ) {
         connection.waitsFor = .none
         if connection.hasMore { postpone(connection) }
-        say(bytes, to: connection)
+        send(bytes, to: connection)
     }
 }
 
@@ -343,7 +343,7 @@ extension ControlServer {
                 let connection = Connection(token: nextToken, user: user, stream: stream)
                 nextToken += 1
                 if let objection = objection(to: connection) {
-                    _ = connection.say(ControlError.busy(objection).reply(), at: .now())
+                    _ = connection.enqueue(ControlError.busy(objection).reply(), at: .now())
                     continue
                 }
                 try loop.add(connection.stream.descriptor, .readable, token: connection.token)

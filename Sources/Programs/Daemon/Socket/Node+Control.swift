@@ -95,7 +95,7 @@ extension Node: ControlHost {
         )
     }
 
-    func warn(_ text: String) { say(.warning, text) }
+    func warn(_ text: String) { log(.warning, text) }
 
     func ask(_ request: Election.Request) { step(.asked(request), at: .now()) }
 }

@@ -61,7 +61,7 @@ public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int
         if options.checksOnly {
             try configuration.requireUser()
             var journal = JournalLines(environment)
-            for line in configuration.absentAddresses { journal.say(.warning, line) }
+            for line in configuration.absentAddresses { journal.log(.warning, line) }
             return ExitCode.success.rawValue
         }
         let end = try run(Startup(options, environment, configuration), settings)
@@ -70,7 +70,7 @@ public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int
             .rawValue
     } catch {
         var journal = JournalLines(environment)
-        journal.say(.error, error.sentence)
+        journal.log(.error, error.sentence)
         guard case .failed(let sentence) = error else { return error.exitCode.rawValue }
         return RestartDelay.wait(sentence, since: began).rawValue
     }
@@ -119,7 +119,7 @@ enum RestartDelay {
         let rest = rest(since: began, at: .now())
         guard notifier.isSupervised, rest > .zero else { return .failure }
         // `STOPPING=1` also turns off the watchdog.
-        notifier.say("STATUS=\(sentence.printable)", "STOPPING=1")
+        notifier.notify("STATUS=\(sentence.printable)", "STOPPING=1")
         do throws(SystemError) {
             let signals = try SignalSource(Server.signalNumbers)
             var poller = try Poller()

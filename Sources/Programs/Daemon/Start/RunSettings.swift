@@ -133,8 +133,8 @@ final class Reload {
             }
             read = try RunSettings(configuration, environment)
         } catch {
-            node.say(.error, error.sentence)
-            node.say(.error, "the configuration was not reloaded: the old one stays in force")
+            node.log(.error, error.sentence)
+            node.log(.error, "the configuration was not reloaded: the old one stays in force")
             return false
         }
         let old = settings.configuration
@@ -145,30 +145,30 @@ final class Reload {
         let later = current.changesNeedingRestart(from: started)
         if !later.isEmpty {
             let keys = later.map(\.description).joined(separator: ", ")
-            node.say(.warning, "restart electd to apply the change of \(keys)")
+            node.log(.warning, "restart electd to apply the change of \(keys)")
         }
         if current.nodeName != started.nodeName {
-            node.say(
+            node.log(
                 .warning,
                 "Name= in [Node] is \(current.nodeName), and this host is \(started.nodeName): put that "
                     + "name back, because electd would not start again"
             )
         }
         if current.clusterName != old.clusterName {
-            node.say(
+            node.log(
                 .warning,
                 "the change of Name= in [Cluster] has no effect: a cluster keeps its name"
             )
         }
         node.reload(current)
-        let isNewKey = isOtherFile && node.takeKey(read.key)
+        let isNewKey = isOtherFile && node.adoptKey(read.key)
         let key =
             if Prerequisite.hasKey(credential) {
                 "is passed by the service manager at a start: if its file has changed, restart electd"
             } else {
                 isNewKey ? "is another one now" : "is the same as before"
             }
-        node.say(.info, "the configuration was reloaded; the cluster key \(key)")
+        node.log(.info, "the configuration was reloaded; the cluster key \(key)")
         return true
     }
 }

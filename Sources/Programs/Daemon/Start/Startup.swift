@@ -26,11 +26,11 @@ struct Startup {
 
     func wait(for missing: Prerequisite) throws(StartupError) {
         ignoreSIGPIPE()
-        let signals = try takeSignals()
+        let signals = try openSignalSource()
         _ = try openRuntimeDirectory()
         let listener = try listen()
         var journal = JournalLines(environment)
-        journal.say(.warning, missing.sentence)
+        journal.log(.warning, missing.sentence)
         do throws(SystemError) {
             let ownBootID = try BootClock.bootID()
             let bootID = (environment.bootID ?? ownBootID).uuid
@@ -51,7 +51,7 @@ struct Startup {
     mutating func open(_ settings: RunSettings) throws(StartupError) -> Server {
         ignoreSIGPIPE()
         // Do this before any thread exists, because threads inherit the signal mask.
-        let signals = try takeSignals()
+        let signals = try openSignalSource()
         // Looking up a group loads the modules of nsswitch.conf, and code that is loaded after the
         // lock stays on the disk until its first use.
         let rights = try lookUpAdminRights()
@@ -71,7 +71,7 @@ struct Startup {
         }
     }
 
-    private func takeSignals() throws(StartupError) -> SignalSource {
+    private func openSignalSource() throws(StartupError) -> SignalSource {
         do throws(SystemError) {
             return try SignalSource(Server.signalNumbers)
         } catch {
@@ -115,7 +115,7 @@ struct Startup {
                 found = try UnixListener(inherited: socket.descriptor)
             } else {
                 var journal = JournalLines(environment)
-                journal.say(.warning, "ignoring the inherited socket '\(socket.name)'")
+                journal.log(.warning, "ignoring the inherited socket '\(socket.name)'")
                 try? socket.descriptor.close()
             }
         }

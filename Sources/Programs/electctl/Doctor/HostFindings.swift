@@ -283,7 +283,7 @@ enum ProcessFinding: Finding, Equatable {
 struct ProcessFigures {
     var status: String
     var limits: String
-    var expendability: Int
+    var oomScoreAdjustment: Int
     /// As in /proc/PID/stat: 1 and 2 are real time.
     var policy: Int
 
@@ -297,7 +297,7 @@ struct ProcessFigures {
         }
         let locked = HostProbe.value("VmLck", in: status)?.split(separator: " ").first
         if policy == 1 || policy == 2, locked == "0" { findings.append(.swappable) }
-        if expendability > 0 { findings.append(.expendable) }
+        if oomScoreAdjustment > 0 { findings.append(.expendable) }
         let user = users.first.map { "electd runs as user \($0)" } ?? "unknown user"
         return Examination("process", saw: user, findings)
     }
@@ -319,15 +319,15 @@ struct ProcessFigures {
         self.init(
             status: status,
             limits: limits,
-            expendability: Int(adjustment) ?? 0,
+            oomScoreAdjustment: Int(adjustment) ?? 0,
             policy: words.count > 39 ? Int(words[39]) ?? 0 : 0
         )
     }
 
-    init(status: String, limits: String, expendability: Int, policy: Int) {
+    init(status: String, limits: String, oomScoreAdjustment: Int, policy: Int) {
         self.status = status
         self.limits = limits
-        self.expendability = expendability
+        self.oomScoreAdjustment = oomScoreAdjustment
         self.policy = policy
     }
 }

@@ -32,7 +32,7 @@ struct KeyCommand: ParsableCommand {
             do throws(SystemError) {
                 let key = ClusterKey.make()
                 if file != "-" { try key.write(to: FilePath(file)) }
-                tell(key)
+                printResult(key)
             } catch {
                 let exists = error.errno == .fileExists
                 throw Failure(
@@ -45,7 +45,7 @@ struct KeyCommand: ParsableCommand {
             }
         }
 
-        private func tell(_ key: ClusterKey) {
+        private func printResult(_ key: ClusterKey) {
             if json {
                 var writer = JSONWriter()
                 writer.object {
@@ -94,7 +94,7 @@ extension KeyCommand {
                 let isResumed = unsafe access(next.path, F_OK) == 0
                 if !isResumed {
                     let reply = try hand(file, to: &electd)
-                    if reply.isChange { return tell(reply) }
+                    if reply.isChange { return printResult(reply) }
                     try demandReplaceable(file)
                     // A host that joins before all members have the new key needs both.
                     try ClusterKey.make().write(to: FilePath(next.path), before: key(in: file))
@@ -118,7 +118,7 @@ extension KeyCommand {
                 }
                 unsafe unlink(next.path)
                 if !reply.without.isEmpty { try demandOneChange(&electd) }
-                tell(reply, written: file.path)
+                printResult(reply, written: file.path)
             } catch let error as SystemError {
                 throw Failure("\(error)", errno: error.errno.rawValue)
             }
@@ -190,7 +190,7 @@ extension KeyCommand {
             let aside = copy.path
             defer { unsafe unlink(aside) }
             try copy.write(File.contents(source, limit: 4096), at: 0)
-            try copy.takeOwner(of: directory.open(name))
+            try copy.copyOwner(of: directory.open(name))
             try copy.sync()
             try directory.moveIn(name)
             try directory.sync()
@@ -228,7 +228,7 @@ extension KeyCommand {
             }
         }
 
-        private func tell(_ reply: RotateKeyReply, written file: String? = nil) {
+        private func printResult(_ reply: RotateKeyReply, written file: String? = nil) {
             if json { return standardOutput(reply.json) }
             let names = reply.without.joined(separator: ", ")
             if reply.without.isEmpty {

@@ -56,8 +56,8 @@ extension Status {
             if voter.name == selfName || text.contains("; \(voter.name) asks to join: ") {
                 return DownVoter(name: voter.name, replacement: voter.name, isCritical: spare == 0)
             }
-            let at = waiting.firstIndex { $0.waitsFor == voter.role }
-            let replacement = at.map { waiting.remove(at: $0).name }
+            let index = waiting.firstIndex { $0.waitsFor == voter.role }
+            let replacement = index.map { waiting.remove(at: $0).name }
             return DownVoter(name: voter.name, replacement: replacement, isCritical: spare == 0)
         }
     }

@@ -37,7 +37,7 @@ struct CheckCommand: ParsableCommand {
                 if hasPassed { return }
                 throw Failure(.no)
             }
-            try takeEnvironmentOfServices()
+            try adoptEnvironmentOfServices()
         } else if file.belongsToService {
             throw Failure(.refused, "only root can run the checks as electd-check.service does")
         }
@@ -99,7 +99,7 @@ struct CheckCommand: ParsableCommand {
     ///
     /// The environment of the running service must not be copied: a check can name itself as the
     /// main process, and root would then run programs from its PATH.
-    private func takeEnvironmentOfServices() throws(Failure) {
+    private func adoptEnvironmentOfServices() throws(Failure) {
         guard
             let variables = HostProbe.program("systemctl", "show-environment")?.split(
                 separator: "\n"

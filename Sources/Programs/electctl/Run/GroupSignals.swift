@@ -13,7 +13,7 @@ struct GroupSignals {
     private var pending: UInt64 = 0
 
     /// Returns whether the group got this signal, which electctl has just received.
-    mutating func take(_ signal: Int32) -> Bool {
+    mutating func wasSentToGroup(_ signal: Int32) -> Bool {
         if let old = sleeper, let status = HostProbe.file("/proc/\(old)/status"),
             let seen = HostProbe.value("ShdPnd", in: status).flatMap({ UInt64($0, radix: 16) }),
             seen != 0
@@ -42,7 +42,7 @@ struct GroupSignals {
         waitpid(process, nil, 0)
     }
 
-    mutating func noteEnd(of process: Int32) {
+    mutating func recordEnd(of process: Int32) {
         if process == sleeper { sleeper = nil }
     }
 }

@@ -187,7 +187,7 @@ struct JobWatch: ~Copyable {
             if record.exitSignal != 0 { kill(guardian, SIGCHLD) }
             // In a container electctl may be process 1, which has other children as well.
             while let news = try Children.next() {
-                if news.status != nil { groupSignals?.noteEnd(of: news.process) }
+                if news.status != nil { groupSignals?.recordEnd(of: news.process) }
                 guard news.process == guardian, let status = news.status else { continue }
                 if status == 0 { return nil }
                 if status < 128 { return status }
@@ -294,7 +294,8 @@ struct JobWatch: ~Copyable {
             let isKey = isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(signal)
             let process = record.process
             guard signal != SIGCHLD, process != 0 else { continue }
-            let hasArrived = groupSignals?.take(signal) == true && getpgid(process) == callerGroup
+            let hasArrived =
+                groupSignals?.wasSentToGroup(signal) == true && getpgid(process) == callerGroup
             if !isKey, !hasArrived { kill(process, signal) }
         }
     }

@@ -43,7 +43,7 @@ struct HostSetup: ~Copyable {
         let files = try SetupFiles(path: options.file.path(), cluster: cluster, name: options.name)
         if let objection = files.copyObjection { throw Failure(.refused, objection) }
         let found = files.configuration
-        let directory = try Self.takeLock(beside: found.clusterKeyPath)
+        let directory = try Self.acquireLock(beside: found.clusterKeyPath)
         let state = try found.hostState()
         let keys = try found.clusterKeys()
         self.options = options
@@ -56,7 +56,7 @@ struct HostSetup: ~Copyable {
 
     /// Any user could lock the directory of the key, so the lock is a private directory in it.
     /// Returns nil if that cannot be created, as beside a read-only key.
-    private static func takeLock(beside key: String) throws(Failure) -> Directory? {
+    private static func acquireLock(beside key: String) throws(Failure) -> Directory? {
         let path: String
         do { path = try SetupFiles.directory(of: key).path + "/.lock" } catch {
             throw Failure(error)

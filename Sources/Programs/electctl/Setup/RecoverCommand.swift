@@ -56,7 +56,7 @@ struct RecoverCommand: ParsableCommand {
             }
             try begin(at: configuration.stateDirectory, names)
         } else {
-            try follow(configuration)
+            try followRecovered(configuration)
         }
     }
 
@@ -90,7 +90,7 @@ struct RecoverCommand: ParsableCommand {
         if yes { standardError(record.limitsOfRecovery) }
     }
 
-    private func follow(_ configuration: Configuration) throws(Failure) {
+    private func followRecovered(_ configuration: Configuration) throws(Failure) {
         let path = configuration.stateDirectory
         if configuration.join.isEmpty {
             standardError(

@@ -115,7 +115,7 @@ struct SetupFiles {
             for path in all where try FileIdentity(path) != nil { found.append(path) }
             for path in found { try rename(path, "left.\(count)") }
             var hasChanged = !found.isEmpty
-            for path in own where try takeOwnLines(from: path, "left.\(count)") {
+            for path in own where try removeOwnLines(from: path, "left.\(count)") {
                 hasChanged = true
             }
             return hasChanged
@@ -125,7 +125,7 @@ struct SetupFiles {
     }
 
     /// Lines that a person has added stay in force: a host without its `Fence=` would be unsafe.
-    private func takeOwnLines(from path: String, _ ending: String) throws(SystemError) -> Bool {
+    private func removeOwnLines(from path: String, _ ending: String) throws(SystemError) -> Bool {
         let lines = (HostProbe.file(path) ?? "").split(
             separator: "\n",
             omittingEmptySubsequences: false

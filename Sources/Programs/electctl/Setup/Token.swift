@@ -57,9 +57,9 @@ struct Token: Equatable {
 extension Token {
     init(in input: [UInt8]) throws(Fault) {
         var digits = try Self.digits(in: input)
-        let head = try Self.take(2, from: &digits)
+        let head = try Self.consume(2, from: &digits)
         let length = Int(head[0]) * 256 + Int(head[1])
-        let bytes = head + (try Self.take(length - 2, from: &digits))
+        let bytes = head + (try Self.consume(length - 2, from: &digits))
         let content = Array(bytes.dropLast(Self.checksumLength))
         guard content.count > 3, Self.sealed(content) == bytes else { throw .damaged }
         let keysEnd = 3 + Int(content[2]) * ClusterKey.length
@@ -74,8 +74,8 @@ extension Token {
         }
         self.init(cluster: cluster, addresses: addresses, keys: keys)
         guard words[1].hasSuffix(" ") else { return }
-        let more = try Self.take(ClusterID.length + 4, from: &digits)
-        let checksum = try Self.take(Self.checksumLength, from: &digits)
+        let more = try Self.consume(ClusterID.length + 4, from: &digits)
+        let checksum = try Self.consume(Self.checksumLength, from: &digits)
         guard Self.sealed(bytes + more).suffix(checksum.count) == checksum[...] else {
             throw .damaged
         }
@@ -93,7 +93,8 @@ extension Token {
         return text[start...]
     }
 
-    private static func take(_ count: Int, from digits: inout Substring) throws(Fault) -> [UInt8] {
+    private static func consume(_ count: Int, from digits: inout Substring) throws(Fault) -> [UInt8]
+    {
         var bytes: [UInt8] = []
         while bytes.count < count {
             let pair = digits.prefix(2)

@@ -87,7 +87,7 @@ struct Generator {
         for (unit, dropIns) in dropIns {
             for var dropIn in dropIns {
                 dropIn.text = "# Made by electd-generator, see electd-switch(8).\n" + dropIn.text
-                do { try dropIn.write(for: unit, in: directory) } catch { say(3, "\(error)") }
+                do { try dropIn.write(for: unit, in: directory) } catch { log(3, "\(error)") }
             }
         }
     }

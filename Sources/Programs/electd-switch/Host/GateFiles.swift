@@ -41,11 +41,11 @@ struct GateFiles {
                 if contents(of: "\(directory)/\(unit).d/\(Self.name)") == gate.text { break }
                 do throws(SystemError) {
                     try gate.write(for: unit, in: directory)
-                    say(5, "wrote \(directory)/\(unit).d/\(Self.name)")
+                    log(5, "wrote \(directory)/\(unit).d/\(Self.name)")
                     hasChanged = true
                     break
                 } catch {
-                    say(4, "cannot write the gate of \(unit): \(error)")
+                    log(4, "cannot write the gate of \(unit): \(error)")
                 }
             }
         }
@@ -65,7 +65,7 @@ struct GateFiles {
             do {
                 try DropIn(name: Self.name, text: lasting).write(for: unit, in: directories[0])
             } catch {
-                say(3, "\(error)")
+                log(3, "\(error)")
                 continue
             }
             let path = "\(directories[0])/\(unit).d/\(Self.name)"

@@ -116,7 +116,7 @@ struct SwitchDirectory: ~Copyable {
             if killed.isDisjoint(with: groups.processes) {
                 // The guard and the companion may both be here.
                 _ = try? directory.create(SwitchFile.fenced.rawValue, mode: 0o644)
-                return say(
+                return log(
                     4,
                     "a demotion has failed or is late: killed \(units.joined(separator: " "))"
                 )

@@ -136,7 +136,7 @@ struct UnitWatch: ~Copyable {
         if bus == nil {
             let connected = try UnitBus(limit: limit, needsEvents: true)
             listensSince = monotonicMicroseconds()
-            log.noteConnection(stops: try connected.stopJobs())
+            log.recordConnection(stops: try connected.stopJobs())
             bus = consume connected
             forget()
         }
@@ -186,31 +186,31 @@ struct UnitWatch: ~Copyable {
                 switch event {
                 case .reload: forget()
                 case .changed(let unit, let state, let job):
-                    if unit.hasSuffix(".scope") { noteScope(unit, state: state) }
+                    if unit.hasSuffix(".scope") { recordScope(unit, state: state) }
                     // After `systemctl enable --now`, a unit starts before it is known to be watched.
                     if state == "activating" {
                         starting.insert(unit)
                     } else if state != nil {
                         starting.remove(unit)
                     }
-                    guard noteChange(of: unit), let state else { continue }
+                    guard recordChange(of: unit), let state else { continue }
                     if state == "reloading" { reloads[unit, default: 0] += 1 }
-                    log.noteState(
+                    log.observeState(
                         of: unit,
                         isDown: UnitState(active: state).isDown,
                         isReloading: state == "reloading",
                         job: job
                     )
                 case .exited(let unit, let isClean, let runTime):
-                    guard noteChange(of: unit) else { continue }
+                    guard recordChange(of: unit) else { continue }
                     let isComplete = isClean && .microseconds(runTime) >= JobTimeout.steadyRun
                     if isComplete { completed.insert(unit) } else { completed.remove(unit) }
                 case .jobEnded(let job, let unit, let result):
-                    _ = noteChange(of: unit)
-                    log.noteEnd(of: job, for: unit, result: result)
+                    _ = recordChange(of: unit)
+                    log.recordEnd(of: job, for: unit, result: result)
                 case .jobQueued(let job, let unit):
-                    if noteChange(of: unit) {
-                        log.noteQueued(job, for: unit)
+                    if recordChange(of: unit) {
+                        log.recordQueued(job, for: unit)
                     } else if facts[unit] == nil {
                         newcomers.insert(unit)
                     }
@@ -222,7 +222,7 @@ struct UnitWatch: ~Copyable {
         }
     }
 
-    private mutating func noteScope(_ scope: String, state: String?) {
+    private mutating func recordScope(_ scope: String, state: String?) {
         guard let state else { return }
         if state != "active" {
             activeScopes.remove(scope)
@@ -232,7 +232,7 @@ struct UnitWatch: ~Copyable {
     }
 
     /// Returns whether the unit is watched.
-    private mutating func noteChange(of unit: String) -> Bool {
+    private mutating func recordChange(of unit: String) -> Bool {
         // Until the set is known, any unit may belong to it.
         guard
             generation == 0 || watched.contains(unit) || watched.contains(unit.template)
@@ -249,7 +249,7 @@ struct UnitWatch: ~Copyable {
     private mutating func beginTurn() { turnEnd = .now() + Self.turn }
 
     private func hasTime() -> Bool {
-        if limit > Self.limit { notifier.say("WATCHDOG=1") }
+        if limit > Self.limit { notifier.notify("WATCHDOG=1") }
         return .now() < turnEnd
     }
 

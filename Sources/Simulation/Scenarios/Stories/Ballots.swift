@@ -52,7 +52,7 @@ extension Scenario {
         stage.act("n1") { _ in [0, 1, 2].map { Post(to: $0, letter: "may I lead?") } }
         stage.act("n5") { _ in [4, 3, 2].map { Post(to: $0, letter: "may I lead?") } }
         stage.deliverAll()
-        for name in ["n1", "n5"] { stage.say(name, .breaks, "leads") }
+        for name in ["n1", "n5"] { stage.annotate(name, .breaks, "leads") }
         stage.claim(
             "n1 and n5 both count three of five: two lead",
             stage.roles[0].leads && stage.roles[4].leads
@@ -80,7 +80,7 @@ extension Scenario {
         stage.deliver("n1", to: "n2", "n3")
         stage.deliver("n5", to: "n4", "n3")
         stage.deliverAll()
-        stage.say("n5", .learns, "B is chosen")
+        stage.annotate("n5", .learns, "B is chosen")
         stage.claim(
             "n3 promised both and accepts the higher one only: B is chosen",
             stage.roles[4].chosen == "B"

@@ -123,17 +123,17 @@ extension Scenario {
 
     private static func withoutLease() -> Act {
         var stage = PaperStage(["n1", "n2", "n3", "reader"]) { Unleased(leads: $0 == 0) }
-        stage.note("n1 leads in term 1, x = 1; the cut: n1 and a reader | n2 n3")
+        stage.annotate("n1 leads in term 1, x = 1; the cut: n1 and a reader | n2 n3")
         stage.act("n2") { _ in [0, 2].map { Post(to: $0, letter: "vote, term 2") } }
         stage.lose("n2", to: "n1")
         stage.deliver("n2", to: "n3")
         stage.deliver("n3", to: "n2")
-        stage.say("n2", .leads, "leads, term 2")
+        stage.annotate("n2", .leads, "leads, term 2")
         stage.deliver("n2", to: "n3")
         stage.act("reader") { _ in [Post(to: 0, letter: "x?")] }
         stage.deliver("reader", to: "n1")
         stage.deliver("n1", to: "reader")
-        stage.say("reader", .breaks, "a stale read")
+        stage.annotate("reader", .breaks, "a stale read")
         stage.claim(
             "n1 and n2 both believe that they lead",
             stage.roles[0].leads && stage.roles[1].leads

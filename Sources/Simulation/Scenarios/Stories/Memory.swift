@@ -85,15 +85,15 @@ extension Scenario {
         stage.deliver("n2", to: "n3")
         stage.deliver("n3", to: "n2")
         stage.deliver("n2", to: "n3")
-        stage.say("n3", .learns, "B is chosen")
-        stage.say("n2", .breaks, "forgets")
+        stage.annotate("n3", .learns, "B is chosen")
+        stage.annotate("n2", .breaks, "forgets")
         stage.act("n2") { node in
             node.acceptor = Acceptor()
             return []
         }
         stage.deliver("n1", to: "n2", word: "accept", late: true)
         stage.deliver("n2", to: "n1")
-        stage.say("n1", .breaks, "A is chosen")
+        stage.annotate("n1", .breaks, "A is chosen")
         stage.claim(
             "n1 counted a majority for A, n3 one for B: two values are chosen",
             stage.roles[0].chosen == "A" && stage.roles[2].chosen == "B"

@@ -32,7 +32,7 @@ extension Scenario {
         stage.crash("n3")
         stage.deliver("n1", to: "n3")
         stage.deliverAll()
-        stage.say("n1", .breaks, "waits for n3")
+        stage.annotate("n1", .breaks, "waits for n3")
         stage.claim("no message is under way", stage.isSilent)
         stage.claim(
             "no host has decided, and none ever will",
@@ -75,7 +75,7 @@ extension Scenario {
             stage.act(name) { _ in Post.toAll("propose \(value)") }
         }
         stage.deliverAll()
-        for name in ["n1", "n2", "n3"] { stage.say(name, .breaks, "no majority") }
+        for name in ["n1", "n2", "n3"] { stage.annotate(name, .breaks, "no majority") }
         stage.claim("no host has crashed, and every message has arrived", stage.isSilent)
         stage.claim(
             "every vote is cast and known to all: A, B and C have one each",
@@ -136,12 +136,12 @@ extension Scenario {
         stage.lose("n1", to: "n3")
         stage.deliver("n1", to: "n2")
         stage.deliver("n2", to: "n1")
-        stage.say("n1", .breaks, "A is chosen")
+        stage.annotate("n1", .breaks, "A is chosen")
         stage.deliver("n3", to: "n1")
         stage.lose("n3", to: "n1")
         stage.deliver("n3", to: "n2", late: true)
         stage.deliver("n2", to: "n3")
-        stage.say("n3", .breaks, "B is chosen")
+        stage.annotate("n3", .breaks, "B is chosen")
         stage.claim(
             "both asked a majority first, and every reply said that there was no value",
             [0, 2].allSatisfy { stage.roles[$0].answers.values.allSatisfy { $0 == "none" } }
@@ -174,8 +174,8 @@ extension Scenario {
     ) {
         var stage = PaperStage(["n1", "n2", "n3"]) { _ in Follower() }
         stage.crash("n1")
-        stage.say("n2", .breaks, "waits for n1")
-        stage.say("n3", .breaks, "waits for n1")
+        stage.annotate("n2", .breaks, "waits for n1")
+        stage.annotate("n3", .breaks, "waits for n1")
         stage.claim(
             "only n1 may decide, and it is dead: n2 and n3 wait forever",
             stage.isSilent && stage.roles.allSatisfy { $0.decided == nil }
@@ -184,13 +184,13 @@ extension Scenario {
 
         var deputy = PaperStage(["n1", "n2", "n3"]) { _ in Follower() }
         deputy.act("n1") { _ in Post.toAll("decided A") }
-        deputy.note("n1's messages are slow, and n2 has heard nothing until its timeout")
-        deputy.say("n2", .stands, "takes over")
+        deputy.annotate("n1's messages are slow, and n2 has heard nothing until its timeout")
+        deputy.annotate("n2", .stands, "takes over")
         deputy.act("n2") { _ in Post.toAll("decided B") }
         deputy.deliver("n2", to: "n3")
         deputy.deliver("n1", to: "n2", "n3", late: true)
         for (name, value) in [("n1", "A"), ("n2", "B"), ("n3", "B")] {
-            deputy.say(name, .breaks, "decided \(value)")
+            deputy.annotate(name, .breaks, "decided \(value)")
         }
         deputy.claim(
             "n1 decided A, n2 and n3 decided B, and no host had crashed",

@@ -156,10 +156,10 @@ extension World {
                 return schedule(part, on: host, at: now + Self.second / 5)
             }
             machine[part].isDead = false
-            trace.note(now, host, 59, UInt64(part.rawValue), "the \(part) starts")
+            trace.record(now, host, 59, UInt64(part.rawValue), "the \(part) starts")
         }
         switch part {
-        case .daemon: followJobs(host)
+        case .daemon: stepJobControl(host)
         case .program: runProgram(host)
         case .companion: runCompanion(host)
         case .guardian: runGuard(host)

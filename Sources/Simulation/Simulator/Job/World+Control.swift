@@ -16,7 +16,7 @@ enum ControlStep {
 }
 
 extension World {
-    mutating func takeControl() {
+    mutating func switchOffOrPause() {
         switch faultDice.below(6) {
         case 0, 1: order(.settings([.jobs: 0]))
         case 2: order(.settings([.jobs: 1]))

@@ -28,7 +28,7 @@ extension World {
                 lostPageEndsBy: machine.lostPageEndsBy,
                 addresses: machine.addressNote
             )
-            process.jobs.follow(run, longestLease: longest, reconnectTimeout: limit, at: clock)
+            process.jobs.resume(run, longestLease: longest, reconnectTimeout: limit, at: clock)
         }
         wakeParts(of: host)
     }
@@ -60,7 +60,7 @@ extension World {
         for part in [setup.holder, .guardian] { schedule(part, on: host) }
     }
 
-    mutating func followJobs(_ host: Int) {
+    mutating func stepJobControl(_ host: Int) {
         guard plan.hasJobs, let process = hosts[host].process, process.isStarted,
             !process.isFollowingJobs
         else { return }
@@ -68,7 +68,7 @@ extension World {
         defer { process.isFollowingJobs = false }
         for _ in 0..<50 {
             guard hosts[host].process === process, !process.isPaused else { return }
-            noteEpoch()
+            recordEpoch()
             let effects = process.jobs.step(jobFacts(host, process), at: local(host))
             if effects.isEmpty {
                 if !process.jobs.local.isHeld { handOverWaitsForJob(host) }
@@ -85,7 +85,7 @@ extension World {
     private func jobFacts(_ host: Int, _ process: Process) -> JobControl.Facts {
         let machine = hosts[host].machine
         let clock = local(host)
-        process.jobFiles.noteUnits(
+        process.jobFiles.updateUnits(
             listed: machine.files.listed,
             isGateOpen: machine.files.gates[.leader] != nil,
             undemoted: machine.files.hasObjected ? [JobSetup.promotion] : nil,
@@ -115,7 +115,7 @@ extension World {
 
     private mutating func perform(_ effect: JobControl.Effect, on host: Int) {
         let machine = hosts[host].machine
-        trace.note(now, host, 58, 0, "job rules: \(effect)")
+        trace.record(now, host, 58, 0, "job rules: \(effect)")
         switch effect {
         case .write(let block, let stopRequest):
             if stopRequest != machine.stopRequest { jobWatch.announcedAt = now }
@@ -135,7 +135,7 @@ extension World {
         case .ask(.abort(let why)):
             handOverReachesUnits(host)
             busyMountIsNamed(host)
-            noteAbort()
+            recordAbort()
             step(host, .asked(.job(.abort(why))))
         case .ask(.stepDown(let why)):
             handOverReachesUnits(host)
@@ -239,7 +239,7 @@ extension World {
                 check == JobSetup.check ? machine.isCheckFailing : machine.isSecondCheckFailing
             let failure = fails ? "it fails" : nil
             hosts[host].process?.jobs.readiness
-                .take(check.name, failure: failure, for: setup.ready.validity, from: 0, at: clock)
+                .record(check.name, failure: failure, for: setup.ready.validity, from: 0, at: clock)
         }
         schedule(.daemon, on: host)
         schedule(.checker, on: host, by: clock + setup.ready.interval)

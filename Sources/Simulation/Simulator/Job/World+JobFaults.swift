@@ -97,7 +97,7 @@ extension World {
 
     mutating func stall(_ part: Part, on host: Int, for time: Moment) {
         let machine = hosts[host].machine
-        trace.note(
+        trace.record(
             now,
             host,
             53,
@@ -110,7 +110,7 @@ extension World {
 
     mutating func end(_ part: Part, on host: Int, for time: Moment) {
         let machine = hosts[host].machine
-        trace.note(now, host, 52, UInt64(part.rawValue), "the \(part) DIES")
+        trace.record(now, host, 52, UInt64(part.rawValue), "the \(part) DIES")
         machine[part].isDead = true
         stall(part, on: host, for: time)
         switch part {
@@ -162,7 +162,7 @@ extension World {
         case 4:
             let loss = min(Span(nanoseconds: time), Readiness.carrierLimit * 9 / 10)
             process.jobs.readiness
-                .take(
+                .record(
                     Readiness.addressName,
                     failure: "no carrier",
                     for: loss,

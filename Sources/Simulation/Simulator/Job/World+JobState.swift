@@ -50,7 +50,7 @@ extension World {
         let machine = hosts[host].machine
         guard machine.files.listed == nil, machine.companionRest.isEmpty else { return }
         installation.lacking.formSymmetricDifference([host])
-        trace.note(now, host, 49, 0, hasJob(host) ? "the job is installed" : "the job is removed")
+        trace.record(now, host, 49, 0, hasJob(host) ? "the job is installed" : "the job is removed")
         installation.hasChanged = true
         wakeParts(of: host)
     }
@@ -72,7 +72,7 @@ extension World {
         return true
     }
 
-    mutating func noteEpoch() {
+    mutating func recordEpoch() {
         guard plan.profile == .jobs, let state = history.newest?.state,
             state.epoch != installation.epoch
         else { return }

@@ -24,7 +24,7 @@ extension World {
     ) {
         let clock = local(host)
         hosts[host].process?.jobs.readiness
-            .take(program.name, failure: nil, from: connection, at: clock)
+            .record(program.name, failure: nil, from: connection, at: clock)
         schedule(.daemon, on: host)
     }
 
@@ -62,7 +62,7 @@ extension World {
         if moves > max(4, hosts.count) + 2 {
             violate("fruitlessMovesAreRare", "a failing job has moved \(moves) times in a minute")
         }
-        trace.note(now, leader ?? 0, 49, 0, "THE ROLLBACK")
+        trace.record(now, leader ?? 0, 49, 0, "THE ROLLBACK")
         for host in hosts.indices where host != leader { hosts[host].machine.defect = nil }
         if ableHosts.isEmpty, let leader { hosts[leader].machine.defect = nil }
         jobWatch.progress.badRelease = nil
@@ -76,7 +76,7 @@ extension World {
         guard setup.has(.heldAddress), machine.isConnected, !machine.isAddressHeld else { return }
         machine.isAddressHeld = true
         hosts[host].process?.jobs.holdAddress("192.0.2.1", on: Self.addressConnection)
-        followJobs(host)
+        stepJobControl(host)
     }
 
     mutating func releaseAddress(on host: Int) {

@@ -79,7 +79,7 @@ extension World {
             let defect = setup.usesUnits ? faultDice.choose(Machine.Defect.allCases) : .failingCheck
         else { return }
         let machine = hosts[host].machine
-        trace.note(now, host, 51, 0, "stays broken: \(defect)")
+        trace.record(now, host, 51, 0, "stays broken: \(defect)")
         machine.defect = defect
         jobWatch.progress.defect = defect
         jobWatch.progress.isLastFaultDue = true
@@ -94,7 +94,7 @@ extension World {
     }
 
     private mutating func strikeLast(_ host: Int) {
-        trace.note(now, host, 49, 0, "THE LAST FAULT")
+        trace.record(now, host, 49, 0, "THE LAST FAULT")
         jobWatch.progress.isLastFaultDue = false
         jobWatch.progress.outage = 0
         jobWatch.progress.lastFaultAt = now
@@ -117,7 +117,7 @@ extension World {
         }
     }
 
-    mutating func noteAbort() {
+    mutating func recordAbort() {
         // A wait that began during the faults may end after them.
         let limit = (setup.holdLimit + JobTimeout.killedUnits).nanoseconds
         guard now < (calmSince ?? now) + limit else { return }

@@ -30,7 +30,7 @@ extension World {
     mutating func jobStarts(_ host: Int) {
         let machine = hosts[host].machine
         guard let decree = hosts[host].page.decree ?? machine.decree else { return }
-        trace.note(now, host, 61, decree.epoch, "the job starts under epoch \(decree.epoch)")
+        trace.record(now, host, 61, decree.epoch, "the job starts under epoch \(decree.epoch)")
         if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
         machine.decree = decree
         jobsNeverOverlap(host)
@@ -143,7 +143,7 @@ extension World {
     // Not ended without need.
 
     mutating func jobIsAskedToEnd(_ host: Int) {
-        trace.note(now, host, 60, 0, "the job is asked to stop")
+        trace.record(now, host, 60, 0, "the job is asked to stop")
         guard jobWatch.protected == host else { return }
         violate("jobSurvivesRipples", "\(hosts[host].node) ends the job after a short disturbance")
     }

@@ -84,7 +84,7 @@ extension World {
             [CompanionWatch.name] + ["switch", "start"].map { ReadySettings.ownPrefix + $0 }
         for (name, failure) in zip(names, failures) {
             hosts[host].process?.jobs.readiness
-                .take(name, failure: failure, from: Self.reportConnection, at: clock)
+                .record(name, failure: failure, from: Self.reportConnection, at: clock)
         }
         schedule(.daemon, on: host)
     }
@@ -103,7 +103,7 @@ extension World {
 
     private mutating func perform(_ action: Supervisor.Action, on host: Int) {
         let machine = hosts[host].machine
-        trace.note(now, host, 57, 0, "companion: \(action)")
+        trace.record(now, host, 57, 0, "companion: \(action)")
         if now < machine.fullUntil, action.needsSpace {
             return end(.companion, on: host, for: Self.second / 5)
         }
@@ -190,7 +190,7 @@ extension World {
 
     private mutating func perform(_ action: GuardRules.Action, on host: Int) {
         let machine = hosts[host].machine
-        trace.note(now, host, 56, 0, "guard: \(action)")
+        trace.record(now, host, 56, 0, "guard: \(action)")
         schedule(.daemon, on: host)
         switch action {
         case .close: closeGate(host)
@@ -199,7 +199,7 @@ extension World {
         case .removeAddresses: break
         case .fence: fence(machine)
         case .stop(let units):
-            if stop(units, on: host) { return machine.guardRules.noteStop() }
+            if stop(units, on: host) { return machine.guardRules.recordStop() }
             // It may have stalled after it checked the gate. It does not also die before it ends.
             guard machine.files.gates[.leader] != nil, jobDice.one(in: 2) else { return }
             for unit in units { request("stop", of: unit, on: host) }

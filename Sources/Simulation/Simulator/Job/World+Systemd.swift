@@ -21,19 +21,19 @@ extension Machine {
 
     func endJob(of unit: String, result: String) {
         guard let job = jobs.removeValue(forKey: unit) else { return }
-        jobLog.noteEnd(of: job, for: unit, result: result)
+        jobLog.recordEnd(of: job, for: unit, result: result)
     }
 
     /// Gives a new electd-switch what systemd can still tell it about earlier jobs.
     func beginJobLog() {
         let stops = jobs.filter { self[$0.key].job == "stop" }.map { (id: $1, unit: $0) }
         jobLog = JobLog()
-        jobLog.noteConnection(stops: stops.sorted { $0.id < $1.id })
+        jobLog.recordConnection(stops: stops.sorted { $0.id < $1.id })
         if self[JobSetup.dependency].job == "stop" { runWithMissedStop = nil }
     }
 
     fileprivate func announce(_ unit: String) {
-        jobLog.noteState(of: unit, isDown: self[unit].isDown, job: jobs[unit] ?? 0)
+        jobLog.observeState(of: unit, isDown: self[unit].isDown, job: jobs[unit] ?? 0)
     }
 }
 
@@ -86,7 +86,7 @@ extension World {
             machine[unit].hasProcesses = false
             schedule(.companion, on: host)
             guard !machine[unit].isDown else { continue }
-            trace.note(now, host, 55, 0, "\(unit) has lost its processes")
+            trace.record(now, host, 55, 0, "\(unit) has lost its processes")
             let isSuccess = death == .cleanExit || (death == .signal && !setup.set[unit].isOneshot)
             machine[unit].result = isSuccess ? "success" : "signal"
             machine[unit].mainExit = death == .cleanExit ? .clean : .signal
@@ -116,7 +116,7 @@ extension World {
             }
             machine[unit].lastStart.isComplete = state.sub == "exited"
             machine[unit].lastStart.isOver = state.isDown
-            trace.note(now, host, 54, 0, "\(unit) is \(state.active) \(state.sub) \(state.job)")
+            trace.record(now, host, 54, 0, "\(unit) is \(state.active) \(state.sub) \(state.job)")
             if machine.dueAt[unit] == nil, !state.job.isEmpty { machine.dueAt[unit] = now + 1 }
             schedule(.companion, on: host)
         }
