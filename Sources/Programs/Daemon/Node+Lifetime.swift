@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Systemd
 internal import Config
 internal import Control
 internal import Election

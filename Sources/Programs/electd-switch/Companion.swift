@@ -98,7 +98,7 @@ struct Companion: ~Copyable {
         failedTurns = units.error == nil ? 0 : failedTurns + 1
         // During a reload the service manager is busy for a moment.
         if failedTurns == 25, let error = units.error {
-            log(4, "cannot read the state of the units: \(error)")
+            log(.warning, "cannot read the state of the units: \(error)")
         }
         readHold()
         invariant(hold != nil || seen.hold == .none, "\(seen.hold) without a connection")
@@ -126,7 +126,7 @@ struct Companion: ~Copyable {
         }
         // Its children may still hold the port. Without them, the script is restarted as after any crash.
         for unit in scripts.update(seen, at: .now()) {
-            log(4, "the main process of \(unit) has died: killing its other processes")
+            log(.warning, "the main process of \(unit) has died: killing its other processes")
             ControlGroups(of: [unit]).kill()
         }
     }
@@ -159,7 +159,7 @@ struct Companion: ~Copyable {
                 }
             }
         } catch {
-            if "\(error)" != lastError { log(4, "\(error)") }
+            if "\(error)" != lastError { log(.warning, "\(error)") }
             lastError = "\(error)"
             if case .answered = error { claimAt = .now() + .milliseconds(500) }
             dropHold()
@@ -193,7 +193,7 @@ struct Companion: ~Copyable {
             let killed = ControlGroups(of: names, containers: files.containers).kill().joined(
                 separator: " "
             )
-            if !killed.isEmpty { log(4, "killed the remaining processes of \(killed)") }
+            if !killed.isEmpty { log(.warning, "killed the remaining processes of \(killed)") }
         case .fence: files.fence()
         case .mark(let unit, let marker): try files.mark(unit, marker)
         case .object(let names): try files.write(.undemoted, names)
@@ -204,8 +204,8 @@ struct Companion: ~Copyable {
             // The generator has held back the lines for new members.
             if seen.files.isUpgraded { units.reload() }
         case .letGo: dropHold()
-        case .log(let text): log(5, text)
-        case .warn(let text): log(4, text)
+        case .log(let text): log(.notice, text)
+        case .warn(let text): log(.warning, text)
         case .exit: break
         }
     }
@@ -242,12 +242,12 @@ struct Companion: ~Copyable {
     private func logFinding(_ line: UnitReport.Line) {
         if line.kind == .escapes {
             log(
-                4,
+                .warning,
                 "\(EscapingCommand.warning(line.unit, way: line.detail)); \(EscapingCommand.advice)"
             )
         } else if line.statement == .unobserved {
             log(
-                4,
+                .warning,
                 "\(line.unit) ended while electd-switch was away, perhaps on purpose: it stays down until it is started"
             )
         }

@@ -4,6 +4,7 @@
 // units are stopped in time even if the daemon has died or hangs. With --guard it is a second
 // process, which kills units that outlast the lease.
 
+import Systemd
 import ArgumentParser
 import Config
 import Control
@@ -55,7 +56,7 @@ struct ElectdSwitch: ParsableCommand {
         } catch {
             let code = exitCode(for: error).rawValue
             guard code != EXIT_SUCCESS else { exit(withError: error) }
-            log(3, fullMessage(for: error))
+            log(.error, fullMessage(for: error))
             Glibc.exit(Control.ExitCode.usage.rawValue)
         }
         Glibc.exit(command.runToEnd().rawValue)
@@ -74,7 +75,7 @@ struct ElectdSwitch: ParsableCommand {
         do throws(ConfigurationError) {
             return runToEnd(try Configuration(readingFrom: config))
         } catch {
-            log(3, error.description)
+            log(.error, error.description)
             // A guard with default times is better than none. But the default lease belongs to the
             // cluster of the default file.
             let isDefault = config == nil || config == Configuration.defaultPath
@@ -93,7 +94,7 @@ struct ElectdSwitch: ParsableCommand {
             try companion.run()
             return .success
         } catch {
-            log(3, "\(error)")
+            log(.error, "\(error)")
             return .failure
         }
     }
@@ -106,15 +107,16 @@ struct ElectdSwitch: ParsableCommand {
             try watch.run()
             return .success
         } catch {
-            log(3, "\(error)")
+            log(.error, "\(error)")
             return .failure
         }
     }
 }
 
 /// Logs a line, with its priority if the journal reads it (sd-daemon(3)).
-func log(_ priority: Int, _ text: String) {
-    let prefix = unsafe getenv("JOURNAL_STREAM") == nil ? "electd-switch: " : "<\(priority)>"
+func log(_ priority: Priority, _ text: String) {
+    let prefix =
+        unsafe getenv("JOURNAL_STREAM") == nil ? "electd-switch: " : "<\(priority.rawValue)>"
     for line in text.split(separator: "\n") {
         let bytes = Array("\(prefix)\(line)\n".utf8)
         _ = unsafe bytes.withUnsafeBytes { unsafe write(2, $0.baseAddress, $0.count) }

@@ -101,7 +101,10 @@ struct Guard: ~Copyable {
         let remark =
             late.wholeMilliseconds > 50
             ? ", \(late.roundedText) late: this host is too busy for its lease" : ""
-        log(4, "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)")
+        log(
+            .warning,
+            "the lease of this host ends: killed \(killed.joined(separator: " "))\(remark)"
+        )
     }
 
     /// Returns the states of the units; nil unless systemd has replied.

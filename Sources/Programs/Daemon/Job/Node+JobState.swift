@@ -6,6 +6,7 @@
 //                                                           ▼                         ▼
 //                                        Status.job: socket, files, metrics, page, electctl
 
+import Systemd
 internal import Control
 internal import Election
 internal import Glibc

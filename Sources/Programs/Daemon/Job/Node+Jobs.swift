@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Systemd
 internal import Control
 internal import Election
 internal import JobRules

@@ -7,6 +7,7 @@
 // Withdrawing comes first, because the process may have been stopped since the wait, and the lease
 // page must not show an expired lease.
 
+import Systemd
 internal import Control
 internal import Election
 internal import Glibc

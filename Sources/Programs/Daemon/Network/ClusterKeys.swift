@@ -10,6 +10,7 @@
 // The service manager passes the key file only when electd starts. So the keys are also stored in
 // the state directory.
 
+import Systemd
 internal import Control
 internal import ElectTypes
 internal import Election

@@ -10,6 +10,7 @@
 // So electd checks now and then whether the names still lead to its files. The worker does this,
 // because a disk may hang.
 
+import Systemd
 internal import Linux
 internal import Synchronization
 

@@ -11,14 +11,7 @@ internal import Linux
 internal import Paxos
 internal import Systemd
 
-/// The numbers are those of syslog(3).
-enum Priority: Int {
-    case error = 3
-    case warning = 4
-    case notice = 5
-    case info = 6
-}
-
+/// Writes to the journal or to standard error, and drops a line instead of blocking.
 struct JournalLines: ~Copyable {
     private let descriptor: Int32
     private let hasPriorities: Bool

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Systemd
 import Control
 import JobRules
 import Linux
@@ -87,7 +88,7 @@ struct Generator {
         for (unit, dropIns) in dropIns {
             for var dropIn in dropIns {
                 dropIn.text = "# Made by electd-generator, see electd-switch(8).\n" + dropIn.text
-                do { try dropIn.write(for: unit, in: directory) } catch { log(3, "\(error)") }
+                do { try dropIn.write(for: unit, in: directory) } catch { log(.error, "\(error)") }
             }
         }
     }

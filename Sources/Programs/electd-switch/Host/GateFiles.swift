@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Systemd
 import Glibc
 import JobRules
 import Linux
@@ -41,11 +42,11 @@ struct GateFiles {
                 if contents(of: "\(directory)/\(unit).d/\(Self.name)") == gate.text { break }
                 do throws(SystemError) {
                     try gate.write(for: unit, in: directory)
-                    log(5, "wrote \(directory)/\(unit).d/\(Self.name)")
+                    log(.notice, "wrote \(directory)/\(unit).d/\(Self.name)")
                     hasChanged = true
                     break
                 } catch {
-                    log(4, "cannot write the gate of \(unit): \(error)")
+                    log(.warning, "cannot write the gate of \(unit): \(error)")
                 }
             }
         }
@@ -65,7 +66,7 @@ struct GateFiles {
             do {
                 try DropIn(name: Self.name, text: lasting).write(for: unit, in: directories[0])
             } catch {
-                log(3, "\(error)")
+                log(.error, "\(error)")
                 continue
             }
             let path = "\(directories[0])/\(unit).d/\(Self.name)"

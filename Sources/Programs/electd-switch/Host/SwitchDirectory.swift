@@ -117,7 +117,7 @@ struct SwitchDirectory: ~Copyable {
                 // The guard and the companion may both be here.
                 _ = try? directory.create(SwitchFile.fenced.rawValue, mode: 0o644)
                 return log(
-                    4,
+                    .warning,
                     "a demotion has failed or is late: killed \(units.joined(separator: " "))"
                 )
             }
