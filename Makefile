@@ -94,7 +94,7 @@ rpm: build ## RPM packages into dist/
 tar: build ## a tar file with the programs and install.sh, into dist/
 	Packaging/tar.sh
 
-docs: debug-electctl ## web pages: the manual into dist/manual, the documentation of ElectClient into dist/docs
+docs: debug-electctl ## web pages: the manual and the guides into dist/manual, the documentation of ElectClient into dist/docs
 	Packaging/manual.sh html dist/manual
 	Packaging/docs.sh
 

@@ -12,7 +12,7 @@
  * case of doubt, such as a missing file, another boot or clock, or a dead daemon, the epoch is 0.
  *
  * For C99 and C++ with GCC or Clang on little-endian machines. Use each struct in one thread only.
- * electd-status(5) describes the page.
+ * docs/lease-page.adoc in electd's source tree describes the page.
  */
 #ifndef ELECTD_LEASE_H
 #define ELECTD_LEASE_H

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The examples of the manual pages, of README.md and of ElectClient's first page, as a reader copies them."""
+"""The examples of the manual, of the guides, of README.md and of ElectClient's first page, as a reader copies them."""
 
 import json
 import pathlib
@@ -8,10 +8,21 @@ import re
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
+def sources():
+    """The files of the manual, and then those of the guides."""
+    return [path for directory in ("man", "docs") for path in sorted((ROOT / directory).glob("*.adoc"))]
+
+
+def read(*names):
+    """The text of these pages, one after the other. A name is that of the file, such as `electd.7` or `sidecar`."""
+    paths = {path.stem: path for path in sources()}
+    return "\n".join(paths[name].read_text() for name in names)
+
+
 def examples():
     """Each example with its page, in the order of the text: `(page, text)`."""
     found = []
-    for path in sorted((ROOT / "man").glob("*.adoc")):
+    for path in sources():
         found += [(path.stem, block) for block in listings(path.read_text())]
     found += [("README.md", block) for block in indented((ROOT / "README.md").read_text())]
     library = (ROOT / "Sources/API/ElectClient/ElectClient.docc/ElectClient.md").read_text()
@@ -25,7 +36,7 @@ def listings(text):
 
 
 def exchanges(text):
-    """The calls in the text of electd-socket(7), each with its reply. Omitted objects and arrays are empty."""
+    """The calls in a text about the socket, each with its reply. Omitted objects and arrays are empty."""
     pairs = [block[2:].split("\n< ") for block in listings(text) if block.startswith("> ")]
     return [(json.loads(call), json.loads(re.sub(r"(?<=[{\[])\.\.\.", "", reply))) for call, reply in pairs]
 

@@ -70,8 +70,8 @@ def ask(port, path, method="GET", timeout=10, headers=None):
 
 
 def example(beginning):
-    """An example of electd-http(8)."""
-    return next(t for p, t in pages.examples() if p == "electd-http.8" and t.startswith(beginning))
+    """An example of electd-http(8) or docs/monitoring.adoc."""
+    return next(t for p, t in pages.examples() if p in ("electd-http.8", "monitoring") and t.startswith(beginning))
 
 
 class Site:

@@ -120,7 +120,7 @@ def board_is_answered(prometheus):
 
 @pytest.mark.case
 def a_textfile_of_a_dead_cluster_alerts():
-    """with node_exporter and the line of electctl(1), a dead cluster names no leader and fires a critical alert"""
+    """with node_exporter and the line of the guide, a dead cluster names no leader and fires a critical alert"""
     line = next(text for _, text in pages.examples() if text.startswith("electctl metrics "))
     with Site() as site, contextlib.ExitStack() as stack:
 

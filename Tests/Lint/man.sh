@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 #
-# Compares the manual pages and the packaging with the sources. Anything that is in only one of them is a failure. Builds
-# nothing.
+# Compares the manual, the guides and the packaging with the sources. Anything that is in only one of them is a failure.
+# Builds nothing.
 #
 #   Tests/Lint/man.sh
 #
@@ -52,7 +52,7 @@ silent() { # WHAT
 plain() { sed -e 's/`+//g' -e 's/+`//g' -e 's/`//g' "$@"; }
 
 section() { # PAGE NAME
-    awk -v want="== $2" '/^== / { on = $0 == want; next } on' "$1.adoc"
+    awk -v want="== $2" '/^== / { on = toupper($0) == want; next } on' "$1.adoc"
 }
 
 # The rows of a table, or the lines of an example.
@@ -203,11 +203,6 @@ for source in man/*.adoc; do
         echo "man cannot format it" >>"$work/said"
     silent "$page: man --warnings"
 
-    # AsciiDoc keeps a mark that it cannot pair, and turns <= or two hyphens into signs, without a warning.
-    sed '/<pre[ >]/,/<\/pre>/d; 1,/<body/d' "$work/html/$name.html" | sed 's/<code>`<.code>//' |
-        grep -E '`|xref:|&#(8212|8592|8594|8656|8658);' >"$work/said" || true
-    silent "$page: markup"
-
     : >"$work/said"
     grep -qxF "= ${name%.*}(${name##*.})" "$source" || echo "the title is not the name of the file" >"$work/said"
     silent "$page: title"
@@ -231,10 +226,19 @@ for source in man/*.adoc; do
     silent "$page: references to it"
 done
 
-# Each link of a page or of a top-level document leads to a page, and to a heading of it.
+for source in man/*.adoc docs/*.adoc; do
+    page=${source%.adoc}
+    # AsciiDoc keeps a mark that it cannot pair, and turns <= or two hyphens into signs, without a warning.
+    sed '/<pre[ >]/,/<\/pre>/d; 1,/<body/d' "$work/html/$page.html" | sed 's/<code>`<.code>//' |
+        grep -E '`|xref:|&#(8212|8592|8594|8656|8658);' >"$work/said" || true
+    silent "$page: markup"
+done
+
+# Each link to a page, from another page or from a document in Markdown, leads to a heading that exists.
 {
-    (cd "$work/html" && grep -o '<a href="[^":]*"' -- *) | sed 's/^\(.*\):<a href="#/\1#/; s/.*href="//; s/"$//'
-    grep -ho '(man/[^)]*' ./*.md | sed 's/^(man.//; s/\.adoc/.html/'
+    (cd "$work/html" && grep -o '<a href="[^":]*"' -- */*) | sed 's/:<a href="#/#/; s/[^/]*:<a href="//; s/"$//'
+    find ./*.md Clients/*/*.md Packaging Sources Tests docs -name '*.md' -exec grep -ho '([^( ]*\.adoc[^) ]*)' {} + |
+        sed -E 's,^\((\.\./)*,,; s/\)$//; s/\.adoc/.html/; s,^[^/]*$,docs/&,'
 } | sort -u | while IFS='#' read -r file heading; do
     grep -qs "id=\"${heading:-content}\"" "$work/html/$file" || echo "$file#$heading does not exist"
 done >"$work/said"
@@ -242,8 +246,10 @@ silent "links"
 
 # --- Options and verbs.
 
-for program in electctl electsim; do
-    page=man/$program.1
+# The manual has the one command of electsim that operators need, and a guide has the others.
+cat man/electsim.1.adoc docs/simulator.adoc >"$work/electsim.1.adoc"
+for page in man/electctl.1 "$work/electsim.1"; do
+    program=$(basename "$page" .1)
     sources=$(find Sources -path "*/$program/*.swift" | sort)
     # shellcheck disable=SC2086
     verbs $sources | sed "/^$program\$/d" >"$work/code"
@@ -274,9 +280,9 @@ printf '%s\n' '* -h' '* --help' '* --version' >>"$work/code"
 page_options man/electd-http.8 >"$work/page"
 same "man/electd-http.8: options"
 
-between man/electctl.1 findings | grep -o '`[a-z-]*`' | plain >"$work/page"
+between docs/monitoring findings | grep -o '`[a-z-]*`' | plain >"$work/page"
 body electctl 'var word: String \{' | grep -v ' get }$' | grep -oE '"[a-z-]+"' | tr -d '"' >"$work/code"
-same "man/electctl.1: findings"
+same "docs/monitoring: findings"
 
 # --- Exit statuses, environment, signals, the socket.
 
@@ -307,9 +313,9 @@ code Daemon | sed -n 's/.*signalNumbers = \[\(.*\)\]/\1/p' | tr -d ' ' | tr , '\
 same "man/electd.8: signals"
 
 python3 -B Tests/Lint/socket_page.py >"$work/said" 2>&1 || echo "socket_page.py fails" >>"$work/said"
-silent "man/electd-socket.7: methods and errors"
+silent "man/electd-socket.7, docs/socket-api: methods and errors"
 
-columns man/electctl.1 kinds 1 >"$work/page"
+columns docs/monitoring kinds 1 >"$work/page"
 {
     body Daemon 'var kind: String \{' | sed -n 's/.*: "\([a-z_]*\)"$/\1/p'
     {
@@ -318,17 +324,17 @@ columns man/electctl.1 kinds 1 >"$work/page"
     } |
         sed 's/.*"\([a-z_]*\)"$/\1/'
 } >"$work/code"
-same "man/electctl.1: kinds of event"
+same "docs/monitoring: kinds of event"
 
 between man/electd.8 units | tags | xargs -n 1 >"$work/page"
 basename -a Packaging/systemd/*.service Packaging/systemd/*.socket Packaging/systemd/*.target HTTP/*.service >"$work/code"
 same "man/electd.8: units"
 
 # The code makes four of the names in loops.
-between man/electctl.1 metrics | tags | xargs -n 1 |
+between docs/monitoring metrics | tags | xargs -n 1 |
     sed -E 's/^(peer|messages)_(heartbeats|acks|sent|resent)_/\1_\\(name)_/' >"$work/page"
 code Daemon | sed -n 's/.*"electd_\([a-z_\\()]*\)".*/\1/p' >"$work/code"
-same "man/electctl.1: metrics"
+same "docs/monitoring: metrics"
 
 between man/electd-troubleshooting.7 alerts | tags >"$work/page"
 sed -n 's/^ *- alert: //p' Packaging/monitoring/electd.rules.yml >"$work/code"
@@ -370,9 +376,9 @@ keys() { # TYPE...
 reply_keys() { # TABLE TYPE...: the keys of a reply, without those that status.json also has
     table=$1
     shift
-    columns man/electctl.1 "$table" 1 >"$work/page"
+    columns docs/monitoring "$table" 1 >"$work/page"
     keys "$@" | grep -vxE 'name|role|entries' >"$work/code"
-    same "man/electctl.1: keys of $table --json"
+    same "docs/monitoring: keys of $table --json"
 }
 reply_keys members MemberDetail AnnouncedHost MembersReply
 reply_keys history HistoryEntry HistoryReply
@@ -403,16 +409,16 @@ same "man/electd-status.5: causes while unsure"
 columns man/electd-status.5 causes 1 >"$work/page"
 cases Sources/Consensus/Election Cause | cut -d@ -f2 >"$work/code"
 same "man/electd-status.5: causes of decrees"
-columns man/electd-status.5 lease 1,3 | sed -n '/^[0-9]/p' >"$work/page"
+columns docs/lease-page lease 1,3 | sed -n '/^[0-9]/p' >"$work/page"
 code Control | sed -n 's/.*static let \([A-Za-z]*\)Offset = \([0-9]*\)$/\2@\1/p' |
     words >"$work/code"
-same "man/electd-status.5: lease page"
+same "docs/lease-page: lease page"
 
 # --- The protocol.
 
 protocol() { # NAME
-    columns man/electd-protocol.7 "$1" 1,2 >"$work/page"
-    same "man/electd-protocol.7: $1"
+    columns docs/wire-format "$1" 1,2 >"$work/page"
+    same "docs/wire-format: $1"
 }
 cases Sources/Consensus/Session DatagramKind >"$work/code" && protocol DatagramKind
 cases Sources/Consensus/Wire MessageKind >"$work/code" && protocol MessageKind
@@ -434,7 +440,7 @@ grep -rhoE '\bR[0-9]+\b' Sources --include='*.swift' >"$work/code" || true
 same "Sources/PROTOCOL.md: rules"
 
 # The modules have the limits that BOUNDS lists.
-section man/electd-protocol.7 BOUNDS | tr -d , >"$work/bounds"
+section docs/wire-format BOUNDS | tr -d , >"$work/bounds"
 while read -r module bounds; do
     for bound in $bounds; do
         grep -qw "$bound" "$work/bounds" || echo "$bound is not on the page"
@@ -446,15 +452,15 @@ Election 16 32 64 200 65000
 Daemon 16 2048
 Control 4096 65536
 END
-silent "man/electd-protocol.7: bounds"
+silent "docs/wire-format: bounds"
 
-sed -n 's/.*below 2^\([0-9]*\).*/\1/p' man/electd-protocol.7.adoc >"$work/page"
+sed -n 's/.*below 2^\([0-9]*\).*/\1/p' docs/wire-format.adoc >"$work/page"
 code Paxos | sed -n 's/.* heardLimit: UInt64 = 1 << \([0-9]*\)$/\1/p' >"$work/code"
-same "man/electd-protocol.7: the limit of numbers"
+same "docs/wire-format: the limit of numbers"
 
-between man/electd-protocol.7 "example heartbeat" | tr -d ' \n' >"$work/page"
+between docs/wire-format "example heartbeat" | tr -d ' \n' >"$work/page"
 sed 's/ *#.*//' Tests/Unit/WireTests/testdata/1/heartbeat.hex | tr -d ' \n' >"$work/code"
-same "man/electd-protocol.7: the example is the golden heartbeat"
+same "docs/wire-format: the example is the golden heartbeat"
 
 # --- The simulator, and the examples.
 
@@ -463,22 +469,22 @@ code Simulator | tr -s ' \n' ' ' | grep -oE '(violate|Wrong)\( ?"[A-Za-z]+"' |
     sed 's/.*"\(.*\)"/\1/' >"$work/code"
 same "Tests/Search/Seeds/README.md: properties"
 
-between man/electd-status.5 "example c" >"$work/lease.c"
+between docs/lease-page "example c" >"$work/lease.c"
 install -D Packaging/dev/lease.h "$work/include/electd/lease.h"
 cc -std=c99 -O1 -Wall -Wextra -Wpedantic -Werror -I "$work/include" -o "$work/lease" "$work/lease.c" \
     >"$work/said" 2>&1 || echo "it does not compile" >>"$work/said"
-silent "man/electd-status.5: the example in C"
-for example in "man/electd-status.5 sh" "man/electd.7 fence" "man/electd.7 fenced"; do
+silent "docs/lease-page: the example in C"
+for example in "man/electd-status.5 sh" "docs/fencing fence" "docs/fencing fenced"; do
     between "${example% *}" "example ${example#* }" >"$work/example.sh"
     { [ -s "$work/example.sh" ] && sh -n "$work/example.sh" || echo "it is not a valid script"; } \
         >"$work/said" 2>&1
     silent "${example% *}: the example in shell"
 done
 
-# The fence of electd(7): a job without an epoch, or with an old one, writes nothing.
+# The fence for a shell: a job without an epoch, or with an old one, writes nothing.
 mkdir "$work/shared"
-between man/electd.7 "example fence" | sed "s|/srv/shared|$work/shared|" >"$work/fence.sh"
-between man/electd.7 "example fenced" >"$work/job.sh"
+between docs/fencing "example fence" | sed "s|/srv/shared|$work/shared|" >"$work/fence.sh"
+between docs/fencing "example fenced" >"$work/job.sh"
 played() { # STATUS WANTED WHAT: WANTED is the exit status, the fence, and how often the job wrote
     outcome="$1 $(cat "$work/shared/fence") $(ls "$work/shared" | grep -cx written || true)"
     rm -f "$work/shared/written"
@@ -506,7 +512,7 @@ done
 status=0
 sh "$work/unlocked.sh" 11 touch written || status=$?
 played "$status" "1 10 0" "flock fails" >>"$work/said"
-silent "man/electd.7: the fence"
+silent "docs/fencing: the fence"
 
 # --- The catalog, the header, the units.
 

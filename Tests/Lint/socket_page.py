@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints each difference between electd-socket(7) and the interfaces in Sources/API/Control."""
+"""Prints each difference between the two pages about the socket and the interfaces in Sources/API/Control."""
 
 import pathlib
 import re
@@ -10,7 +10,7 @@ sys.path.insert(0, str(ROOT / "Tests/Harness"))
 
 import pages  # noqa: E402
 
-PAGE = (ROOT / "man/electd-socket.7.adoc").read_text()
+PAGE = pages.read("electd-socket.7", "socket-api")
 # Every Varlink service declares these errors, but electd never sends them.
 UNUSED = {"org.varlink.service.MethodNotImplemented", "org.varlink.service.PermissionDenied"}
 # A healthy cluster does not send these fields to a program.
@@ -39,7 +39,7 @@ def main():
         errors |= {f"{file.stem}.{name}": fields(text) for name, text in re.findall(r"error (\w+) \(([^)]*)\)", text)}
 
     shown = set()
-    for chapter in re.findall(r"(?ms)^== METHODS.*?(?=^== )", PAGE):
+    for chapter in re.findall(r"(?ims)^== METHODS.*?(?=^== )", PAGE):
         introduction, *sections = chapter.split("\n=== ")
         for section in sections:
             [(call, reply)] = pages.exchanges(section)

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs every example of the manual pages, of README.md and of ElectClient's first page.
+"""Runs every example of the manual, of the guides, of README.md and of ElectClient's first page.
 
 An example is named by its page and the beginning of its first line. An example that no test runs is a
 failure, and so is a test whose example does not exist.
 """
 
+import json
 import os
 import pathlib
 import re
@@ -26,45 +27,56 @@ NEWCOMER = ("Tests/Systemd/setup_cases.py", "def newcomer_follows_the_readme")
 # Examples that another test runs, or that cannot be run. Each has the file of that test and a text in it that
 # names the example, or None if the file has the lines of the example.
 ELSEWHERE = {
-    ("electd-protocol.7", "initiator  "): "a drawing",
-    ("electd-recipes.7", ""): ("Tests/Systemd/following.py", "man/electd-recipes.7"),
-    ("electd-protocol.7", "01 08 "): ("Tests/Lint/man.sh", '"example heartbeat"'),
-    ("electd-status.5", "var page = "): ("Tests/Unit/ElectClientTests/LeasePageReaderTests.swift", None),
+    ("wire-format", "initiator  "): "a drawing",
+    ("wire-format", "01 08 "): ("Tests/Lint/man.sh", '"example heartbeat"'),
+    ("lease-page", "var page = "): ("Tests/Unit/ElectClientTests/LeasePageReaderTests.swift", None),
     ("electd-socket.7", "printf "): ("Tests/Loopback/socket_calls.py", "pages.listings(PAGE)[0]"),
     ("electd-socket.7", "> "): ("Tests/Loopback/socket_calls.py", "pages.exchanges(PAGE)"),
+    ("socket-api", "> "): ("Tests/Loopback/socket_calls.py", '"socket-api"'),
     ("README.md", "import electd"): (CLIENTS, '"import electd"'),
     ("ElectClient.md", "import ElectClient\n\ntry await"): (CLIENTS, r'"import ElectClient\n\ntry await"'),
     ("ElectClient.md", "import ElectClient\nimport Service"): ("Tests/Interop/Clients/swift_service.py", "import Service"),
-    ("electctl.1", "electctl sandbox "): ("Tests/Loopback/sandbox.py", '"electctl sandbox "'),
+    ("applications", "electctl sandbox "): ("Tests/Loopback/sandbox.py", '"electctl sandbox "'),
     ("electd-http.8", "backend leader"): ("Tests/Interop/balancing.py", '"backend leader"'),
     ("electd-http.8", "location "): ("Tests/Interop/browsing.py", '"location "'),
-    ("electd-http.8", "scrape_configs:"): ("Tests/Interop/watching.py", '"scrape_configs:"'),
-    ("electsim.1", "$ electsim run "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("run")'),
-    ("electsim.1", "$ electsim shrink "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("shrink")'),
+    ("monitoring", "scrape_configs:"): ("Tests/Interop/watching.py", '"scrape_configs:"'),
+    ("simulator", "$ electsim run "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("run")'),
+    ("simulator", "$ electsim shrink "): ("Tests/Unit/ElectsimTests/PageTests.swift", 'onThePage("shrink")'),
     ("README.md", "make demo"): (".ci/run", "make demo"),
-    ("electd-operations.7", "electd:"): ("Tests/Operations/playbooks.py", '"electd:"'),
-    ("electd.8", "ELECTD_CONF_"): ("Tests/Root/container_recipe.py", '"ELECTD_CONF_"'),
-    ("electd.8", "install -d "): ("Tests/Root/container_recipe.py", '"install -d "'),
-    ("electd.8", "podman run "): ("Tests/Root/container_recipe.py", '"podman run "'),
-    ("electd-switch.8", "[Unit]\nCondition"): (MACHINES, r'"[Unit]\nCondition"'),
+    ("ansible", "electd:"): ("Tests/Operations/playbooks.py", '"electd:"'),
+    ("sidecar", "ELECTD_CONF_"): ("Tests/Root/container_recipe.py", '"ELECTD_CONF_"'),
+    ("sidecar", "install -d "): ("Tests/Root/container_recipe.py", '"install -d "'),
+    ("sidecar", "podman run "): ("Tests/Root/container_recipe.py", '"podman run "'),
+    ("supervision", "[Unit]\nCondition"): (MACHINES, r'"[Unit]\nCondition"'),
     ("electd-switch.8", "[Unit]\nWants=isc"): ("Tests/Systemd/crashes.py", r'"[Unit]\nWants=isc'),
+    ("electd.8", "[Service]\nExecStart"): (MACHINES, r'"[Service]\nExecStart"'),
+    ("electd.8", "[Service]\nReadWrite"): (MACHINES, r'"[Service]\nReadWrite"'),
     ("README.md", "db1# electctl create "): NEWCOMER,
     ("README.md", "[Service]"): NEWCOMER,
     ("README.md", "systemctl enable "): NEWCOMER,
 }
-# Examples that need a real systemd.
+# Recipes, which are followed section by section.
+for page, beginning in [
+    ("electd-recipes.7", ""),
+    ("autoscaling", ""),
+    ("service-discovery", ""),
+    ("fencing", "# /"),
+    ("fencing", "systemctl "),
+    ("migrating", "# /"),
+    ("migrating", "systemctl "),
+]:
+    ELSEWHERE[page, beginning] = ("Tests/Systemd/following.py", f'"{page}"')
+# Other examples that need a real systemd.
 for page, beginning in [
     ("electd-operations.7", "electctl ok-to-stop "),
     ("electd-address.8", "systemctl enable "),
     ("electd-address.8", "INTERFACE="),
     ("electd-address.8", "ip address show "),
-    ("electd-status.5", "[Service]"),
+    ("README.md", "db1# systemctl show "),
     ("electd-switch.8", "[Service]"),
     ("electd-switch.8", "# systemctl edit electd.service"),
-    ("electd.8", "[Install]"),
-    ("electd.8", "[Service]"),
     ("electd.8", "systemctl enable "),
-    ("electd.8", "vrrp_script "),
+    ("migrating", "vrrp_script "),
 ]:
     ELSEWHERE[page, beginning] = (MACHINES, f'"{page}", "{beginning}"')
 for beginning in ("systemctl disable ", "# systemctl edit electd-leader", "# systemctl edit postgresql"):
@@ -118,9 +130,8 @@ def founds_a_cluster():
                 key.write_bytes((host.directory / "etc/cluster.key").read_bytes())
                 key.chmod(0o600)
     expect("nothing was changed" in hosts[0].does(script), "a second init creates something")
-    # The last line of this example starts electd.
     for host in hosts:
-        host.start(text("electd.8", "electctl init "))
+        host.start()
     hosts[0].does("electctl wait-leader --timeout 20s")
     hosts[0].leads()
 
@@ -131,11 +142,9 @@ def configuration_files():
     host = hosts[0]
     found = [t for p, t in pages.examples() if p == "electd.conf.5"]
     text("electd.conf.5", "[")
-    expect(len(found) == 4, f"electd.conf(5) has {len(found)} examples")
+    expect(len(found) == 2, f"electd.conf(5) has {len(found)} examples")
     for example in found:
-        # A part of a file is used as a drop-in of the first example.
-        whole = example if "[Cluster]" in example else found[0] + example
-        (host.directory / "etc/example.conf").write_text(whole)
+        (host.directory / "etc/example.conf").write_text(example)
         host.does("electd --check-config --config /etc/electd/example.conf")
 
 
@@ -175,6 +184,15 @@ def asks_electd():
 
 
 @pytest.mark.case
+def samples_of_the_status_file():
+    """the excerpts of status.json have the values of a real leader's file, except for the numbers"""
+    real = json.loads(hosts[0].does("cat /run/electd/status.json"))
+    for page in ("README.md", "electd-status.5"):
+        sample = json.loads(text(page, "{"))
+        expect_fit(json.dumps(sample), json.dumps({key: real[key] for key in sample}))
+
+
+@pytest.mark.case
 def jq_notices_an_expired_file():
     """after the leader's daemon was killed, the jq line of electd-status(5) names no leader on its host"""
     [line] = re.findall(r"(?m)^\$ (.* jq .*)", text("electd-status.5", "$ "))
@@ -208,13 +226,10 @@ def keeps_its_epoch(*command):
 @pytest.mark.case
 def runs_by_cron():
     """the line of a crontab runs its command on the leader, and prints nothing on other hosts"""
-    # The second one is a line of /etc/cron.d, which also names a user.
-    report = text("electctl.1", "* * * * *").split(maxsplit=5)[5]
-    backup = text("electctl.1", "0 3 * * *").split(maxsplit=6)[6].replace("/usr/local/bin/", "")
-    for line in (report, backup):
-        world_.program(line.split()[-1], "echo $ELECTD_LEADER")
-        expect(hosts[0].run(line) == (0, "db1\n"), f"on the leader: {line}")
-        expect(hosts[1].run(line) == (3, ""), f"on a follower: {line}")
+    line = text("electctl.1", "* * * * *").split(maxsplit=5)[5]
+    world_.program(line.split()[-1], "echo $ELECTD_LEADER")
+    expect(hosts[0].run(line) == (0, "db1\n"), f"on the leader: {line}")
+    expect(hosts[1].run(line) == (3, ""), f"on a follower: {line}")
 
 
 @pytest.mark.case
@@ -305,7 +320,7 @@ def no_example_trusts_the_daemons_files():
 def lease_page_in_c():
     """the program in C prints the epoch in which this host leads"""
     source = world_.directory / "lease.c"
-    source.write_text(text("electd-status.5", "#include "))
+    source.write_text(text("lease-page", "#include "))
     program = str(world_.directory / "lease")
     (world_.directory / "c").mkdir()
     (world_.directory / "c/electd").symlink_to(ROOT / "Packaging/dev")
@@ -334,7 +349,7 @@ def leads_in_c():
 @pytest.mark.case
 def batch_job_in_python():
     """the batch job in Python writes nothing more after another host has led, although its own host leads again"""
-    script = text("electd-socket.7", "import sys, electd")
+    script = text("applications", "import sys, electd")
     keeps_its_epoch("env", f"PYTHONPATH={ROOT}/Clients/Python", "python3", "-Buc", script)
 
 
@@ -372,26 +387,23 @@ def compiles(*words):
 @pytest.mark.case
 def fence_in_a_database():
     """the database accepts newer epochs and rejects older ones"""
-    statements = text("electd.7", "-- one row").split(";")
-    for page, beginning in (("electd.7", "-- one row"), ("README.md", "UPDATE ")):
-        database = sqlite3.connect(":memory:")
-        for statement in statements[:2]:
-            database.execute(statement)
-        update = next(s for s in text(page, beginning).split(";") if "UPDATE" in s)
-        update = update[update.index("UPDATE"):]
-        rows = [database.execute(update, {"epoch": epoch}).rowcount for epoch in (7, 8, 7, 8)]
-        expect(rows == [1, 1, 0, 1], f"{page}: epochs 7, 8, 7, 8 change {rows} rows")
+    create, insert, update = text("electd.7", "-- one row").split(";", 2)
+    database = sqlite3.connect(":memory:")
+    database.executescript(f"{create};{insert}")
+    update = update[update.index("UPDATE"):]
+    rows = [database.execute(update, {"epoch": epoch}).rowcount for epoch in (7, 8, 7, 8)]
+    expect(rows == [1, 1, 0, 1], f"epochs 7, 8, 7, 8 change {rows} rows")
 
 
 @pytest.mark.case
 def fence_in_a_shell():
     """a job writes with the epoch in which it began, and a job with an older epoch writes nothing"""
-    world_.program("fenced", text("electd.7", "#!/bin/sh"))
+    world_.program("fenced", text("fencing", "#!/bin/sh"))
     world_.program("write-the-result", "echo written")
     shared = pathlib.Path("/srv/shared")
     shared.mkdir()
     (shared / "fence").write_text("0\n")
-    said = hosts[0].does(text("electd.7", "reply="))
+    said = hosts[0].does(text("fencing", "reply="))
     expect(said == "written\n", f"it says {said}")
     epoch = int((shared / "fence").read_text())
     expect(epoch > 0, "the fence has no epoch")
@@ -440,7 +452,7 @@ def members_and_status():
 @pytest.mark.case
 def metrics_in_a_file():
     """the file for node_exporter has all metrics, and no other file is left"""
-    script = text("electctl.1", "electctl metrics ")
+    script = text("monitoring", "electctl metrics ")
     said = hosts[0].does(f'cd "$(mktemp -d)"\n{script}\nls\ncat electd.prom')
     expect(said.startswith("electd.prom\n# HELP "), f"it leaves {said[:100]}")
     expect("\nelectd_clock_seconds " in said, "some are missing")
@@ -466,12 +478,12 @@ def replaces_a_lost_host():
 @pytest.mark.case
 def simulator():
     """electsim runs seed after seed, and draws a paused leader"""
-    script = text("electsim.1", "first=")
+    script = text("simulator", "first=")
     process = world.begin(["sh", "-c", script], stdout=subprocess.DEVNULL, cwd=world_.directory)
     time.sleep(2)
     expect(process.poll() is None, "it ends at once")
     world.end(process)
-    script = text("electsim.1", "electsim scenario ")
+    script = text("simulator", "electsim scenario ")
     subprocess.run(["sh", "-c", script], check=True, capture_output=True, cwd=world_.directory)
     expect((world_.directory / "paused.svg").read_text().count("<svg") == 1, "there is no drawing")
 

@@ -69,8 +69,8 @@ def runs_a_command(tmp_path):
 
 @pytest.mark.case
 def transfer_and_dead_daemon():
-    """the example of electctl(1) ends with another leader"""
-    [script] = [text for page, text in pages.examples() if page == "electctl.1" and "electctl sandbox " in text]
+    """the example of docs/applications.adoc ends with another leader"""
+    [script] = [text for page, text in pages.examples() if page == "applications" and "electctl sandbox " in text]
     done = shell(script)
     assert done.stdout in ("db1\n", "db3\n"), done.stderr
 

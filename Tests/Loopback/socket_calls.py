@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The calls of electd-socket(7), with real daemons. Tests/Interop has its clients in Go and Node."""
+"""The calls of electd-socket(7) and docs/socket-api.adoc, with real daemons."""
 
 import json
 import os
@@ -13,7 +13,7 @@ from hosts import LONG_LEASE, PATIENCE, ROOT, Cluster, eventually, free_ports
 import pages
 
 PROGRAMS = os.environ.get("ELECTD_PROGRAMS", str(ROOT / ".build/debug"))
-PAGE = (ROOT / "man/electd-socket.7.adoc").read_text()
+PAGE = pages.read("electd-socket.7", "socket-api")
 
 
 def first_reply(host, call):

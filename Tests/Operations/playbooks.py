@@ -17,7 +17,7 @@ from lab import command
 from site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
 
 pytestmark = pytest.mark.timeout(1200)
-PAGE = (ROOT / "man/electd-operations.7.adoc").read_text()
+PAGE = pages.read("ansible")
 
 
 class Controller:

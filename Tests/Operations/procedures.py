@@ -16,8 +16,8 @@ from fleet import next_release, package
 from hosts import ROOT
 from site_lab import LEASE, Site, install_job, roles, shell, status, wait_until
 
-OPERATIONS = (ROOT / "man/electd-operations.7.adoc").read_text()
-UPGRADE = (ROOT / "man/electd-upgrade.7.adoc").read_text()
+OPERATIONS = pages.read("electd-operations.7", "autoscaling", "ansible")
+UPGRADE = (ROOT / "UPGRADING.md").read_text()
 [(STOP, START)] = [text.splitlines() for text in pages.listings(OPERATIONS) if text.startswith("electctl ok-to-stop ")]
 NO = 3
 REFUSED = 5

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipe "In a container" of electd(8), with Podman on three hosts."""
+"""The recipe of docs/sidecar.adoc, with Podman on three hosts."""
 
 import contextlib
 import os
@@ -66,9 +66,9 @@ def containers_follow_the_manual():
 
         def on(number, script):
             """Runs lines of the manual with the name, the network and the two directories of a host."""
-            settings = example("electd.8", "ELECTD_CONF_").replace("10.0.0.1", network.addresses[0])
+            settings = example("sidecar", "ELECTD_CONF_").replace("10.0.0.1", network.addresses[0])
             (directory / "electd.env").write_text(settings.replace("10.0.0.2", network.addresses[number]))
-            script = example("electd.8", "install -d ") + script
+            script = example("sidecar", "install -d ") + script
             script = re.sub(r"(?<!:)/var/lib/electd", f"{directory}/db{number}", script)
             script = re.sub(r"(?<!:)/run/electd", f"{memory}/db{number}", script)
             script = script.replace("podman", " ".join(engine)).replace("$(hostname)", f"db{number}")
@@ -78,7 +78,7 @@ def containers_follow_the_manual():
         def leader_on(number):
             return on(number, "podman run --rm $options electd electctl wait-leader --timeout 20s")
 
-        create, join, start = example("electd.8", "podman run ").splitlines()
+        create, join, start = example("sidecar", "podman run ").splitlines()
         containers = [on(number, f"{join if number else create}\n{start}") for number in range(3)]
         eventually("three voters", lambda: "1 of 3 hosts may fail" in on(2, f"exec 2>&1\n{join}"))
         assert leader_on(1) == "db0"
@@ -93,7 +93,7 @@ def containers_follow_the_manual():
             return [number for number, top in enumerate(tops) if "sleep" in top.stdout.split()]
 
         command(*engine, "tag", "electd", "app")
-        application = example("electd.8", "podman run -d ").replace("the-one-job", "sleep inf")
+        application = example("sidecar", "podman run -d ").replace("the-one-job", "sleep inf")
         # The lab has no network for containers to share, and the application needs none.
         apps = [on(number, application.replace(" -d ", " -d --network none ")) for number in range(3)]
         eventually("the job runs beside the leader", lambda: jobs() == [0])

@@ -55,6 +55,15 @@ def started_as_the_pages_say():
 
 
 @pytest.mark.case
+def systemd_knows_the_daemon():
+    """systemd shows the readiness, the watchdog and the status line of README.md"""
+    leader = fleet.ready()
+    command, shown = example("README.md", "db1# systemctl show ").removeprefix("db1# ").split("\n", 1)
+    shown = shown.replace("db1", leader.name)
+    eventually(f"systemd shows {shown}", lambda: pages.fits(shown, leader.run(*command.split()).stdout))
+
+
+@pytest.mark.case
 def drop_ins_of_the_pages():
     """electd starts with each drop-in that the pages show"""
     machine = fleet.others(fleet.ready())[0]
@@ -62,7 +71,7 @@ def drop_ins_of_the_pages():
     machine.run("cp", "/etc/electd/cluster.key", "/srv/cluster.key", check=True)
     path = "/etc/systemd/system/electd.service.d/example.conf"
     try:
-        for shown in (("electd.8", "[Service]"), ("electd-switch.8", "# systemctl edit electd.service")):
+        for shown in (("electd.8", "[Service]\nReadWrite"), ("electd-switch.8", "# systemctl edit electd.service")):
             machine.write(path, example(*shown))
             machine.run("systemctl", "daemon-reload", check=True)
             machine.run("systemctl", "restart", "electd", check=True)
@@ -80,7 +89,7 @@ def unit_of_the_leader():
     for machine in fleet.machines:
         install(machine, "the-one-job", example("electd-switch.8", "[Service]"))
     shown = leader.run("systemctl", "cat", "the-one-job").stdout
-    for line in example("electd-switch.8", "[Unit]\nCondition").split():
+    for line in example("supervision", "[Unit]\nCondition").split():
         expect(line in shown.split(), f"the unit has no {line}: {shown}")
     try:
         active = lambda: [m for m in fleet.machines if m.is_active("the-one-job.service")]
@@ -97,8 +106,8 @@ def unit_of_the_leader():
 def units_that_need_a_leader():
     """units that need a leader or its name are started at boot as soon as there is one"""
     machine = fleet.others(fleet.ready())[0]
-    knows = install(machine, "the-job", example("electd-status.5", "[Service]"))
-    needs = "[Service]\nExecStart=/usr/bin/needs-one\n" + example("electd.8", "[Install]")
+    knows = install(machine, "the-job", example("electd.8", "[Service]\nExecStart"))
+    needs = "[Service]\nExecStart=/usr/bin/needs-one\n[Install]\nWantedBy=electd-online.target\n"
     starts = install(machine, "needs-one", needs)
     try:
         machine.reboot()
@@ -141,9 +150,9 @@ def address_of_the_page():
 
 @pytest.mark.case
 def script_of_keepalived():
-    """the script for keepalived in electd(8) has access to electd, and succeeds only on the leader"""
+    """the script for keepalived in the guide has access to electd, and succeeds only on the leader"""
     leader = fleet.ready()
-    text = example("electd.8", "vrrp_script ")
+    text = example("migrating", "vrrp_script ")
     script, user, group = re.search(r'script "(.*)"\s+user (\S+) (\S+)', text).groups()
     for machine in fleet.machines:
         machine.run("useradd", "--system", user)

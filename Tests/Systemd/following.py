@@ -1,20 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Follows a recipe of electd-recipes(7) on the machines, and cleans up after it."""
+"""Follows a recipe of electd-recipes(7) or of a guide on the machines, and cleans up after it."""
 
 import contextlib
 
 import pages
 from fleet import fleet
-from hosts import ROOT
 from ready_cases import afresh, everywhere
 
+RECIPES = pages.read("electd-recipes.7", "autoscaling", "fencing", "migrating", "service-discovery")
 # The operator runs this line of the recipe for Redis on only one host.
 CURRENT = "runuser -u redis -- touch /run/redis/current"
 
 
 def follow(title, machines, adapt=str):
     """Writes the files of a recipe, and runs its commands. `adapt` may change the text for the lab."""
-    section = (ROOT / "man/electd-recipes.7.adoc").read_text().split(f"=== {title}")[1].split("\n==")[0]
+    section = RECIPES.split(f"== {title}")[1].split("\n==")[0]
     for machine in machines:
         for block in pages.listings(adapt(section)):
             if block.startswith("# /"):

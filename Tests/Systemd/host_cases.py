@@ -327,7 +327,7 @@ def state_and_key_elsewhere():
             expect(fleet.agreed() is leader, "the leader has changed")
             # The manual page shows both lines in one file.
             told = set((machine.root / own.lstrip("/")).read_text().splitlines())
-            page_has = set(example("electd.8", "[Service]").splitlines())
+            page_has = set(example("electd.8", "[Service]\nReadWrite").splitlines())
             expect(told == page_has, f"electd(8) has {page_has}, and the status names {told}")
             machine.run("systemctl", "stop", "electd.service", check=True)
     finally:

@@ -20,7 +20,8 @@ KILLER = '#!/bin/sh\n[ "$2" = {verb} ] || exec /bin/systemctl "$@"\n{before}\nki
 def readme():
     """The blocks under "Use it": the session on three hosts, the unit of the job, and the last command."""
     text = (ROOT / "README.md").read_text().split("## Use it\n")[1].split("\n## ")[0]
-    return [textwrap.dedent(block) for block in re.findall(r"(?m)(?:^    .*\n)+", text)]
+    blocks = [textwrap.dedent(block) for block in re.findall(r"(?m)(?:^    .*\n)+", text)]
+    return [block for block in blocks if block.startswith(("db1# electctl ", "[Service]", "systemctl enable "))]
 
 
 def purge(machine):

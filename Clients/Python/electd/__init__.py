@@ -451,7 +451,7 @@ class Hold(_Holder):
     host when the program dies. Without `program`, the constructor raises `Unreachable` if electd is not running.
 
     `lost` comes when a third of the lease is left without a renewal, and at once if electd crashes. The section
-    "Low-level holds" of electd-socket(7) has the whole contract.
+    "Low-level holds" of docs/applications.adoc has the whole contract.
 
     One thread reads the notices; any thread may call `let_go` and `close`. A forked child neither keeps nor ends
     the claim of its parent. electd elects a host, so all holds on that host get `held`.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads the lease page as electd-status(5) describes it."""
+"""Reads the lease page as docs/lease-page.adoc describes it."""
 
 from __future__ import annotations
 

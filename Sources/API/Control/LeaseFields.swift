@@ -2,7 +2,7 @@
 
 package import ElectTypes
 
-/// The layout of the lease page, see electd-status(5). All fields are little endian.
+/// The layout of the lease page, see docs/lease-page.adoc. All fields are little endian.
 ///
 /// The sequence protects whole 64-bit words at multiples of 8, and the answer of 32 bits, so each
 /// can be loaded atomically.

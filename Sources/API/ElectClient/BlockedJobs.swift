@@ -2,7 +2,7 @@
 
 import Glibc
 
-/// Whether `jobs=off` or `Strict=` forbids the job, by the file `blocked` of electd-status(5).
+/// Whether `jobs=off` or `Strict=` forbids the job, by the file `blocked` of docs/daemon.adoc.
 ///
 /// Check this before starting work under a new hold. A restarted electd grants every hold at first,
 /// because it takes the caller for one whose work is still running.

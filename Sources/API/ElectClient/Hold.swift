@@ -30,7 +30,7 @@ public enum HoldNotice: Hashable, Sendable {
 ///
 /// `lost` comes when a third of the lease is left without a renewal, even if electd is dead or
 /// hangs. A hand-over then waits until the program lets go or asks for the next notice, so do
-/// neither before the job has ended. WORKING ON THE LEADER in electd-socket(7) has the whole
+/// neither before the job has ended. "Low-level holds" in docs/applications.adoc has the whole
 /// contract. A program that cannot use the lease page beside the socket gets `lost` only from electd.
 public struct Hold: ~Copyable {
     /// When a lease that is not renewed counts as lost.

@@ -21,7 +21,7 @@ from hosts import Cluster, Failed
 
 PROGRAMS = os.environ["ELECTD_PROGRAMS"]
 LEASE = 10
-# electd-socket(7) allows a job 2.4 s to stop with this lease.
+# electd-operations(7) allows a job 2.4 s to stop with this lease.
 TIME_TO_STOP = 2.2
 
 

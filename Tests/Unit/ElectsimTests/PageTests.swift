@@ -3,17 +3,17 @@
 import Foundation
 import Testing
 
-// The examples in electsim(1) match the output of the program, except for the numbers, which change
-// with each release.
+// The examples in docs/simulator.adoc match the output of the program, except for the numbers, which
+// change with each release.
 
 @Suite struct PageTests {
-    @Test("the example of 'run' in electsim(1) matches the output")
+    @Test("the example of 'run' in the guide matches the output")
     func run() throws {
         let example = try Example.onThePage("run")
         #expect(example.fits(try electsim(example.command.joined(separator: " "))))
     }
 
-    @Test("the example of 'shrink' in electsim(1) matches the output of one of ten seeds")
+    @Test("the example of 'shrink' in the guide matches the output of one of ten seeds")
     func shrink() throws {
         let example = try Example.onThePage("shrink")
         let seed = try #require(Int(example.command[1]))
@@ -63,10 +63,10 @@ private struct Example {
         }
     }
 
-    /// The text between `// begin example NAME` and `// end example NAME` in electsim(1).
+    /// The text between `// begin example NAME` and `// end example NAME` in the guide.
     static func onThePage(_ name: String) throws -> Example {
         let page = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../../man/electsim.1.adoc")
+            .appending(path: "../../../docs/simulator.adoc")
         let lines = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "\n")
         let begin = try #require(lines.firstIndex(of: "// begin example \(name)"))
         let end = try #require(lines.firstIndex(of: "// end example \(name)"))

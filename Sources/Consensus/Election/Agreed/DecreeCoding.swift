@@ -3,7 +3,7 @@
 public import Paxos
 
 // The canonical bytes of a decree. A tag keeps its meaning forever; new fields get new tags.
-// electd-protocol(7) lists them.
+// docs/wire-format.adoc lists them.
 
 extension NodeID {
     public static let nameLimit = HostName.lengthLimit

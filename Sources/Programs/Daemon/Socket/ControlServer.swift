@@ -6,7 +6,7 @@ internal import JobRules
 internal import Linux
 internal import Paxos
 
-/// Serves local programs. None of them can delay the loop; electd(8) has the limits.
+/// Serves local programs. None of them can delay the loop; docs/socket-api.adoc has the limits.
 final class ControlServer {
     let listener: UnixListener
     let mayChange: (borrowing UnixStream) -> Bool

@@ -41,7 +41,7 @@ enum Callers {
             var head = [UInt8](repeating: 0, count: 2)
             for _ in 0..<1000 {
                 guard let arrival = try? socket.receive(into: &head) else { break }
-                // Version and kind, as in electd-protocol(7). The rest needs the cluster key.
+                // Version and kind, as in docs/wire-format.adoc. The rest needs the cluster key.
                 if arrival.isTruncated, head[0] == 1, (1...5).contains(head[1]) {
                     return arrival.source
                 }

@@ -174,7 +174,7 @@ extension World {
         )
     }
 
-    /// The time that electd-performance(7) states. After the faults, units need less than a second for a step.
+    /// The time that docs/performance.adoc states. After the faults, units need less than a second for a step.
     private var jobBound: Moment {
         let progress = jobWatch.progress
         var time = Span.seconds(5)

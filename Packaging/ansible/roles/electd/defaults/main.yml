@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# electd-operations(7) explains these variables. The name of the cluster, electd_cluster, has no default.
+# docs/ansible.adoc explains these variables. The name of the cluster, electd_cluster, has no default.
 ---
 electd_group: electd
 electd_package: ""

@@ -6,7 +6,7 @@
     get_checksum: false
   register: electd_program
 
-# An upgrade restarts electd, and so must not happen on all hosts at once; see electd-upgrade(7).
+# An upgrade restarts electd, and so must not happen on all hosts at once; see UPGRADING.md.
 - name: Install electd where it is missing
   when: not electd_program.stat.exists
   block:
