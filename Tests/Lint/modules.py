@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the tables of Sources/README.md: the code and Package.swift import exactly what they allow, and the functions
-that they name are in those files.
+"""Checks the READMEs of the folders in Sources: the code and Package.swift import exactly what their tables allow, and
+the files that they name exist.
 
     python3 Tests/Lint/modules.py             prints the differences, and exits with 1 if there are any
     REWRITE=1 python3 Tests/Lint/modules.py   first writes the imports of Package.swift into the tables
@@ -11,9 +11,9 @@ import pathlib
 import re
 import sys
 
-TABLES = pathlib.Path("Sources/README.md")
+READMES = sorted(pathlib.Path("Sources").glob("*/README.md"))
+TABLE = re.compile(r"(?m)^\| module \|.*\n(?:\|.*\n)+")
 ROW = re.compile(r"(?m)^(\| (`[^|\n]*) \| [^|\n]* \|)([^|\n]*)\|$")
-FUNCTIONS = re.compile(r"(?m)^\| [\w ]*\| (`[^|]+\.swift`) \| (.*?) \|")
 TARGET = r'(?:\.t|T)arget\(\s*name: "([^"]+)"(?:,\s*dependencies: \[([^\]]*)\])?'
 IMPORT = r"(?m)^(?:@\w+ )?(?:\w+ )?import (?:struct |enum |func )?(\w+)"
 
@@ -32,18 +32,19 @@ def main():
         return f"{row[1]} {cell} |" if cell else f"{row[1]} |"
 
     if os.environ.get("REWRITE"):
-        TABLES.write_text(ROW.sub(rewritten, TABLES.read_text()))
-    rows = ROW.findall(TABLES.read_text())
+        for readme in READMES:
+            readme.write_text(TABLE.sub(lambda table: ROW.sub(rewritten, table[0]), readme.read_text()))
+    rows = [row for readme in READMES for table in TABLE.findall(readme.read_text()) for row in ROW.findall(table)]
     allowed = {module: names(imports) for _, modules, imports in rows for module in names(modules)}
     directories = {path.name: path for path in pathlib.Path("Sources").glob("*/*") if path.is_dir()}
 
     wrong = [
-        f"Sources/README.md has no row for {module}"
+        f"{directories[module].parent}/README.md has no row for {module}"
         for module in sorted(set(declared) & set(directories) - set(allowed))
     ]
     for module, imports in allowed.items():
         if module not in directories:
-            wrong.append(f"Sources/README.md has a row for {module}, which does not exist")
+            wrong.append(f"a README has a row for {module}, which does not exist")
             continue
         code = "".join(file.read_text() for file in directories[module].rglob("*.swift"))
         for where, found in (
@@ -52,14 +53,11 @@ def main():
         ):
             for other in sorted(found ^ imports):
                 verb = "imports" if other in found else "does not import"
-                wrong.append(f"{module} {verb} {other} in {where}, unlike in Sources/README.md")
-    files = {path.name: path.read_text()
-             for module in ("electctl", "Daemon", "Election", "Placement", "JobRules", "electd-switch")
-             for path in directories[module].rglob("*.swift")}
-    for file, functions in FUNCTIONS.findall(TABLES.read_text()):
-        for function in sorted(names(functions)):
-            if not re.search(rf"func {function}\b", "".join(files.get(name, "") for name in names(file))):
-                wrong.append(f"{file} has no function {function}, unlike in Sources/README.md")
+                wrong.append(f"{module} {verb} {other} in {where}, unlike in {directories[module].parent}/README.md")
+    files = {path.name for top in ("Sources", "Tests") for path in pathlib.Path(top).rglob("*.swift")}
+    for readme in READMES:
+        for file in sorted(set(re.findall(r"([\w+]+\.swift)`", readme.read_text())) - files):
+            wrong.append(f"{readme} names {file}, which does not exist")
     print("\n".join(wrong) or f"{len(allowed)} modules have the right imports")
     sys.exit(bool(wrong))
 

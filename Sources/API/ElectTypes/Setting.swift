@@ -3,7 +3,7 @@
 /// The settings that the members of a cluster agree on.
 ///
 /// Records, datagrams, the socket, `electctl set` and the history all read this list.
-/// `Sources/README.md` has the steps for a new setting.
+/// `Sources/API/README.md` has the steps for a new setting.
 public enum Setting: UInt8, CaseIterable, Hashable, Sendable {
     // The raw value is the tag of the field on the wire and on disk. It never changes.
     case lease = 1

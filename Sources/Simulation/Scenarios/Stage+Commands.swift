@@ -11,7 +11,7 @@ struct Unplayable: Error, CustomStringConvertible {
     init(_ description: String) { self.description = description }
 }
 
-// The commands of a story. Tests/README.md lists them.
+// The commands of a story. Tests/Unit/README.md lists them.
 
 extension Stage {
     func play(_ line: String) throws {

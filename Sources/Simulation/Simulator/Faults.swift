@@ -109,7 +109,7 @@ package enum Fault: Int, CaseIterable, Sendable {
     }
 }
 
-/// Which faults a seed may have. Tests/README.md has a table of the profiles.
+/// Which faults a seed may have. docs/simulator.adoc lists the profiles.
 package enum Profile: String, CaseIterable, Sendable {
     case calm
     case swarm
