@@ -281,7 +281,7 @@ page_options man/electd-http.8 >"$work/page"
 same "man/electd-http.8: options"
 
 between docs/monitoring findings | grep -o '`[a-z-]*`' | plain >"$work/page"
-body electctl 'var word: String \{' | grep -v ' get }$' | grep -oE '"[a-z-]+"' | tr -d '"' >"$work/code"
+body electctl 'var code: String \{' | grep -v ' get }$' | grep -oE '"[a-z-]+"' | tr -d '"' >"$work/code"
 same "docs/monitoring: findings"
 
 # --- Exit statuses, environment, signals, the socket.

@@ -5,11 +5,11 @@ package import ElectTypes
 /// A line of electd.conf that has no effect, because the cluster has agreed on another value.
 package struct IgnoredLine: Hashable, Sendable {
     package let key: ConfigurationKey
-    package let sentence: String
+    package let message: String
     /// The arguments of `electctl set` that apply the line.
     package let arguments: String
 
-    package var step: String {
+    package var remedy: String {
         "if the file is right, run 'electctl set \(arguments)'; otherwise correct the line"
     }
 }
@@ -75,7 +75,7 @@ extension Configuration {
             let theirs = agreed(label.key).map { "\(label.key)=\($0)" } ?? "no such label"
             return IgnoredLine(
                 key: .label,
-                sentence: "Label= has \(text), but the cluster has \(theirs)",
+                message: "Label= has \(text), but the cluster has \(theirs)",
                 arguments: "\(name) label=\(text)"
             )
         }
@@ -85,8 +85,8 @@ extension Configuration {
         -> IgnoredLine?
     {
         places[key].map { place in
-            let sentence = "\(place): \(key.name)= has no effect, because the cluster has \(agreed)"
-            return IgnoredLine(key: key, sentence: sentence, arguments: arguments)
+            let message = "\(place): \(key.name)= has no effect, because the cluster has \(agreed)"
+            return IgnoredLine(key: key, message: message, arguments: arguments)
         }
     }
 }

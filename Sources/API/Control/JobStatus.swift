@@ -66,7 +66,7 @@ extension JobStatus {
         } else {
             reason = "the leader has an older release"
         }
-        text = sentence(at: nil)
+        text = message(at: nil)
     }
 
     private static func next(after job: JobState, in status: Status) -> String? {
@@ -101,7 +101,7 @@ extension JobStatus {
     }
 
     /// The state in one line, with its times if there is a `now`.
-    package func sentence(at now: Instant?) -> String {
+    package func message(at now: Instant?) -> String {
         let place = host.map { " on \($0)" } ?? ""
         let subject = unit ?? "the job"
         let age = now.map { ($0 - Instant(nanoseconds: since)).roundedText }

@@ -11,7 +11,7 @@ public struct MissingUnit: Hashable, Sendable, Decodable, JSONWritable {
         self.hosts = hosts
     }
 
-    package var sentence: String {
+    package var message: String {
         "\(unit) is missing from the job on \(hosts.joined(separator: ", "))"
     }
 

@@ -31,7 +31,7 @@ struct Electctl: ParsableCommand {
         holdStandardStreams()
         endOnSignalsAsProcessOne()
         do {
-            if let question = PlainQuestion(CommandLine.arguments.dropFirst()) {
+            if let question = FastQuery(CommandLine.arguments.dropFirst()) {
                 return try question.run()
             }
             if let objection = objection(toCommand: CommandLine.arguments.dropFirst()) {
@@ -95,14 +95,14 @@ extension Electctl {
 
     static func hint(for words: some Sequence<String>, after message: String) -> String {
         let words = Array(words)
-        guard let verb = words.first, let option = optionsOfWords[verb],
+        guard let verb = words.first, let option = likelyOptions[verb],
             let start = message.firstRange(of: "nexpected argument '")?.upperBound,
             let end = message[start...].firstIndex(of: "'")
         else { return "" }
         return " (did you mean '\(option) \(message[start..<end])'?)"
     }
 
-    private static let optionsOfWords = [
+    private static let likelyOptions = [
         "transfer": "--to", "wait-leader": "--host", "replace": "--by", "add": "--role",
         "pause": "--for", "history": "--count", "watch": "--count", "init": "--member",
         "recover": "--keep", "join": "--token-file",

@@ -31,7 +31,7 @@ struct ClusterFindingTests {
     mutating func noFailover() {
         for index in status.members.indices.dropFirst() { status.members[index].drained = true }
         let alone = examine(clusterOf: status, nil)
-        #expect(alone.map(\.sentence) == ["the cluster cannot fail over: only one host may lead"])
+        #expect(alone.map(\.message) == ["the cluster cannot fail over: only one host may lead"])
         #expect(alone.map(\.isFault) == [false])
         status.members[1].drained = false
         #expect(examine(clusterOf: status, nil).isEmpty)

@@ -91,8 +91,8 @@ struct CompletionTests {
 }
 
 @Suite("electctl without its parser")
-struct PlainQuestionTests {
-    /// The result of the parser, as far as a `PlainQuestion` can express it.
+struct FastQueryTests {
+    /// The result of the parser, as far as a `FastQuery` can express it.
     private func parsed(_ words: [String]) throws -> String {
         switch try Electctl.parseAsRoot(words) {
         case let command as LeaderCommand where !command.json:
@@ -104,12 +104,12 @@ struct PlainQuestionTests {
         }
     }
 
-    private func told(_ verb: PlainQuestion.Verb, socket: String?) -> String {
+    private func told(_ verb: FastQuery.Verb, socket: String?) -> String {
         "\(verb) \(socket ?? "at the default socket")"
     }
 
     private func plain(_ words: [String]) throws -> String {
-        let question = try #require(PlainQuestion(words))
+        let question = try #require(FastQuery(words))
         return told(question.verb, socket: question.socket)
     }
 
@@ -143,6 +143,6 @@ struct PlainQuestionTests {
         ]
     )
     func otherwise(line: String) {
-        #expect(PlainQuestion(line.split(separator: " ").map(String.init)) == nil)
+        #expect(FastQuery(line.split(separator: " ").map(String.init)) == nil)
     }
 }

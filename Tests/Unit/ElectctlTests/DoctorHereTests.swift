@@ -14,8 +14,8 @@ import Testing
 /// The doctor on this host alone: its clock, disk, process, units and state, and the page.
 @Suite("electctl doctor, on this host")
 struct DoctorHereTests {
-    private func words(_ examination: Examination) -> [String] {
-        examination.findings.map(\.word)
+    private func codes(_ examination: Examination) -> [String] {
+        examination.findings.map(\.code)
     }
 
     private func host(_ name: String, answered: Bool = true) -> MeasuredHost {
@@ -49,22 +49,22 @@ struct DoctorHereTests {
         var hosts = [host("db1"), host("db2")]
         hosts[1].clockPPM = 2600
         hosts[1].clockErrorPPM = 700
-        var figures = ClockFigures(hosts: hosts, drift: 1000, rate: -40_000, source: "tsc")
-        #expect(figures.examined().findings.isEmpty, "it may be 1900, and 2000 is allowed")
-        let saw = "tsc, slewed by -40 ppm, rate within 2600 ppm of 1 other host, ±700 ppm"
-        #expect(figures.examined().saw == saw)
-        figures.hosts[1].clockPPM = -2800
-        #expect(words(figures.examined()) == ["clock-apart"])
-        #expect(figures.examined().findings[0].sentence.contains("db2 runs 2800 ppm slower"))
-        figures.hosts = []
-        figures.rate = 1_500_000
-        #expect(words(figures.examined()) == ["clock-turned"])
-        figures.rate = 0
+        var snapshot = ClockSnapshot(hosts: hosts, drift: 1000, rate: -40_000, source: "tsc")
+        #expect(snapshot.examined().findings.isEmpty, "it may be 1900, and 2000 is allowed")
+        let summary = "tsc, slewed by -40 ppm, rate within 2600 ppm of 1 other host, ±700 ppm"
+        #expect(snapshot.examined().summary == summary)
+        snapshot.hosts[1].clockPPM = -2800
+        #expect(codes(snapshot.examined()) == ["clock-apart"])
+        #expect(snapshot.examined().findings[0].message.contains("db2 runs 2800 ppm slower"))
+        snapshot.hosts = []
+        snapshot.rate = 1_500_000
+        #expect(codes(snapshot.examined()) == ["clock-turned"])
+        snapshot.rate = 0
         let names = ["kvm-clock", "xen", "hyperv_clocksource_tsc_page", "hyperv_clocksource_msr"]
         for source in names {
-            figures.source = source
-            #expect(words(figures.examined()) == ["clock-stoppable"], "\(source)")
-            #expect(!figures.examined().findings[0].isFault)
+            snapshot.source = source
+            #expect(codes(snapshot.examined()) == ["clock-stoppable"], "\(source)")
+            #expect(!snapshot.examined().findings[0].isFault)
         }
     }
 
@@ -75,8 +75,8 @@ struct DoctorHereTests {
 
     @Test("a disk or a processor too slow for the lease is found")
     func timing() {
-        func figures(sync: UInt64, late: UInt64) -> Examination {
-            TimingFigures(
+        func snapshot(sync: UInt64, late: UInt64) -> Examination {
+            TimingSnapshot(
                 lease: 500,
                 heartbeat: 100,
                 measured: [
@@ -85,12 +85,12 @@ struct DoctorHereTests {
                 ]
             ).examined()
         }
-        #expect(figures(sync: 125_000_000, late: 100_000_000).findings.isEmpty)
-        #expect(words(figures(sync: 126_000_000, late: 0)) == ["slow-disk"])
-        #expect(figures(sync: 126_000_000, late: 0).findings[0].step.contains("lease=630ms"))
-        #expect(words(figures(sync: 0, late: 101_000_000)) == ["late-loop"])
+        #expect(snapshot(sync: 125_000_000, late: 100_000_000).findings.isEmpty)
+        #expect(codes(snapshot(sync: 126_000_000, late: 0)) == ["slow-disk"])
+        #expect(snapshot(sync: 126_000_000, late: 0).findings[0].remedy.contains("lease=630ms"))
+        #expect(codes(snapshot(sync: 0, late: 101_000_000)) == ["late-loop"])
         #expect(
-            figures(sync: 4_000_000, late: 50_000).saw
+            snapshot(sync: 4_000_000, late: 50_000).summary
                 == "disk syncs up to 4ms, scheduling delays up to 0.05ms"
         )
     }
@@ -101,7 +101,7 @@ struct DoctorHereTests {
             let delay = milliseconds * 1_000_000
             var timing = TimingReply(lease: 500, heartbeat: 100, drift: 0, measured: [], bounds: [])
             timing.job = JobTiming(silence: 185_000_000, timeToStop: 0, delay: delay)
-            return timing.examineRenewals(stopGuard: nil)?.findings.map(\.step) ?? []
+            return timing.examineRenewals(stopGuard: nil)?.findings.map(\.remedy) ?? []
         }
         #expect(steps(milliseconds: 92).isEmpty)
         #expect(steps(milliseconds: 93).first?.hasPrefix("run 'electctl set lease=1s'") == true)
@@ -115,8 +115,8 @@ struct DoctorHereTests {
         #expect(examine(versions: hosts, daemon: "0.1.0", program: "0.1.0").findings.isEmpty)
         hosts[1].release = "0.0.9"
         let found = examine(versions: hosts, daemon: "0.1.0", program: "0.2.0")
-        #expect(words(found) == ["version-daemon", "version-members"])
-        #expect(found.findings[1].sentence.hasSuffix("db1 0.1.0, db2 0.0.9"))
+        #expect(codes(found) == ["version-daemon", "version-members"])
+        #expect(found.findings[1].message.hasSuffix("db1 0.1.0, db2 0.0.9"))
     }
 
     private func process(
@@ -127,7 +127,7 @@ struct DoctorHereTests {
         oomScoreAdjustment: Int = -900,
         policy: Int = 0
     ) -> [String] {
-        let figures = ProcessFigures(
+        let snapshot = ProcessSnapshot(
             status: """
                 Name:\telectd
                 Uid:\t\(uid)\t\(uid)\t\(uid)\t\(uid)
@@ -141,7 +141,7 @@ struct DoctorHereTests {
             oomScoreAdjustment: oomScoreAdjustment,
             policy: policy
         )
-        return words(figures.examined())
+        return codes(snapshot.examined())
     }
 
     @Test("each risk in how the process of electd runs is found")
@@ -158,12 +158,12 @@ struct DoctorHereTests {
         #expect(process(oomScoreAdjustment: 500) == ["process-expendable"])
     }
 
-    @Test("the figures of a process are read from /proc")
+    @Test("the snapshot of a process are read from /proc")
     func ownProcess() throws {
-        let figures = try #require(ProcessFigures(of: getpid()))
-        #expect(figures.policy == Int(sched_getscheduler(0)))
-        #expect(figures.examined().saw == "electd runs as user \(geteuid())")
-        #expect(ProcessFigures(of: -1) == nil)
+        let snapshot = try #require(ProcessSnapshot(of: getpid()))
+        #expect(snapshot.policy == Int(sched_getscheduler(0)))
+        #expect(snapshot.examined().summary == "electd runs as user \(geteuid())")
+        #expect(ProcessSnapshot(of: -1) == nil)
     }
 
     @Test("a unit of the leader that does not run is found, and a stopped electd-switch")
@@ -177,37 +177,37 @@ struct DoctorHereTests {
                 "Job      one-job.service is failed: exit-code; see 'journalctl -u one-job.service'",
             ]
         )
-        var figures = UnitFigures(
+        var snapshot = UnitSnapshot(
             units: ["one-job.service", "backup.timer"],
             report: report,
             companion: "active",
             stopGuard: .milliseconds(200)
         )
-        let found = figures.examined()
-        #expect(found.saw == "one-job.service backup.timer")
-        #expect(words(found) == ["unit-not-running"])
+        let found = snapshot.examined()
+        #expect(found.summary == "one-job.service backup.timer")
+        #expect(codes(found) == ["unit-not-running"])
         #expect(
-            found.findings[0].sentence
+            found.findings[0].message
                 == "one-job.service is failed: exit-code"
         )
-        figures.companion = "inactive"
-        #expect(words(figures.examined()) == ["unit-not-running", "unit-companion"])
+        snapshot.companion = "inactive"
+        #expect(codes(snapshot.examined()) == ["unit-not-running", "unit-companion"])
         // Without a unit there is nothing to start.
-        figures.units = []
-        figures.report.lines = []
-        #expect(figures.examined().findings.isEmpty)
+        snapshot.units = []
+        snapshot.report.lines = []
+        #expect(snapshot.examined().findings.isEmpty)
     }
 
     @Test("without electd-guard, a unit that may stop too slowly is found")
     func slowUnits() {
-        var figures = UnitFigures(
+        var snapshot = UnitSnapshot(
             units: ["one-job.service", "quick.service", "endless.service", "backup.timer"],
             report: UnitReport([]),
             companion: "active",
             stopGuard: .milliseconds(200)
         )
-        #expect(figures.examined().findings.isEmpty)
-        figures.unguarded = """
+        #expect(snapshot.examined().findings.isEmpty)
+        snapshot.unguarded = """
             TimeoutStopUSec=1min 30s
             Id=one-job.service
 
@@ -219,41 +219,41 @@ struct DoctorHereTests {
 
             Id=backup.timer
             """
-        let found = figures.examined()
-        #expect(words(found) == ["unit-slow-to-stop", "unit-slow-to-stop"])
+        let found = snapshot.examined()
+        #expect(codes(found) == ["unit-slow-to-stop", "unit-slow-to-stop"])
         #expect(
-            found.findings[0].sentence == """
+            found.findings[0].message == """
                 electd-guard.service does not run, so one-job.service may still run when another \
                 host leads: it may take 1min 30s to stop, but the lease ends 200ms after that begins
                 """
         )
-        #expect(found.findings[1].sentence.contains("so endless.service may still run"))
+        #expect(found.findings[1].message.contains("so endless.service may still run"))
     }
 
     @Test("without electd, each fault of the state directory is found")
     func state() {
-        var figures = StateFigures(path: "/var/lib/electd", daemon: .silent(socket: "s"))
-        figures.mode = 0o700
-        #expect(words(figures.examined()) == ["daemon-unreachable"])
-        figures.tombstone = "db1 was removed"
-        figures.trouble = "cannot be read"
-        figures.writing = "no space left"
-        figures.mode = 0o755
-        let found = figures.examined()
+        var snapshot = StateSnapshot(path: "/var/lib/electd", daemon: .silent(socket: "s"))
+        snapshot.mode = 0o700
+        #expect(codes(snapshot.examined()) == ["daemon-unreachable"])
+        snapshot.tombstone = "db1 was removed"
+        snapshot.readError = "cannot be read"
+        snapshot.writeError = "no space left"
+        snapshot.mode = 0o755
+        let found = snapshot.examined()
         #expect(
-            words(found) == [
+            codes(found) == [
                 "removed", "state-unreadable", "state-unwritable", "state-open",
             ],
             "the advice must not be to start a removed host"
         )
-        var held = StateFigures(path: "/var/lib/electd", daemon: .silent(socket: "s"))
+        var held = StateSnapshot(path: "/var/lib/electd", daemon: .silent(socket: "s"))
         held.holder = 712
-        #expect(words(held.examined()) == ["daemon-unreachable", "state-held"])
-        #expect(held.examined().findings[1].sentence.hasPrefix("process 712 uses"))
+        #expect(codes(held.examined()) == ["daemon-unreachable", "state-held"])
+        #expect(held.examined().findings[1].message.hasPrefix("process 712 uses"))
         held.daemon = .unreachable(socket: "s", .permissionDenied)
-        #expect(words(held.examined()) == ["daemon-forbidden"], "it may well answer others")
+        #expect(codes(held.examined()) == ["daemon-forbidden"], "it may well answer others")
         held.daemon = .answered(.methodNotFound("io.electd.Measure"))
-        #expect(words(held.examined()) == ["daemon-unable"])
+        #expect(codes(held.examined()) == ["daemon-unable"])
     }
 
     @Test(
@@ -264,11 +264,11 @@ struct DoctorHereTests {
             (.busy("256 programs are connected already; try again"), "daemon-unreachable", 69),
         ]
     )
-    func answered(error: ControlError, word: String, status: Int) throws {
+    func answered(error: ControlError, code: String, status: Int) throws {
         let directory = try TemporaryDirectory()
         let daemon = try FakeDaemon(in: directory.path) { _, _ in [.send(error.reply())] }
         let said = try electctl("doctor --json --config /nowhere --socket \(daemon.socket)")
-        #expect(said.contains("\"word\":\"\(word)\",\"fault\":true"), "\(said)")
+        #expect(said.contains("\"word\":\"\(code)\",\"fault\":true"), "\(said)")
         #expect(said.hasSuffix("\nexit \(status)\n"), "\(said)")
     }
 
@@ -278,45 +278,45 @@ struct DoctorHereTests {
         unsafe chmod(directory.path, 0o700)
         _ = try directory.replace("identity", with: [1])
         _ = try directory.replace("tombstone", with: Array("db4 was removed\n".utf8))
-        var figures = StateFigures(path: directory.path, daemon: .silent(socket: "s"))
-        _ = figures.measure()
-        let found = figures.examined()
-        #expect(words(found) == ["removed"])
-        #expect(found.saw == "stopped, and removed from its cluster")
-        #expect(found.findings[0].sentence.contains("db4 was removed: it no longer votes"))
-        #expect(found.findings[0].step.hasPrefix("keep electd stopped"))
+        var snapshot = StateSnapshot(path: directory.path, daemon: .silent(socket: "s"))
+        _ = snapshot.measure()
+        let found = snapshot.examined()
+        #expect(codes(found) == ["removed"])
+        #expect(found.summary == "stopped, and removed from its cluster")
+        #expect(found.findings[0].message.contains("db4 was removed: it no longer votes"))
+        #expect(found.findings[0].remedy.hasPrefix("keep electd stopped"))
     }
 
     @Test("a sync test leaves the state directory empty")
     func freshState() throws {
         let directory = try TemporaryDirectory()
         unsafe chmod(directory.path, 0o700)
-        var figures = StateFigures(path: directory.path, daemon: .silent(socket: "s"))
-        let looked = figures.measure()
+        var snapshot = StateSnapshot(path: directory.path, daemon: .silent(socket: "s"))
+        let looked = snapshot.measure()
         let sync = try #require(looked)
         #expect(sync.count == 16)
-        #expect(words(figures.examined()) == ["daemon-unreachable"])
-        #expect(figures.examined().saw == "no state in \(directory.path)")
+        #expect(codes(snapshot.examined()) == ["daemon-unreachable"])
+        #expect(snapshot.examined().summary == "no state in \(directory.path)")
         #expect(unsafe rmdir(directory.path) == 0, "something is left in it")
-        let again = figures.measure()
+        let again = snapshot.measure()
         #expect(again == nil)
     }
 
     @Test("the page shows each part, its findings, the advice and the totals")
     func page() {
-        let diagnosis = Diagnosis(examinations: [
-            Examination("key", saw: "/etc/electd/cluster.key"),
+        let report = DoctorReport(examinations: [
+            Examination("key", summary: "/etc/electd/cluster.key"),
             Examination(
                 "ways",
-                saw: "2 network paths",
+                summary: "2 network paths",
                 [
-                    WayFinding.silent("db3"),
-                    WayFinding.firewall(port: 7377, members: ["db2"], rule: "udp dport 7377 drop"),
+                    PathFinding.silent("db3"),
+                    PathFinding.firewall(port: 7377, members: ["db2"], rule: "udp dport 7377 drop"),
                 ]
             ),
         ])
         #expect(
-            diagnosis.page(Paint(isOn: false)) == [
+            report.page(Paint(isOn: false)) == [
                 "key   /etc/electd/cluster.key", "ways  2 network paths",
                 "      fault: db3 does not answer this host",
                 "        run 'electctl doctor' on db3; if electd runs there, check that the firewalls in between "
@@ -327,7 +327,7 @@ struct DoctorHereTests {
             ]
         )
         #expect(
-            String(decoding: diagnosis.json, as: UTF8.self).hasPrefix(
+            String(decoding: report.json, as: UTF8.self).hasPrefix(
                 #"{"faults":2,"examinations":[{"group":"key","saw":"/etc/electd/cluster.key","findings":[]},"#
                     + #"{"group":"ways","saw":"2 network paths","findings":[{"word":"way-silent","fault":true,"#
             )

@@ -10,11 +10,11 @@ import Testing
 
 @testable import electctl
 
-/// Each finding of `electctl doctor`, from figures in which only that is wrong.
+/// Each finding of `electctl doctor`, from snapshot in which only that is wrong.
 @Suite("electctl doctor")
 struct DoctorTests {
-    private func words(_ examination: Examination) -> [String] {
-        examination.findings.map(\.word)
+    private func codes(_ examination: Examination) -> [String] {
+        examination.findings.map(\.code)
     }
 
     private func file(_ more: String = "") throws -> Configuration {
@@ -29,18 +29,18 @@ struct DoctorTests {
         let status = FakeElectd.Samples.status()
         let good = examine(.success(try file()), status: status)
         #expect(good.findings.isEmpty)
-        #expect(good.saw == "db1, voter of prod-db")
+        #expect(good.summary == "db1, voter of prod-db")
         let error = ConfigurationError(file: "electd.conf", "has no Name=")
         let wrong = examine(.failure(error), status: nil)
-        #expect(words(wrong) == ["configuration-wrong"])
-        #expect(wrong.findings[0].sentence == "electd.conf: has no Name=")
+        #expect(codes(wrong) == ["configuration-wrong"])
+        #expect(wrong.findings[0].message == "electd.conf: has no Name=")
         var other = try file()
         other.nodeName = "db9"
         other.clusterName = "test"
         let changed = examine(.success(other), status: status)
-        #expect(words(changed) == ["configuration-renamed", "configuration-cluster"])
+        #expect(codes(changed) == ["configuration-renamed", "configuration-cluster"])
         #expect(
-            changed.findings[0].sentence
+            changed.findings[0].message
                 == "Name= in [Node] is db9, but this host is db1 in its cluster"
         )
     }
@@ -48,39 +48,39 @@ struct DoctorTests {
     @Test("each fault of the cluster key is found")
     func key() {
         let path = "/etc/electd/cluster.key"
-        #expect(KeyFigures(path: path, trouble: nil, owner: 0).examined().findings.isEmpty)
-        let open = KeyFigures(path: path, trouble: "others can read it", owner: 1000).examined()
-        #expect(words(open) == ["key-unusable", "key-owner"])
-        #expect(open.findings[1].step.hasPrefix("run 'chown root \(path)'"))
-        let hidden = KeyFigures(path: path, trouble: nil, owner: 0, isHidden: true).examined()
-        #expect(words(hidden) == ["key-hidden"])
+        #expect(KeySnapshot(path: path, readError: nil, owner: 0).examined().findings.isEmpty)
+        let open = KeySnapshot(path: path, readError: "others can read it", owner: 1000).examined()
+        #expect(codes(open) == ["key-unusable", "key-owner"])
+        #expect(open.findings[1].remedy.hasPrefix("run 'chown root \(path)'"))
+        let hidden = KeySnapshot(path: path, readError: nil, owner: 0, isHidden: true).examined()
+        #expect(codes(hidden) == ["key-hidden"])
         #expect(!hidden.findings[0].isFault)
     }
 
     @Test("the clock of arm64 can stand still only in a virtual machine", arguments: [false, true])
     func armClock(isGuest: Bool) {
-        let figures = ClockFigures(
+        let snapshot = ClockSnapshot(
             hosts: [],
             drift: 1,
             rate: 0,
             source: "arch_sys_counter",
             isGuest: isGuest
         )
-        #expect(words(figures.examined()) == (isGuest ? ["clock-stoppable"] : []))
+        #expect(codes(snapshot.examined()) == (isGuest ? ["clock-stoppable"] : []))
     }
 
     @Test("a missing or readable key file is found")
     func keyFile() throws {
         let directory = try TemporaryDirectory()
         let path = "\(directory.path)/cluster.key"
-        #expect(words(KeyFigures(lookingAt: KeyFile(path)).examined()) == ["key-unusable"])
+        #expect(codes(KeySnapshot(reading: KeyFile(path)).examined()) == ["key-unusable"])
         _ = try directory.replace("cluster.key", with: Array(repeating: 0x41, count: 43) + [0x3D])
         unsafe chmod(path, 0o644)
-        let open = KeyFigures(lookingAt: KeyFile(path)).examined()
-        #expect(words(open) == ["key-unusable"])
-        #expect(open.findings[0].sentence.contains("chmod 600"))
+        let open = KeySnapshot(reading: KeyFile(path)).examined()
+        #expect(codes(open) == ["key-unusable"])
+        #expect(open.findings[0].message.contains("chmod 600"))
         unsafe chmod(path, 0o600)
-        #expect(KeyFigures(lookingAt: KeyFile(path)).examined().findings.isEmpty)
+        #expect(KeySnapshot(reading: KeyFile(path)).examined().findings.isEmpty)
     }
 
     @Test("a key file that has another key than the running electd is found")
@@ -94,16 +94,16 @@ struct DoctorTests {
             return path
         }
         let credential = try write(1, in: credentials)
-        let same = KeyFigures(lookingAt: KeyFile(try write(1, in: file), copy: credential))
+        let same = KeySnapshot(reading: KeyFile(try write(1, in: file), copy: credential))
         #expect(same.examined().findings.isEmpty)
-        let changed = KeyFigures(lookingAt: KeyFile(try write(2, in: file), copy: credential))
-        #expect(words(changed.examined()) == ["key-changed"])
+        let changed = KeySnapshot(reading: KeyFile(try write(2, in: file), copy: credential))
+        #expect(codes(changed.examined()) == ["key-changed"])
     }
 
-    private func addresses(_ second: String...) -> AddressFigures {
+    private func addresses(_ second: String...) -> AddressSnapshot {
         var members = FakeElectd.Samples.status().members
         members[1].addresses = second
-        return AddressFigures(
+        return AddressSnapshot(
             members: members,
             selfName: "db1",
             configured: [],
@@ -118,17 +118,17 @@ struct DoctorTests {
         #expect(addresses("10.0.0.2:7377").examined().findings.isEmpty)
         var unknown = addresses("db2.example:7377")
         unknown.unknown = ["db2.example:7377"]
-        #expect(words(unknown.examined()) == ["address-unknown"])
-        #expect(words(addresses("127.0.0.1:7377").examined()) == ["address-loopback"])
-        #expect(words(addresses().examined()) == ["address-none"])
+        #expect(codes(unknown.examined()) == ["address-unknown"])
+        #expect(codes(addresses("127.0.0.1:7377").examined()) == ["address-loopback"])
+        #expect(codes(addresses().examined()) == ["address-none"])
         var different = addresses("10.0.0.2:7377")
         different.configured = ["10.9.0.1:7377"]
         let found = different.examined().findings
-        #expect(found.map(\.word) == ["address-different"])
-        #expect(found[0].step.hasSuffix("set db1 address=10.9.0.1:7377'"))
+        #expect(found.map(\.code) == ["address-different"])
+        #expect(found[0].remedy.hasSuffix("set db1 address=10.9.0.1:7377'"))
         var taken = addresses("10.0.0.2:7377")
         taken.unbindable = [("0.0.0.0:7377", "Address already in use")]
-        #expect(words(taken.examined()) == ["address-unbindable"])
+        #expect(codes(taken.examined()) == ["address-unbindable"])
         var zoned = addresses("10.0.0.2:7377")
         zoned.tryListening(on: [try Endpoint("[fe80::1%no0]:7377")])
         #expect(zoned.unbindable.map(\.reason) == ["this host has no such interface"])
@@ -136,11 +136,11 @@ struct DoctorTests {
 
     @Test("loopback addresses are correct for a cluster on one machine")
     func oneMachine() {
-        var figures = addresses("127.0.0.1:7002")
-        for index in figures.members.indices {
-            figures.members[index].addresses = ["127.0.0.1:700\(index)"]
+        var snapshot = addresses("127.0.0.1:7002")
+        for index in snapshot.members.indices {
+            snapshot.members[index].addresses = ["127.0.0.1:700\(index)"]
         }
-        #expect(figures.examined().findings.isEmpty)
+        #expect(snapshot.examined().findings.isEmpty)
     }
 
     private static let trips: UInt64 = 300_000
@@ -150,8 +150,8 @@ struct DoctorTests {
         return MeasuredHost(name: name, answered: answered, release: "0.1.0", ways: ways)
     }
 
-    private func ways(_ hosts: MeasuredHost..., reachable: Int = 3) -> WayFigures {
-        WayFigures(
+    private func ways(_ hosts: MeasuredHost..., reachable: Int = 3) -> PathSnapshot {
+        PathSnapshot(
             selfName: "db1",
             hosts: hosts,
             quorum: Status.Quorum(needed: 2, reachable: reachable, voters: 3),
@@ -175,7 +175,7 @@ struct DoctorTests {
                 )
             ]
             let findings = ways(host("db1", to: "db2"), other).examined().findings
-            return findings.map { "\($0.isFault ? "fault" : "remark") \($0.word)" }
+            return findings.map { "\($0.isFault ? "fault" : "remark") \($0.code)" }
         }
         #expect(examined(true, full: true, before: false) == [])
         #expect(examined(false, full: false, before: true) == ["fault way-dead-address"])
@@ -185,7 +185,7 @@ struct DoctorTests {
     }
 
     @Test("silent members, broken or slow connections, and a lost quorum are found")
-    func wayFindings() {
+    func pathFindings() {
         let all = ways(
             host("db1", to: "db2", "db3"),
             host("db2", to: "db1", "db3"),
@@ -193,7 +193,7 @@ struct DoctorTests {
         )
         #expect(all.examined().findings.isEmpty)
         #expect(
-            all.examined().saw == "6 network paths, with round trips of 0.3ms to 0.3ms"
+            all.examined().summary == "6 network paths, with round trips of 0.3ms to 0.3ms"
         )
         let silent = ways(
             host("db1", to: "db2"),
@@ -201,26 +201,26 @@ struct DoctorTests {
             host("db3", answered: false),
             reachable: 1
         ).examined()
-        #expect(words(silent) == ["no-quorum", "way-silent"])
+        #expect(codes(silent) == ["no-quorum", "way-silent"])
         #expect(
-            silent.findings[0].sentence
+            silent.findings[0].message
                 == "no host can lead, because a quorum needs 2 voters and this host reaches 1"
         )
-        #expect(silent.findings[1].sentence == "db3 does not answer this host")
-        #expect(silent.findings[1].step.contains("for another cluster key"))
+        #expect(silent.findings[1].message == "db3 does not answer this host")
+        #expect(silent.findings[1].remedy.contains("for another cluster key"))
         let parted = ways(
             host("db1", to: "db2", "db3"),
             host("db2", to: "db1"),
             host("db3", to: "db1", "db2")
         ).examined()
-        #expect(words(parted) == ["way-parted"])
-        #expect(parted.findings[0].sentence == "db3 does not answer db2")
+        #expect(codes(parted) == ["way-parted"])
+        #expect(parted.findings[0].message == "db3 does not answer db2")
         var far = all
         far.hosts[1].ways[1].roundTrip = 120_000_000
         let long = far.examined()
-        #expect(words(long) == ["way-long"])
-        #expect(long.findings[0].sentence.contains("from db2 to db3 takes 120ms"))
-        #expect(long.findings[0].step.contains("'electctl set lease=1200ms'"))
+        #expect(codes(long) == ["way-long"])
+        #expect(long.findings[0].message.contains("from db2 to db3 takes 120ms"))
+        #expect(long.findings[0].remedy.contains("'electctl set lease=1200ms'"))
     }
 
     @Test("a label that the cluster does not have is remarked, and one that only it has is not")
@@ -233,7 +233,7 @@ struct DoctorTests {
         file.labels = [.init(key: "web", value: "old")]
         #expect(examine(.success(file), status: status).findings.isEmpty)
         file.labels[0].value = "new"
-        let steps = examine(.success(file), status: status).findings.map(\.step)
+        let steps = examine(.success(file), status: status).findings.map(\.remedy)
         #expect(
             steps == [
                 "if the file is right, run 'electctl set db1 label=web=new'; otherwise correct the line"
@@ -248,15 +248,15 @@ struct DoctorTests {
         status.settings?.values = [.lease: 2000, .heartbeat: 200, .maxVoters: 5, .preemptAfter: 9]
         let lines = "Role=witness\nPriority=7\n[Election]\nLease=30s\nHeartbeat=3s\nMaxVoters=5"
         let found = examine(.success(try file(lines)), status: status)
-        #expect(found.saw == "db1, voter of prod-db" && !found.findings.contains { $0.isFault })
+        #expect(found.summary == "db1, voter of prod-db" && !found.findings.contains { $0.isFault })
         #expect(
-            found.findings.map { $0.step.split(separator: "'")[1] } == [
+            found.findings.map { $0.remedy.split(separator: "'")[1] } == [
                 "electctl set db1 role=witness", "electctl set db1 priority=7",
                 "electctl set lease=30s heartbeat=3s", "electctl set lease=30s heartbeat=3s",
             ]
         )
-        let sentence = "electd.conf:8: Lease= has no effect, because the cluster has lease=2s"
-        #expect(found.findings.contains { $0.sentence == sentence })
+        let message = "electd.conf:8: Lease= has no effect, because the cluster has lease=2s"
+        #expect(found.findings.contains { $0.message == message })
         status.members[0].role = .observer
         status.members[0].waitsFor = .voter
         #expect(examine(.success(try file("Role=voter")), status: status).findings.isEmpty)
@@ -267,11 +267,11 @@ struct DoctorTests {
         var status = FakeElectd.Samples.status()
         let good = examine(leaderOf: status, hasQuorum: true)
         #expect(
-            good.findings.map(\.sentence) == [
+            good.findings.map(\.message) == [
                 "the voter db3 is down; if another voter fails, the cluster may be left without a leader"
             ]
         )
-        #expect(good.saw == "db2, epoch 418")
+        #expect(good.summary == "db2, epoch 418")
         status.answer = FakeElectd.Samples.answer(.unsure)
         status.text = "waiting for db3; next: start it, or see 'electctl doctor'"
         let causes = ["genesis", "no_decree", "paused", "electing"].map { cause in
@@ -279,16 +279,16 @@ struct DoctorTests {
             return examine(leaderOf: status, hasQuorum: true)
         }
         for cause in causes {
-            #expect(words(cause) == ["no-leader"])
+            #expect(codes(cause) == ["no-leader"])
             #expect(cause.findings[0].isFault)
-            #expect(cause.findings[0].sentence == "waiting for db3")
-            #expect(cause.saw == "none, epoch 418 at least")
+            #expect(cause.findings[0].message == "waiting for db3")
+            #expect(cause.summary == "none, epoch 418 at least")
         }
-        #expect(Set(causes.map { $0.findings[0].step }).count == 4, "each has a step of its own")
-        #expect(causes[0].findings[0].step.contains("another cluster key"))
-        #expect(causes[1].findings[0].step.contains("electctl join"))
+        #expect(Set(causes.map { $0.findings[0].remedy }).count == 4, "each has a step of its own")
+        #expect(causes[0].findings[0].remedy.contains("another cluster key"))
+        #expect(causes[1].findings[0].remedy.contains("electctl join"))
         status.answer.epoch = 0
-        #expect(examine(leaderOf: status, hasQuorum: true).saw == "none, and no decree yet")
+        #expect(examine(leaderOf: status, hasQuorum: true).summary == "none, and no decree yet")
         // Then the finding is that too few voters answer.
         #expect(examine(leaderOf: status, hasQuorum: false).findings.isEmpty)
     }
@@ -298,7 +298,7 @@ struct DoctorTests {
         var status = FakeElectd.Samples.status(FakeElectd.Samples.answer(.unsure))
         status.quorum.reachable = 1
         func reachable(_ hosts: MeasuredHost...) -> Int {
-            DaemonFigures(hosts: hosts, status: status, timing: FakeElectd.Samples.timing)
+            DaemonSnapshot(hosts: hosts, status: status, timing: FakeElectd.Samples.timing)
                 .quorum.reachable
         }
         #expect(reachable(host("db1"), host("db2", answered: false)) == 1)
@@ -315,7 +315,7 @@ struct DoctorTests {
             members[index].reachable = true
         }
         func isRepeated(_ hosts: MeasuredHost...) -> Bool {
-            DaemonFigures.lacksPathBetweenObservers(hosts, of: members)
+            DaemonSnapshot.lacksPathBetweenObservers(hosts, of: members)
         }
         #expect(!isRepeated(host("db1"), host("db2", to: "db3"), host("db3", to: "db2")))
         #expect(isRepeated(host("db2", to: "db3"), host("db3", to: "db1")))
@@ -371,17 +371,17 @@ struct DoctorTests {
 
     @Test("a host that does not receive its own datagrams does not blame the others")
     func deaf() {
-        var figures = ways(host("db1", to: "db2"), host("db2", answered: false))
-        figures.members = FakeElectd.Samples.status().members
-        #expect(words(figures.examined()) == ["way-silent"])
-        figures.rules = ruleset("accept", "iifname \"eth0\" udp dport 7377 drop")
-        #expect(words(figures.examined()) == ["firewall"])
-        figures.own = [OwnAddress(address: "10.0.0.1:7377", heard: true)]
-        figures.rules = nil
-        #expect(words(figures.examined()) == ["way-silent"])
-        figures.own[0].heard = false
-        #expect(words(figures.examined()) == ["way-deaf"])
-        figures.rules = ruleset("accept", "udp dport 7377 drop")
-        #expect(words(figures.examined()) == ["way-deaf", "firewall"])
+        var snapshot = ways(host("db1", to: "db2"), host("db2", answered: false))
+        snapshot.members = FakeElectd.Samples.status().members
+        #expect(codes(snapshot.examined()) == ["way-silent"])
+        snapshot.rules = ruleset("accept", "iifname \"eth0\" udp dport 7377 drop")
+        #expect(codes(snapshot.examined()) == ["firewall"])
+        snapshot.own = [OwnAddress(address: "10.0.0.1:7377", heard: true)]
+        snapshot.rules = nil
+        #expect(codes(snapshot.examined()) == ["way-silent"])
+        snapshot.own[0].heard = false
+        #expect(codes(snapshot.examined()) == ["way-deaf"])
+        snapshot.rules = ruleset("accept", "udp dport 7377 drop")
+        #expect(codes(snapshot.examined()) == ["way-deaf", "firewall"])
     }
 }

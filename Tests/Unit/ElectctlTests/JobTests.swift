@@ -75,7 +75,7 @@ struct JobTests {
         }
         #expect(faults(JobState(.absent), after: .seconds(600)) == [true])
         let lacking = status(JobState(.running)) { $0.withoutJob = ["db1"] }
-        #expect(examine(jobOf: lacking, at: now)?.findings.map(\.word) == ["job-not-installed"])
+        #expect(examine(jobOf: lacking, at: now)?.findings.map(\.code) == ["job-not-installed"])
     }
 
     @Test("a missing unit is a remark, and a fault on a follower that runs it anyway")

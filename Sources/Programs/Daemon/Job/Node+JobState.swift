@@ -36,7 +36,7 @@ extension Node {
         guard new != old else { return }
         jobReporter.missingUnits = new
         writeFiles(at: .now())
-        for missing in new where !old.contains(missing) { log(.notice, missing.sentence) }
+        for missing in new where !old.contains(missing) { log(.notice, missing.message) }
     }
 
     /// Publishes a change of the state, and logs each outage that has ended.

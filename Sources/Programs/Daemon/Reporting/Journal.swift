@@ -41,7 +41,7 @@ struct JournalLines: ~Copyable {
     mutating func log(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
         for line in text.split(separator: "\n") {
             let line = line.printable
-            switch enter(priority, line, fields) {
+            switch logEntry(priority, line, fields) {
             case .bytes: break
             case .wouldBlock: lost += 1
             case .closed: logLine(priority, line)
@@ -49,7 +49,7 @@ struct JournalLines: ~Copyable {
         }
     }
 
-    private mutating func enter(
+    private mutating func logEntry(
         _ priority: Priority,
         _ line: String,
         _ fields: [JournalField]
@@ -147,7 +147,7 @@ extension Event {
     var cause: String? {
         switch self {
         case .decided(let decree): decree.state.cause.description
-        case .ceased(_, let why): why.word
+        case .ceased(_, let why): why.code
         case .answered(_, .refused): "refused"
         case .answered(_, .noLeader), .answered(_, .unknown): "no_leader"
         case .answered, .started, .canvassing, .standing, .leads, .follows, .unsure, .stopped,
@@ -172,7 +172,7 @@ extension Event {
 }
 
 extension Event.Ceased {
-    fileprivate var word: String {
+    fileprivate var code: String {
         switch self {
         case .expired: "expired"
         case .released: "released"

@@ -26,7 +26,7 @@ struct Reporter: ~Copyable {
     var sureUntil = Instant.zero
     /// When a planned hand-over counts as the loss of the leader; nil if there is none.
     var successorDue: Instant?
-    private var known: KnownReply?
+    private var cached: CachedReply?
 
     init(
         publisher: consuming Publisher,
@@ -41,16 +41,16 @@ struct Reporter: ~Copyable {
     }
 
     /// The reply of GetLeader, made and encoded once for each answer.
-    mutating func leader(_ answer: Answer) -> KnownReply {
-        if let known, known.answer == answer { return known }
-        let new = KnownReply(answer, status.leader(answer))
-        known = new
+    mutating func leader(_ answer: Answer) -> CachedReply {
+        if let cached, cached.answer == answer { return cached }
+        let new = CachedReply(answer, status.leader(answer))
+        cached = new
         return new
     }
 }
 
 /// A class, because a copy of all these fields costs a tenth of a call.
-final class KnownReply {
+final class CachedReply {
     let answer: Answer
     let reply: LeaderReply
     let bytes: [UInt8]
@@ -130,7 +130,7 @@ extension Node {
         for notice in network.dueNotices(at: now) { warn(notice) }
         if let due = reporter.successorDue, due <= now {
             reporter.successorDue = nil
-            log(Event.unsure.priority, Event.unsure.sentence(on: me), Event.unsure.fields)
+            log(Event.unsure.priority, Event.unsure.message(on: me), Event.unsure.fields)
         }
         if let notice = joinNotice(at: now) { warn(notice) }
         if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
@@ -158,7 +158,7 @@ extension Node {
             reporter.successorDue = .now() + max(lease, .seconds(2))
             log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
-            log(event.priority, event.sentence(on: me) + change, event.fields)
+            log(event.priority, event.message(on: me) + change, event.fields)
         }
         emit(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {

@@ -15,20 +15,20 @@ struct StatusReport {
     private let version: String
     /// In Unix seconds.
     var wallClock = { time(nil) }
-    private var last: Lasting?
-    private var known: Known?
+    private var last: CachedAnswer?
+    private var known: CachedDecree?
 
-    private struct Lasting {
+    private struct CachedAnswer {
         var key: AnswerKey
         var since: Instant
         /// `since` by the wall clock, in Unix seconds.
         var sinceTime: Int
         var reply: LeaderReply
         /// Why this leader was elected; nil without a leader, because then the reason may change.
-        var reason: (word: String, sentence: String)?
+        var reason: (code: String, sentence: String)?
     }
 
-    private struct Known {
+    private struct CachedDecree {
         var decree: Decree
         var clusterID: String
         var members: [Control.Member]
@@ -66,10 +66,10 @@ struct StatusReport {
         sequence: UInt64,
         at now: Instant
     ) -> Status {
-        let lasting = noted(answer, at: now)
+        let cached = cachedAnswer(answer, at: now)
         let known = answer.decree.map { facts(of: $0) }
-        let reason = lasting.reason ?? explanation(view, obstacle, at: now)
-        var reply = lasting.reply
+        let reason = cached.reason ?? explanation(view, obstacle, at: now)
+        var reply = cached.reply
         reply.validUntil = UInt64(answer.validUntil)
         return Status(
             version: version,
@@ -78,8 +78,8 @@ struct StatusReport {
             selfName: name,
             answer: reply,
             sequence: sequence,
-            since: timestamp(unixSeconds: lasting.sinceTime),
-            sinceBoottime: UInt64(lasting.since),
+            since: timestamp(unixSeconds: cached.sinceTime),
+            sinceBoottime: UInt64(cached.since),
             quorum: Status.Quorum(
                 needed: view.needed,
                 reachable: view.reachable,
@@ -87,12 +87,12 @@ struct StatusReport {
             ),
             members: known.map { members($0, view) } ?? [],
             pausedUntil: view.pauseLeft.map { UInt64(now + $0) } ?? 0,
-            cause: reason.word,
+            cause: reason.code,
             text: reason.sentence + Self.waiting(view)
         )
     }
 
-    private mutating func noted(_ answer: Answer, at now: Instant) -> Lasting {
+    private mutating func cachedAnswer(_ answer: Answer, at now: Instant) -> CachedAnswer {
         let key = AnswerKey(answer)
         if let last, last.key == key {
             // The wall clock may have been set since. One second is rounding.
@@ -100,7 +100,7 @@ struct StatusReport {
             if abs(started - last.sinceTime) > 1 { self.last?.sinceTime = started }
             return self.last ?? last
         }
-        let new = Lasting(
+        let new = CachedAnswer(
             key: key,
             since: now,
             sinceTime: wallClock(),
@@ -111,9 +111,9 @@ struct StatusReport {
         return new
     }
 
-    private mutating func facts(of decree: Decree) -> Known {
+    private mutating func facts(of decree: Decree) -> CachedDecree {
         if let known, known.decree === decree { return known }
-        let new = Known(
+        let new = CachedDecree(
             decree: decree,
             clusterID: decree.cluster.description,
             members: decree.state.members.map { member in
@@ -136,7 +136,7 @@ struct StatusReport {
         return new
     }
 
-    private func members(_ known: Known, _ view: View) -> [Control.Member] {
+    private func members(_ known: CachedDecree, _ view: View) -> [Control.Member] {
         var members = known.members
         for (index, member) in known.decree.state.members.enumerated() {
             guard let seen = view.members.first(where: { $0.id == member.id }) else { continue }
@@ -154,7 +154,7 @@ struct StatusReport {
         }.joined()
     }
 
-    private func reason(for answer: Answer) -> (word: String, sentence: String)? {
+    private func reason(for answer: Answer) -> (code: String, sentence: String)? {
         guard answer.standing != .unsure, let decree = answer.decree else { return nil }
         let verb = answer.standing == .leader ? "this host leads" : "\(decree.leader) leads"
         let state = decree.state
@@ -169,7 +169,7 @@ struct StatusReport {
         _ view: View,
         _ obstacle: Obstacle?,
         at now: Instant
-    ) -> (word: String, sentence: String) {
+    ) -> (code: String, sentence: String) {
         let cause = obstacle.map { ": \($0.sentence)" } ?? ""
         if !view.missing.isEmpty {
             let names = view.missing.joined(separator: ", ")

@@ -22,6 +22,6 @@ extension Node {
             settings: status.settings?.values ?? [:]
         )
         if let line = file.ignoredAddress(of: name, agreed: own.addresses) { lines.append(line) }
-        for line in lines { warn("\(line.sentence); \(line.step)") }
+        for line in lines { warn("\(line.message); \(line.remedy)") }
     }
 }

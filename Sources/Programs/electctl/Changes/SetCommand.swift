@@ -70,7 +70,7 @@ struct SetCommand: ParsableCommand {
             if let limit, Duration(waited) >= limit {
                 throw Failure(.timedOut, "jobs=off is set, but the job may still run: \(state)")
             }
-            if !hasReported, waited >= silence {
+            if !hasReported, waited >= progressDelay {
                 standardError("electctl: \(state)")
                 hasReported = true
             }
@@ -93,7 +93,7 @@ struct SetCommand: ParsableCommand {
 
     private func change() throws -> Change {
         guard let first = assignments.first, !first.contains("=") else {
-            try demandOnce(assignments)
+            try refuseDuplicates(assignments)
             var settings = ClusterSettings()
             for text in assignments {
                 let (key, value) = try assignment(text)
@@ -112,7 +112,7 @@ struct SetCommand: ParsableCommand {
                 "there is nothing to set for \(first): write a value, as in: set \(first) priority=50"
             )
         }
-        try demandOnce(assignments)
+        try refuseDuplicates(assignments)
         var settings = MemberSettings()
         var labels: [String] = []
         for text in others {
@@ -151,7 +151,7 @@ private func changed(_ labels: Labels, by texts: [String]) throws(Failure) -> La
     return Labels(pairs)
 }
 
-private func demandOnce(_ assignments: [String]) throws(Failure) {
+private func refuseDuplicates(_ assignments: [String]) throws(Failure) {
     var keys: Set<String> = ["label"]
     for text in assignments.filter({ $0.contains("=") }) {
         let key = try assignment(text).key

@@ -36,18 +36,18 @@ struct DaemonUser {
         var found = stat()
         guard unsafe stat(path.string, &found) == 0 else { return true }
         let writable = found.st_gid == group ? S_IWGRP | S_IWOTH : S_IWOTH
-        return found.st_uid == user || found.st_mode & writable != 0 || controls(wayTo: path)
+        return found.st_uid == user || found.st_mode & writable != 0 || controls(pathTo: path)
     }
 
     /// Whether this user can make the path lead to another file. Each link of a chain counts.
     ///
     /// - Parameter links: how many more links to follow; see path_resolution(7).
-    func controls(wayTo path: FilePath, links: Int = 40) -> Bool {
+    func controls(pathTo path: FilePath, links: Int = 40) -> Bool {
         if path.lastComponent == nil { return path.isEmpty }
         let directory = path.removingLastComponent()
         if links < 0 || controls(directory) { return true }
         guard let target = SymbolicLink.target(of: path.string) else { return false }
-        return controls(wayTo: directory.pushing(FilePath(target)), links: links - 1)
+        return controls(pathTo: directory.pushing(FilePath(target)), links: links - 1)
     }
 
     /// Acts as this user for the rest of this process.

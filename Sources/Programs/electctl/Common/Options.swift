@@ -100,12 +100,12 @@ extension Failure {
     }
 
     /// - Parameter isRefusal: whether electctl refuses, and not the operating system.
-    init(_ sentence: String, isRefusal: Bool = false, errno: Int32? = nil) {
+    init(_ message: String, isRefusal: Bool = false, errno: Int32? = nil) {
         let isForbidden = errno == EACCES || errno == EPERM
         self.init(
             isRefusal || isForbidden ? .refused : .failure,
             isForbidden
-                ? "\(sentence); run it as root, or as the user that electd runs as" : sentence
+                ? "\(message); run it as root, or as the user that electd runs as" : message
         )
     }
 }
@@ -196,13 +196,13 @@ func riskOfVoters(_ change: String) -> String {
 
 /// After this time a command reports what it waits for: a name may be mistyped, or electd may be
 /// stopped.
-let silence = Span.seconds(3)
+let progressDelay = Span.seconds(3)
 
 extension Electd {
     /// Tells the user if a change takes long. After a timeout, it waits for the daemon's explanation.
     mutating func prepareForChange(at socket: String) {
         replyGrace = timeout
-        delayNotice = (silence, { reportWait(for: "the cluster to agree", at: socket) })
+        delayNotice = (progressDelay, { reportWait(for: "the cluster to agree", at: socket) })
     }
 }
 

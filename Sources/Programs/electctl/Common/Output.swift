@@ -89,20 +89,20 @@ private func write(_ bytes: [UInt8], to descriptor: Int32) {
 ///      Since    2026-11-21T21:15:48Z (4s): needed 2, reachable 1: db2,
 ///               db3 silent for 41s; next: start them, …
 func folded(_ line: String, width: Int) -> [String] {
-    guard shownCount(line) > width else { return [line] }
-    let indent = hangingIndent(of: shown(line))
+    guard visibleWidth(line) > width else { return [line] }
+    let indent = hangingIndent(of: visible(line))
     guard indent + 20 <= width else { return [line] }
     var lines: [String] = []
     var current = ""
     for word in words(of: line) {
-        let glue = String(repeating: " ", count: word.blanks)
+        let spaces = String(repeating: " ", count: word.blanks)
         // A new line for a word that is first in its line would not make it fit.
-        let isBegun = shownCount(current) > indent
-        if isBegun, shownCount(current) + word.blanks + shownCount(word.text) > width {
+        let isBegun = visibleWidth(current) > indent
+        if isBegun, visibleWidth(current) + word.blanks + visibleWidth(word.text) > width {
             lines.append(current)
             current = String(repeating: " ", count: indent) + word.text
         } else {
-            current += glue + word.text
+            current += spaces + word.text
         }
     }
     return lines + [current]
@@ -128,24 +128,24 @@ private func hangingIndent(of line: String) -> Int {
     let words = words(of: line.hasPrefix("* ") ? "  " + line.dropFirst(2) : line)
     let own = words.first?.blanks ?? 0
     guard own == 0, words.count > 1, words[1].blanks > 1 else { return own + 2 }
-    return shownCount(words[0].text) + words[1].blanks
+    return visibleWidth(words[0].text) + words[1].blanks
 }
 
-private func shownCount(_ text: String) -> Int { shown(text).count }
+private func visibleWidth(_ text: String) -> Int { visible(text).count }
 
-private func shown(_ text: String) -> String {
-    var shown = ""
-    var isOrder = false
-    for sign in text {
-        if sign == "\u{1B}" {
-            isOrder = true
-        } else if isOrder {
-            isOrder = sign != "m"
+private func visible(_ text: String) -> String {
+    var visible = ""
+    var isInEscape = false
+    for character in text {
+        if character == "\u{1B}" {
+            isInEscape = true
+        } else if isInEscape {
+            isInEscape = character != "m"
         } else {
-            shown.append(sign)
+            visible.append(character)
         }
     }
-    return shown
+    return visible
 }
 
 /// - Parameter isNumber: the columns to align right.

@@ -9,7 +9,7 @@ enum ClusterFinding: Finding, Equatable {
     case noFailover(voters: Int)
     case notAdmitted(String)
 
-    var word: String {
+    var code: String {
         switch self {
         case .split: "cluster-split"
         case .otherKey: "cluster-other-key"
@@ -26,7 +26,7 @@ enum ClusterFinding: Finding, Equatable {
         }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .split(let names):
             "\(names.joined(separator: ", ")) \(names.count == 1 ? "is" : "are") in another cluster, "
@@ -41,7 +41,7 @@ enum ClusterFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .split:
             "run 'electctl token' on the recovered host, and 'electctl join' on the others; if the "

@@ -9,11 +9,11 @@ import ElectTypes
 enum DefaultFinding: Finding, CaseIterable {
     case lease, maxVoters, moveAfter
 
-    var word: String { "configuration-default" }
+    var code: String { "configuration-default" }
 
     var isFault: Bool { false }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .lease: "the lease has its built-in default of 500ms, so a brief stall stops the job"
         case .maxVoters:
@@ -23,7 +23,7 @@ enum DefaultFinding: Finding, CaseIterable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .lease:
             "run 'electctl set lease=2s heartbeat=200ms', or write Lease=500ms in [Election] to keep it"

@@ -24,22 +24,22 @@ struct DoctorCommand: ParsableCommand {
 
     func run() throws {
         let path = try socketPath()
-        let diagnosis: Diagnosis
+        let report: DoctorReport
         var failure: ClientError?
         do throws(ClientError) {
-            let figures = try DaemonFigures(asking: path)
-            diagnosis = Diagnosis(read(figures.setup?.configuration, of: path), figures)
+            let snapshot = try DaemonSnapshot(asking: path)
+            report = DoctorReport(read(snapshot.setup?.configuration, of: path), snapshot)
         } catch {
-            diagnosis = Diagnosis(withoutDaemon: read(nil, of: path), error)
+            report = DoctorReport(withoutDaemon: read(nil, of: path), error)
             failure = error
         }
         if json {
-            standardOutput(diagnosis.json)
+            standardOutput(report.json)
         } else {
-            standardOutput(page: diagnosis.page(Paint(isOn: wantsColour())))
+            standardOutput(page: report.page(Paint(isOn: wantsColour())))
         }
         if let failure { throw Failure(failure.exitCode) }
-        if diagnosis.faults > 0 { throw Failure(.failure) }
+        if report.faults > 0 { throw Failure(.failure) }
     }
 
     /// `--config` also selects the daemon, unless `--socket` does.
@@ -67,7 +67,7 @@ struct DoctorCommand: ParsableCommand {
     }
 }
 
-struct DaemonFigures {
+struct DaemonSnapshot {
     let hosts: [MeasuredHost]
     let status: Status
     let timing: TimingReply
@@ -115,51 +115,51 @@ struct DaemonFigures {
     }
 }
 
-extension Diagnosis {
-    init(_ file: Result<Configuration, ConfigurationError>, _ figures: DaemonFigures) {
+extension DoctorReport {
+    init(_ file: Result<Configuration, ConfigurationError>, _ snapshot: DaemonSnapshot) {
         let configuration = try? file.get()
-        let status = figures.status
-        let timing = figures.timing
+        let status = snapshot.status
+        let timing = snapshot.timing
         examinations = [examine(file, status: status)]
-        if figures.setup != nil || configuration != nil {
+        if snapshot.setup != nil || configuration != nil {
             examinations.append(
-                KeyFigures(lookingAt: KeyFile(figures.setup, configuration)).examined()
+                KeySnapshot(reading: KeyFile(snapshot.setup, configuration)).examined()
             )
         }
         // Such a host is not one of the members, so the ways between them say nothing.
-        let isApart =
+        let isOutsider =
             ["not_member", "other_cluster"].contains(status.cause) || status.awaitsReadmission
-        let hasQuorum = figures.quorum.reachable >= figures.quorum.needed
-        var leader = examine(leaderOf: status, hasQuorum: hasQuorum || isApart)
-        leader.findings += examine(clusterOf: status, figures.setup).map { $0 as any Finding }
-        examinations += [leader, Self.addresses(status, figures.setup, configuration)]
-        if !isApart { examinations.append(Self.ways(figures, configuration)) }
+        let hasQuorum = snapshot.quorum.reachable >= snapshot.quorum.needed
+        var leader = examine(leaderOf: status, hasQuorum: hasQuorum || isOutsider)
+        leader.findings += examine(clusterOf: status, snapshot.setup).map { $0 as any Finding }
+        examinations += [leader, Self.addresses(status, snapshot.setup, configuration)]
+        if !isOutsider { examinations.append(Self.paths(snapshot, configuration)) }
         examinations += [
-            ClockFigures.here(figures.hosts).examined(),
-            TimingFigures(
+            ClockSnapshot.here(snapshot.hosts).examined(),
+            TimingSnapshot(
                 lease: timing.lease,
                 heartbeat: timing.heartbeat,
                 measured: timing.measured
             ).examined(),
-            examine(versions: figures.hosts, daemon: status.version, program: Release.version),
+            examine(versions: snapshot.hosts, daemon: status.version, program: Release.version),
         ]
         if let job = examine(jobOf: status, at: .now()) { examinations.append(job) }
-        if let ready = examine(readinessOf: status, figures.setup, configuration) {
+        if let ready = examine(readinessOf: status, snapshot.setup, configuration) {
             examinations.append(ready)
         }
         if let renewals = timing.examineRenewals(stopGuard: configuration?.stopGuard) {
             examinations.append(renewals)
         }
-        if let setup = figures.setup { examinations.append(examine(filesOf: setup)) }
-        let state = figures.setup?.stateDirectory ?? configuration?.stateDirectory
-        let runtime = figures.setup?.runtimeDirectory ?? configuration?.runtimeDirectory
+        if let setup = snapshot.setup { examinations.append(examine(filesOf: setup)) }
+        let state = snapshot.setup?.stateDirectory ?? configuration?.stateDirectory
+        let runtime = snapshot.setup?.runtimeDirectory ?? configuration?.runtimeDirectory
         let isMainUnit = [nil, SwitchFile.defaultRuntime].contains(runtime)
         let daemon = Self.process(state, isMainUnit: isMainUnit)
         examinations += [
-            daemon.flatMap { ProcessFigures(of: $0) }?.examined(),
-            MemoryFigures.here(daemon: daemon, isMainUnit: isMainUnit).examined(),
+            daemon.flatMap { ProcessSnapshot(of: $0) }?.examined(),
+            MemorySnapshot.here(daemon: daemon, isMainUnit: isMainUnit).examined(),
         ].compactMap { $0 }
-        let units = UnitFigures.here(
+        let units = UnitSnapshot.here(
             runtime: runtime ?? SwitchFile.defaultRuntime,
             stopGuard: configuration?.stopGuard ?? .milliseconds(timing.lease / 3)
         )
@@ -173,32 +173,32 @@ extension Diagnosis {
         _ setup: Setup?,
         _ configuration: Configuration?
     ) -> Examination {
-        var figures = AddressFigures(
+        var snapshot = AddressSnapshot(
             members: status.members,
             selfName: status.selfName,
             configured: configuration?.addresses.map(\.description) ?? [],
             listen: configuration?.listen.map(\.description) ?? []
         )
-        figures.lookUpNames()
-        figures.outdated = setup?.outdated ?? []
-        figures.lookForAbsent()
-        if status.answer.role != .leader { figures.lookForFloating() }
-        return figures.examined()
+        snapshot.lookUpNames()
+        snapshot.outdated = setup?.outdated ?? []
+        snapshot.findAbsent()
+        if status.answer.role != .leader { snapshot.findVirtualIPs() }
+        return snapshot.examined()
     }
 
-    private static func ways(
-        _ figures: DaemonFigures,
+    private static func paths(
+        _ snapshot: DaemonSnapshot,
         _ configuration: Configuration?
     ) -> Examination {
-        let outdated = figures.setup?.outdated ?? []
-        return WayFigures(
-            selfName: figures.status.selfName,
-            hosts: figures.hosts,
-            quorum: figures.quorum,
-            lease: figures.timing.lease,
-            members: figures.status.members,
-            own: figures.setup?.own.filter { !outdated.contains($0.address) } ?? [],
-            port: figures.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first
+        let outdated = snapshot.setup?.outdated ?? []
+        return PathSnapshot(
+            selfName: snapshot.status.selfName,
+            hosts: snapshot.hosts,
+            quorum: snapshot.quorum,
+            lease: snapshot.timing.lease,
+            members: snapshot.status.members,
+            own: snapshot.setup?.own.filter { !outdated.contains($0.address) } ?? [],
+            port: snapshot.setup?.listen.lazy.compactMap { try? Endpoint($0).port }.first
                 ?? configuration?.listen.first?.port ?? Endpoint.defaultPort,
             rules: HostProbe.program("nft", "list", "ruleset")
         ).examined()
@@ -207,12 +207,12 @@ extension Diagnosis {
     init(withoutDaemon file: Result<Configuration, ConfigurationError>, _ reason: ClientError) {
         examinations = [examine(file, status: nil)]
         guard let configuration = try? file.get() else {
-            let state = StateFigures(path: "the state directory", daemon: reason)
+            let state = StateSnapshot(path: "the state directory", daemon: reason)
             examinations.append(state.examined())
             return
         }
-        examinations.append(KeyFigures(lookingAt: KeyFile(nil, configuration)).examined())
-        var state = StateFigures(path: configuration.stateDirectory, daemon: reason)
+        examinations.append(KeySnapshot(reading: KeyFile(nil, configuration)).examined())
+        var state = StateSnapshot(path: configuration.stateDirectory, daemon: reason)
         let sync = state.measure()
         // Without Name=, electd keeps the name of its record.
         if let name = state.name, name != configuration.nodeName,
@@ -222,7 +222,7 @@ extension Diagnosis {
             examinations[0].findings.append(renamed)
         }
         examinations.append(state.examined())
-        var addresses = AddressFigures(
+        var addresses = AddressSnapshot(
             members: [],
             selfName: configuration.nodeName,
             configured: [],
@@ -231,11 +231,11 @@ extension Diagnosis {
         // A running electd that this user may not query uses these addresses itself.
         if state.holder == nil, !state.isHidden, reason.exitCode == .unreachable {
             addresses.tryListening(on: configuration.listen)
-            addresses.lookForFloating()
+            addresses.findVirtualIPs()
         }
         examinations.append(addresses.examined())
         examinations.append(
-            TimingFigures(
+            TimingSnapshot(
                 lease: UInt64(clamping: configuration.lease.wholeMilliseconds),
                 heartbeat: UInt64(clamping: configuration.heartbeat.wholeMilliseconds),
                 measured: sync.map { [$0] } ?? []
@@ -254,29 +254,29 @@ extension Diagnosis {
     }
 }
 
-/// Findings are made from figures, which tests can choose, and not from files or programs.
+/// Findings are made from snapshot, which tests can choose, and not from files or programs.
 protocol Finding: Sendable {
     /// For programs. It never changes.
-    var word: String { get }
+    var code: String { get }
     /// A fault must be corrected. The rest are remarks.
     var isFault: Bool { get }
-    var sentence: String { get }
-    var step: String { get }
+    var message: String { get }
+    var remedy: String { get }
 }
 
 struct Examination: Sendable {
     var group: String
-    var saw: String
+    var summary: String
     var findings: [any Finding]
 
-    init(_ group: String, saw: String, _ findings: [any Finding] = []) {
+    init(_ group: String, summary: String, _ findings: [any Finding] = []) {
         self.group = group
-        self.saw = saw
+        self.summary = summary
         self.findings = findings
     }
 }
 
-struct Diagnosis: JSONWritable {
+struct DoctorReport: JSONWritable {
     var examinations: [Examination]
 
     var faults: Int { examinations.flatMap(\.findings).count { $0.isFault } }
@@ -289,12 +289,12 @@ struct Diagnosis: JSONWritable {
             let space = String(repeating: " ", count: width - one.group.count)
             let isGood = !one.findings.contains { $0.isFault }
             let group = isGood ? paint.good(one.group) : paint.bad(one.group)
-            lines.append("\(group)\(space)  \(one.saw.printable)")
+            lines.append("\(group)\(space)  \(one.summary.printable)")
             let indent = String(repeating: " ", count: width + 2)
             for finding in one.findings {
                 let kind = finding.isFault ? paint.bad("fault") : "remark"
-                lines.append("\(indent)\(kind): \(finding.sentence.printable)")
-                lines.append("\(indent)  \(finding.step.printable)")
+                lines.append("\(indent)\(kind): \(finding.message.printable)")
+                lines.append("\(indent)  \(finding.remedy.printable)")
             }
         }
         let faults = counted(faults, "fault")
@@ -308,7 +308,7 @@ struct Diagnosis: JSONWritable {
                 writer.array(examinations) { writer, one in
                     writer.object { writer in
                         writer.field("group", one.group)
-                        writer.field("saw", one.saw)
+                        writer.field("saw", one.summary)
                         writer.field("findings") { writer in
                             writer.array(one.findings, writeFinding)
                         }
@@ -320,10 +320,10 @@ struct Diagnosis: JSONWritable {
 
     private func writeFinding(_ writer: inout JSONWriter, _ finding: any Finding) {
         writer.object { writer in
-            writer.field("word", finding.word)
+            writer.field("word", finding.code)
             writer.field("fault", finding.isFault)
-            writer.field("sentence", finding.sentence)
-            writer.field("step", finding.step)
+            writer.field("message", finding.message)
+            writer.field("step", finding.remedy)
         }
     }
 }

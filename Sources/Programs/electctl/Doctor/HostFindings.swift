@@ -7,15 +7,15 @@ import Glibc
 import Linux
 
 enum ClockFinding: Finding, Equatable {
-    case apart(host: String, ppm: Int, allowed: UInt64)
-    case turned(ppm: Int64, allowed: UInt64)
+    case rateMismatch(host: String, ppm: Int, allowed: UInt64)
+    case slewed(ppm: Int64, allowed: UInt64)
     /// The clock does not run while the machine is paused from outside.
     case stoppable(source: String)
 
-    var word: String {
+    var code: String {
         switch self {
-        case .apart: "clock-apart"
-        case .turned: "clock-turned"
+        case .rateMismatch: "clock-apart"
+        case .slewed: "clock-turned"
         case .stoppable: "clock-stoppable"
         }
     }
@@ -24,12 +24,12 @@ enum ClockFinding: Finding, Equatable {
         if case .stoppable = self { false } else { true }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
-        case .apart(let host, let ppm, let allowed):
+        case .rateMismatch(let host, let ppm, let allowed):
             "the clock of \(host) runs \(abs(ppm)) ppm \(ppm > 0 ? "faster" : "slower") than this "
                 + "host's, but the lease allows only \(allowed) ppm each"
-        case .turned(let ppm, let allowed):
+        case .slewed(let ppm, let allowed):
             "this host's clock runs \(abs(ppm)) ppm \(ppm > 0 ? "faster" : "slower") than its hardware "
                 + "counts, but the lease allows only \(allowed) ppm"
         case .stoppable(let source):
@@ -38,12 +38,12 @@ enum ClockFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
-        case .apart:
+        case .rateMismatch:
             "a lease is safe only if clocks run at similar rates, so make the time daemons of "
                 + "both hosts slew more slowly (chrony: maxslewrate)"
-        case .turned:
+        case .slewed:
             "a lease is safe only if clocks run at similar rates, so make the time daemon slew "
                 + "more slowly (chrony: maxslewrate)"
         case .stoppable:
@@ -53,7 +53,7 @@ enum ClockFinding: Finding, Equatable {
     }
 }
 
-struct ClockFigures {
+struct ClockSnapshot {
     var hosts: [MeasuredHost]
     var drift: UInt64
     /// How much faster the clock of this host runs than its hardware counts, in parts per billion.
@@ -74,11 +74,11 @@ struct ClockFigures {
             // The measurement may be wrong by its error, and each of the two clocks by the bound.
             let sure = abs(ppm) - (host.clockErrorPPM ?? 0)
             if sure > 2 * Int(clamping: drift) {
-                findings.append(.apart(host: host.name, ppm: ppm, allowed: drift))
+                findings.append(.rateMismatch(host: host.name, ppm: ppm, allowed: drift))
             }
         }
         if UInt64(abs(rate)) > drift * 1000 {
-            findings.append(.turned(ppm: rate / 1000, allowed: drift))
+            findings.append(.slewed(ppm: rate / 1000, allowed: drift))
         }
         if let source,
             Self.stoppable.contains(where: source.hasPrefix)
@@ -95,14 +95,14 @@ struct ClockFigures {
         let slew = "slewed by \(rate / 1000) ppm"
         return Examination(
             "clocks",
-            saw: "\(source ?? "unknown source"), \(slew), \(beside)",
+            summary: "\(source ?? "unknown source"), \(slew), \(beside)",
             findings
         )
     }
 
-    static func here(_ hosts: [MeasuredHost]) -> ClockFigures {
+    static func here(_ hosts: [MeasuredHost]) -> ClockSnapshot {
         let path = "/sys/devices/system/clocksource/clocksource0/current_clocksource"
-        return ClockFigures(
+        return ClockSnapshot(
             hosts: hosts,
             drift: UInt64(ClockBound.slewed.ppm),
             rate: ClockRate.measured(),
@@ -141,7 +141,7 @@ enum TimingFinding: Finding, Equatable {
     case slowDisk(worst: UInt64, lease: UInt64)
     case late(worst: UInt64, heartbeat: UInt64)
 
-    var word: String {
+    var code: String {
         switch self {
         case .slowDisk: "slow-disk"
         case .late: "late-loop"
@@ -150,7 +150,7 @@ enum TimingFinding: Finding, Equatable {
 
     var isFault: Bool { true }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .slowDisk(let worst, let lease):
             "a disk sync in the state directory took \(roundedText(nanoseconds: worst)), more "
@@ -163,7 +163,7 @@ enum TimingFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .slowDisk(let worst, _):
             "move the state directory to a faster disk, or run 'electctl set "
@@ -175,7 +175,7 @@ enum TimingFinding: Finding, Equatable {
     }
 }
 
-struct TimingFigures {
+struct TimingSnapshot {
     var lease: UInt64
     var heartbeat: UInt64
     var measured: [Measured]
@@ -191,13 +191,13 @@ struct TimingFigures {
         if let late = worst("lateness"), late > heartbeat * 1_000_000 {
             findings.append(.late(worst: late, heartbeat: heartbeat))
         }
-        let saw = measured.filter { $0.name != "round_trip" }.compactMap { one in
+        let summary = measured.filter { $0.name != "round_trip" }.compactMap { one in
             one.worst.map {
                 "\(Self.labels[one.name] ?? one.name) up to \(roundedText(nanoseconds: $0))"
             }
         }
-        let all = saw.isEmpty ? "nothing measured yet" : saw.joined(separator: ", ")
-        return Examination("timing", saw: all, findings)
+        let all = summary.isEmpty ? "nothing measured yet" : summary.joined(separator: ", ")
+        return Examination("timing", summary: all, findings)
     }
 
     static func syncs(
@@ -230,18 +230,18 @@ struct TimingFigures {
 
 enum ProcessFinding: Finding, Equatable {
     case isRoot
-    case mayGain
+    case mayGainPrivileges
     case fewFiles(Int)
     case swappable
-    case expendable
+    case preferredByOOMKiller
 
-    var word: String {
+    var code: String {
         switch self {
         case .isRoot: "process-root"
-        case .mayGain: "process-privileges"
+        case .mayGainPrivileges: "process-privileges"
         case .fewFiles: "process-files"
         case .swappable: "process-swappable"
-        case .expendable: "process-expendable"
+        case .preferredByOOMKiller: "process-expendable"
         }
     }
 
@@ -249,28 +249,28 @@ enum ProcessFinding: Finding, Equatable {
     var isFault: Bool {
         switch self {
         case .fewFiles, .swappable: true
-        case .isRoot, .mayGain, .expendable: false
+        case .isRoot, .mayGainPrivileges, .preferredByOOMKiller: false
         }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .isRoot: "electd runs as root, but does not need these privileges"
-        case .mayGain: "electd runs without a sandbox and may gain privileges"
+        case .mayGainPrivileges: "electd runs without a sandbox and may gain privileges"
         case .fewFiles(let count):
             "electd may open only \(count) files, but needs \(SocketLimit.openFiles) to serve "
                 + "\(SocketLimit.connections) programs at once"
         case .swappable:
             "electd has a real-time priority, but its memory is not locked, so swapping can "
                 + "still delay its heartbeats"
-        case .expendable:
+        case .preferredByOOMKiller:
             "when memory runs out, the kernel's OOM killer prefers electd to other processes"
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
-        case .isRoot, .mayGain, .expendable:
+        case .isRoot, .mayGainPrivileges, .preferredByOOMKiller:
             "in production, use the packaged service, which prevents this: 'systemctl enable "
                 + "--now electd'"
         case .fewFiles:
@@ -280,7 +280,7 @@ enum ProcessFinding: Finding, Equatable {
     }
 }
 
-struct ProcessFigures {
+struct ProcessSnapshot {
     var status: String
     var limits: String
     var oomScoreAdjustment: Int
@@ -291,15 +291,15 @@ struct ProcessFigures {
         var findings: [ProcessFinding] = []
         let users = HostProbe.value("Uid", in: status)?.split(separator: "\t") ?? []
         if users.contains("0") { findings.append(.isRoot) }
-        if HostProbe.value("NoNewPrivs", in: status) == "0" { findings.append(.mayGain) }
+        if HostProbe.value("NoNewPrivs", in: status) == "0" { findings.append(.mayGainPrivileges) }
         if let files = openFiles, files < SocketLimit.openFiles {
             findings.append(.fewFiles(files))
         }
         let locked = HostProbe.value("VmLck", in: status)?.split(separator: " ").first
         if policy == 1 || policy == 2, locked == "0" { findings.append(.swappable) }
-        if oomScoreAdjustment > 0 { findings.append(.expendable) }
+        if oomScoreAdjustment > 0 { findings.append(.preferredByOOMKiller) }
         let user = users.first.map { "electd runs as user \($0)" } ?? "unknown user"
-        return Examination("process", saw: user, findings)
+        return Examination("process", summary: user, findings)
     }
 
     private var openFiles: Int? {

@@ -5,10 +5,10 @@ import ElectTypes
 
 /// The state of the job, if it does not run or cannot move, or the members that lack all or part of it.
 struct JobFinding: Finding, Equatable {
-    let word: String
+    let code: String
     let isFault: Bool
-    let sentence: String
-    let step: String
+    let message: String
+    let remedy: String
 
     /// An operator may be installing or removing the job host by host.
     private static let absence = Span.seconds(600)
@@ -17,10 +17,10 @@ struct JobFinding: Finding, Equatable {
         // Without a leader, the finding about the leader is enough.
         guard let host = job.host else { return nil }
         if job.cannotMove {
-            word = "job-cannot-move"
+            code = "job-cannot-move"
             isFault = true
-            sentence = job.sentence(at: now)
-            step = "remove that obstacle on \(host), which then tries the hand-over again"
+            message = job.message(at: now)
+            remedy = "remove that obstacle on \(host), which then tries the hand-over again"
             return
         }
         switch job.kind {
@@ -30,19 +30,19 @@ struct JobFinding: Finding, Equatable {
         case .absent: isFault = now - Instant(nanoseconds: job.since) >= Self.absence
         case .unknown: isFault = job.unit != nil
         }
-        word = "job-\(job.state)"
-        sentence = job.sentence(at: now)
-        step =
+        code = "job-\(job.state)"
+        message = job.message(at: now)
+        remedy =
             job.unit.map { "run 'journalctl -u \($0)' on \(host)" }
             ?? "run 'electctl status' on \(host)"
     }
 
     init(lacking names: [String]) {
-        word = "job-not-installed"
+        code = "job-not-installed"
         isFault = false
-        sentence =
+        message =
             "the job is not installed on \(names.joined(separator: ", ")), so it cannot move there"
-        step = "install and enable its units there, or run 'electctl set \(names[0]) priority=0'"
+        remedy = "install and enable its units there, or run 'electctl set \(names[0]) priority=0'"
     }
 
     /// A difference can be intended. It is a fault if the unit runs on this follower, as it does after a
@@ -51,15 +51,15 @@ struct JobFinding: Finding, Equatable {
         let repair = "run 'systemctl edit electd-leader.target'"
         let line = "add Wants=\(missing.unit) to [Unit], which survives package upgrades"
         if runsOnThisFollower {
-            word = "job-unit-on-follower"
+            code = "job-unit-on-follower"
             isFault = true
-            sentence = "\(missing.sentence), and runs here although this host does not lead"
-            step = "stop it here, then \(repair) and \(line)"
+            message = "\(missing.message), and runs here although this host does not lead"
+            remedy = "stop it here, then \(repair) and \(line)"
         } else {
-            word = "job-unit-missing"
+            code = "job-unit-missing"
             isFault = false
-            sentence = "\(missing.sentence), so electd neither starts nor stops it there"
-            step = "unless that is intended, \(repair) there and \(line)"
+            message = "\(missing.message), so electd neither starts nor stops it there"
+            remedy = "unless that is intended, \(repair) there and \(line)"
         }
     }
 }
@@ -85,5 +85,5 @@ func examine(jobOf status: Status, at now: Instant, isActive: (String) -> Bool =
             JobFinding(missing, runsOnThisFollower: isUngated && isActive(missing.unit))
         )
     }
-    return Examination("job", saw: "\(job.state) on \(host)", findings)
+    return Examination("job", summary: "\(job.state) on \(host)", findings)
 }

@@ -8,21 +8,21 @@ struct UnlockedProcess: Finding, Equatable {
     var name: String
     var process: Int32
 
-    var word: String { "memory-not-locked" }
+    var code: String { "memory-not-locked" }
     var isFault: Bool { false }
 
-    var sentence: String {
+    var message: String {
         "\(name) (process \(process)) has not locked its memory, so it can freeze if the "
             + "root disk hangs; the job may then still run when another host takes over"
     }
 
-    var step: String {
+    var remedy: String {
         "start it with LimitMEMLOCK=infinity in its unit, or after 'ulimit -l unlimited'; a container "
             + "needs that limit too"
     }
 }
 
-struct MemoryFigures {
+struct MemorySnapshot {
     /// `status` is the text of /proc/PID/status.
     var processes: [(name: String, process: Int32, status: String)]
 
@@ -35,7 +35,7 @@ struct MemoryFigures {
         let subject = processes.count == 1 ? "\(processes[0].name) is" : "electd's processes are"
         return Examination(
             "memory",
-            saw: unlocked.isEmpty
+            summary: unlocked.isEmpty
                 ? "\(subject) locked in RAM, in case the disk hangs"
                 : "not locked in RAM: \(unlocked.map(\.name).joined(separator: ", "))",
             unlocked.map { UnlockedProcess(name: $0.name, process: $0.process) }
@@ -44,7 +44,7 @@ struct MemoryFigures {
 
     /// - Parameter isMainUnit: whether the daemon is that of electd.service. Nothing shows to which
     ///   daemon a guard belongs, so all count for that one.
-    static func here(daemon: Int32?, isMainUnit: Bool) -> MemoryFigures {
+    static func here(daemon: Int32?, isMainUnit: Bool) -> MemorySnapshot {
         var named = daemon.map { [("electd", $0)] } ?? []
         if isMainUnit {
             named +=
@@ -53,7 +53,7 @@ struct MemoryFigures {
             named += ProcessStatus.all().filter { $0.name == AddressGuard.processName }
                 .map { ("electctl run", $0.process) }
         }
-        return MemoryFigures(
+        return MemorySnapshot(
             processes: named.compactMap { name, process in
                 HostProbe.file("/proc/\(process)/status").map { (name, process, $0) }
             }

@@ -14,9 +14,9 @@ enum AddressFinding: Finding, Equatable {
     case unbindable(address: String, reason: String)
     case outdated(member: String, address: String)
     case absent(member: String, host: String)
-    case floating(host: String, interface: String)
+    case strayVirtualIP(host: String, interface: String)
 
-    var word: String {
+    var code: String {
         switch self {
         case .unknown: "address-unknown"
         case .loopback: "address-loopback"
@@ -25,7 +25,7 @@ enum AddressFinding: Finding, Equatable {
         case .unbindable: "address-unbindable"
         case .outdated: "address-outdated"
         case .absent: "address-absent"
-        case .floating: "address-floating"
+        case .strayVirtualIP: "address-floating"
         }
     }
 
@@ -36,7 +36,7 @@ enum AddressFinding: Finding, Equatable {
         }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .unknown(let member, let address):
             "this host cannot resolve \(address), the address of \(member)"
@@ -52,13 +52,13 @@ enum AddressFinding: Finding, Equatable {
             "the cluster has the address \(address) for this host, but electd does not listen there"
         case .absent(_, let host):
             "the cluster has the address \(host) for this host, but no interface has it"
-        case .floating(let host, let interface):
+        case .strayVirtualIP(let host, let interface):
             "the virtual IP \(host) is on \(interface) although this host does not lead, so "
                 + "clients may reach the wrong host"
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .unknown(_, let address):
             "add \(address) to DNS or /etc/hosts here, or set a numeric address with 'electctl set'"
@@ -68,7 +68,7 @@ enum AddressFinding: Finding, Equatable {
             "if the file is right, run 'electctl set \(member) address=\(file.joined(separator: ","))'"
         case .absent(let member, _):
             "unless a router forwards it (NAT), run 'electctl set \(member) address=HOST:PORT'"
-        case .floating:
+        case .strayVirtualIP:
             "take it out of keepalived or the network configuration, then remove it with 'ip address delete'"
         case .unbindable:
             "run 'ss -ulpn' to see which program uses it, and 'ip address' for the addresses of this host"
@@ -76,7 +76,7 @@ enum AddressFinding: Finding, Equatable {
     }
 }
 
-struct AddressFigures {
+struct AddressSnapshot {
     var members: [Member]
     var selfName: String
     var configured: [String]
@@ -87,7 +87,7 @@ struct AddressFigures {
     /// The addresses of this member that no interface has, without their ports.
     var absent: [String] = []
     /// The floating addresses that this host has, if it does not lead.
-    var floating: [InterfaceAddress] = []
+    var virtualIPs: [InterfaceAddress] = []
 
     func examined() -> Examination {
         var findings: [AddressFinding] = unbindable.map {
@@ -95,7 +95,9 @@ struct AddressFigures {
         }
         findings += outdated.map { .outdated(member: selfName, address: $0) }
         findings += absent.map { .absent(member: selfName, host: $0) }
-        findings += floating.map { .floating(host: $0.address.host, interface: $0.interface) }
+        findings += virtualIPs.map {
+            .strayVirtualIP(host: $0.address.host, interface: $0.interface)
+        }
         // For a test, all members may run on one machine.
         let isOneMachine = members.allSatisfy { $0.addresses.allSatisfy(isLoopback) }
         for member in members {
@@ -115,11 +117,11 @@ struct AddressFigures {
         {
             findings.append(.different(member: selfName, file: configured, agreed: own.addresses))
         }
-        let saw =
+        let summary =
             listen.isEmpty
             ? "checked for \(counted(members.count, "member"))"
             : "listening on \(listen.joined(separator: " "))"
-        return Examination("addresses", saw: saw, findings)
+        return Examination("addresses", summary: summary, findings)
     }
 
     private func isLoopback(_ address: String) -> Bool {
@@ -137,14 +139,14 @@ struct AddressFigures {
         }
     }
 
-    mutating func lookForAbsent() {
+    mutating func findAbsent() {
         let own = members.first { $0.name == selfName }?.addresses ?? []
         absent = own.filter { !outdated.contains($0) }.compactMap { try? Endpoint($0).host }
             .filter(InterfaceAddress.isAbsent)
     }
 
     /// Looks for the addresses of the enabled units `electd-address@ADDRESS-PREFIX.service`.
-    mutating func lookForFloating() {
+    mutating func findVirtualIPs() {
         let wants = "systemd/system/electd-leader.target.wants"
         let names = ["/etc", "/run"].compactMap { HostProbe.program("ls", "\($0)/\(wants)") }
         let enabled = names.joined().split(separator: "\n").compactMap { name -> SocketAddress? in
@@ -154,7 +156,7 @@ struct AddressFigures {
             return SocketAddress(numericHost: String(host), port: 0)
         }
         // Servers behind a load balancer keep its address on `lo`, where it is not announced.
-        floating = ((try? InterfaceAddress.all()) ?? []).filter {
+        virtualIPs = ((try? InterfaceAddress.all()) ?? []).filter {
             $0.interface != "lo" && enabled.contains(where: $0.has)
         }
     }
@@ -192,29 +194,29 @@ extension Setup {
     }
 }
 
-enum WayFinding: Finding, Equatable {
+enum PathFinding: Finding, Equatable {
     case noQuorum(reachable: Int, needed: Int)
     case silent(String)
-    case parted(from: String, to: String)
-    case long(from: String, to: String, trip: UInt64, lease: UInt64)
+    case partitioned(from: String, to: String)
+    case slow(from: String, to: String, trip: UInt64, lease: UInt64)
     /// Datagrams that this host sends to its own address do not arrive.
-    case deaf(address: String)
+    case notReceiving(address: String)
     case firewall(port: UInt16, members: [String], rule: String)
     /// A member answers, but not at this address.
     case deadAddress(member: String, address: String, hasAnswered: Bool)
-    case narrow(member: String, address: String)
+    case lowMTU(member: String, address: String)
     case behind(member: String, decree: UInt64)
 
-    var word: String {
+    var code: String {
         switch self {
         case .noQuorum: "no-quorum"
         case .silent: "way-silent"
-        case .parted: "way-parted"
-        case .long: "way-long"
-        case .deaf: "way-deaf"
+        case .partitioned: "way-parted"
+        case .slow: "way-long"
+        case .notReceiving: "way-deaf"
         case .firewall: "firewall"
         case .deadAddress: "way-dead-address"
-        case .narrow: "way-narrow"
+        case .lowMTU: "way-narrow"
         case .behind: "way-behind"
         }
     }
@@ -224,18 +226,18 @@ enum WayFinding: Finding, Equatable {
         if case .deadAddress(_, _, let hasAnswered) = self { hasAnswered } else { true }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .noQuorum(let reachable, let needed):
             "no host can lead, because a quorum needs \(counted(needed, "voter")) and this "
                 + "host reaches \(reachable)"
         case .silent(let name): "\(name) does not answer this host"
-        case .parted(let from, let to): "\(to) does not answer \(from)"
-        case .long(let from, let to, let trip, let lease):
+        case .partitioned(let from, let to): "\(to) does not answer \(from)"
+        case .slow(let from, let to, let trip, let lease):
             "the round trip from \(from) to \(to) takes \(roundedText(nanoseconds: trip)), "
                 + "more than a fifth of the lease of \(exactText(milliseconds: lease)), so renewals "
                 + "may come too late"
-        case .deaf(let address):
+        case .notReceiving(let address):
             "this host does not receive packets sent to its address \(address), not even its "
                 + "own"
         case .firewall(let port, let members, let rule):
@@ -244,7 +246,7 @@ enum WayFinding: Finding, Equatable {
         case .deadAddress(let member, let address, let hasAnswered):
             "\(member) \(hasAnswered ? "no longer answers" : "does not answer") this host at "
                 + "\(address), only at another address"
-        case .narrow(let member, let address):
+        case .lowMTU(let member, let address):
             "the network path to \(member) at \(address) drops large packets, so changes to "
                 + "the cluster may not arrive; often a tunnel has a smaller MTU than its interface "
                 + "claims"
@@ -254,7 +256,7 @@ enum WayFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .noQuorum:
             "start electd on the other voters, or repair the network to them; if they are lost "
@@ -262,17 +264,17 @@ enum WayFinding: Finding, Equatable {
         case .silent(let name):
             "run 'electctl doctor' on \(name); if electd runs there, check that the firewalls "
                 + "in between allow UDP, and search 'journalctl -u electd' for another cluster key"
-        case .parted(let from, let to):
+        case .partitioned(let from, let to):
             "allow UDP between \(from) and \(to), in both directions; run 'electctl doctor' on \(to)"
-        case .long(_, _, let trip, _):
+        case .slow(_, _, let trip, _):
             "run 'electctl set lease=\(max(1, trip * 10 / 1_000_000))ms' or longer, or find out why the "
                 + "network is slow"
-        case .deaf:
+        case .notReceiving:
             "allow UDP to that port; 'nft list ruleset' shows the rules of this host's firewall"
         case .firewall(let port, _, _): "allow UDP port \(port) from the other members"
         case .deadAddress(let member, _, _):
             "repair that network, or remove the address with 'electctl set \(member) address=…'"
-        case .narrow:
+        case .lowMTU:
             "give that path an MTU of at least 1280, or allow the ICMP messages that report "
                 + "its MTU; 'tracepath' shows the MTU"
         case .behind(let member, _):
@@ -282,7 +284,7 @@ enum WayFinding: Finding, Equatable {
     }
 }
 
-struct WayFigures {
+struct PathSnapshot {
     var selfName: String
     var hosts: [MeasuredHost]
     var quorum: Status.Quorum
@@ -293,33 +295,33 @@ struct WayFigures {
     var rules: String?
 
     func examined() -> Examination {
-        var findings: [WayFinding] = []
+        var findings: [PathFinding] = []
         if quorum.reachable < quorum.needed {
             findings.append(.noQuorum(reachable: quorum.reachable, needed: quorum.needed))
         }
         let answering = hosts.filter(\.answered)
-        findings += silence(hosts.filter { !$0.answered }.map(\.name))
+        findings += explainSilence(hosts.filter { !$0.answered }.map(\.name))
         for host in answering where host.name != selfName {
             for other in answering where other.name != host.name {
                 if !host.ways.contains(where: { $0.to == other.name }) {
-                    findings.append(.parted(from: host.name, to: other.name))
+                    findings.append(.partitioned(from: host.name, to: other.name))
                 }
             }
         }
         findings += answering.flatMap(Self.reception)
-        let ways = answering.flatMap { host in host.ways.map { (host.name, $0) } }
-        for (from, way) in ways where way.roundTrip > lease * 1_000_000 / 5 {
-            let trip = way.roundTrip
-            findings.append(.long(from: from, to: way.to, trip: trip, lease: lease))
+        let paths = answering.flatMap { host in host.ways.map { (host.name, $0) } }
+        for (from, path) in paths where path.roundTrip > lease * 1_000_000 / 5 {
+            let trip = path.roundTrip
+            findings.append(.slow(from: from, to: path.to, trip: trip, lease: lease))
         }
-        return Examination("ways", saw: Self.summary(ways.map(\.1.roundTrip)), findings)
+        return Examination("ways", summary: Self.summary(paths.map(\.1.roundTrip)), findings)
     }
 
     /// Returns findings about the probes and decrees that do not reach a member that answers.
-    private static func reception(of host: MeasuredHost) -> [WayFinding] {
+    private static func reception(of host: MeasuredHost) -> [PathFinding] {
         let findings = (host.addresses ?? []).filter { !$0.answersFullSize }.map { one in
             one.answers
-                ? WayFinding.narrow(member: host.name, address: one.address)
+                ? PathFinding.lowMTU(member: host.name, address: one.address)
                 : .deadAddress(
                     member: host.name,
                     address: one.address,
@@ -341,15 +343,15 @@ struct WayFigures {
     }
 
     /// Returns the reasons why members are silent. This host may be the one that receives nothing.
-    private func silence(_ silent: [String]) -> [WayFinding] {
+    private func explainSilence(_ silent: [String]) -> [PathFinding] {
         let firewall = Firewall(rules ?? "")
-        let deaf = own.filter { !$0.heard }
-        if !deaf.isEmpty {
+        let unheard = own.filter { !$0.heard }
+        if !unheard.isEmpty {
             let rule = firewall.rule(dropping: nil, port: port)
-            return deaf.map { .deaf(address: $0.address) }
+            return unheard.map { .notReceiving(address: $0.address) }
                 + (rule.map { [.firewall(port: port, members: ["every host"], rule: $0)] } ?? [])
         }
-        var findings: [WayFinding] = []
+        var findings: [PathFinding] = []
         for name in silent {
             let addresses = members.first { $0.name == name }?.addresses ?? []
             let rule = addresses.lazy.compactMap { address in

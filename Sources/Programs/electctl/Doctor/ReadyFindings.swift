@@ -13,7 +13,7 @@ enum ReadyFinding: Finding, Equatable {
     case leaderUnit(String)
     case unlisted(program: String)
 
-    var word: String {
+    var code: String {
         switch self {
         case .host: "not-ready"
         case .recovering: "ready-recovering"
@@ -31,10 +31,10 @@ enum ReadyFinding: Finding, Equatable {
         }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .host(let reason), .recovering(let reason): "this host is not ready: \(reason)"
-        case .user(let sentence): sentence
+        case .user(let message): message
         case .members(let names):
             "these members are not ready to run the job: \(names.joined(separator: ", "))"
         case .leaderUnit(let unit):
@@ -44,7 +44,7 @@ enum ReadyFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .host(let reason) where reason.hasSuffix("no result from 'electctl check'"):
             "run 'systemctl reload electd', which starts the health checks; see 'journalctl -u "
@@ -88,5 +88,9 @@ func examine(readinessOf status: Status, _ setup: Setup?, _ configuration: Confi
         }
     }
     if findings.isEmpty, settings.conditions.isEmpty { return nil }
-    return Examination("ready", saw: counted(settings.conditions.count, "health check"), findings)
+    return Examination(
+        "ready",
+        summary: counted(settings.conditions.count, "health check"),
+        findings
+    )
 }

@@ -29,20 +29,20 @@ struct LateRenewal: Finding, Equatable {
         self.limit = limit
     }
 
-    var word: String {
+    var code: String {
         "late-renewal"
     }
 
     /// The cause may be over, such as the reboot of a switch.
     var isFault: Bool { false }
 
-    var sentence: String {
+    var message: String {
         "within the last day, a lease renewal was \(roundedText(nanoseconds: delay)) late; "
             + "the job is stopped whenever a delay exceeds the outage tolerance of "
             + "\(roundedText(nanoseconds: limit))"
     }
 
-    var step: String {
+    var remedy: String {
         lease.map { "run 'electctl set lease=\($0.timeSpan)'; a failover then takes about as long" }
             ?? "find out why this host or its network stalls, because no lease is long enough to "
             + "cover that"
@@ -55,7 +55,8 @@ extension TimingReply {
         guard let job, let delay = job.delay else { return nil }
         return Examination(
             "lease",
-            saw: "renewed up to \(roundedText(nanoseconds: delay)) late; the outage tolerance is "
+            summary:
+                "renewed up to \(roundedText(nanoseconds: delay)) late; the outage tolerance is "
                 + roundedText(nanoseconds: job.silence),
             LateRenewal(self, stopGuard: stopGuard).map { [$0] } ?? []
         )

@@ -12,7 +12,7 @@ enum ConfigurationFinding: Finding, Equatable {
     case otherCluster(file: String, running: String)
     case ignored(IgnoredLine)
 
-    var word: String {
+    var code: String {
         switch self {
         case .wrong: "configuration-wrong"
         case .renamed: "configuration-renamed"
@@ -31,10 +31,10 @@ enum ConfigurationFinding: Finding, Equatable {
         }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
-        case .ignored(let line): line.sentence
-        case .wrong(let sentence): sentence
+        case .ignored(let line): line.message
+        case .wrong(let message): message
         case .renamed(let file, let running):
             "Name= in [Node] is \(file), but this host is \(running) in its cluster"
         case .hidden(let path): "this user cannot read \(path)"
@@ -43,9 +43,9 @@ enum ConfigurationFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
-        case .ignored(let line): line.step
+        case .ignored(let line): line.remedy
         case .wrong: "correct it, run 'electd --check-config', then 'systemctl reload electd'"
         case .renamed: "restore the old name, or electd will not start again"
         case .hidden: "run 'electctl doctor' as root to check it"
@@ -68,7 +68,7 @@ func examine(
                 ? ConfigurationFinding.hidden(path: problem.place.file)
                 : .wrong(problem.description)
         }
-        return Examination("configuration", saw: "cannot be used", problems)
+        return Examination("configuration", summary: "cannot be used", problems)
     case .success(let file):
         var findings: [ConfigurationFinding] = []
         // Without Name=, electd keeps the name of its record.
@@ -90,9 +90,9 @@ func examine(
             )
             findings += lines.map { .ignored($0) }
         }
-        let saw = "\(file.nodeName), \(role) of \(file.clusterName)"
+        let summary = "\(file.nodeName), \(role) of \(file.clusterName)"
         let defaults: [any Finding] = status.map { DefaultFinding.all(in: file, of: $0) } ?? []
-        return Examination("configuration", saw: saw, findings + defaults)
+        return Examination("configuration", summary: summary, findings + defaults)
     }
 }
 
@@ -102,7 +102,7 @@ enum KeyFinding: Finding, Equatable {
     case hidden(path: String)
     case changed(path: String)
 
-    var word: String {
+    var code: String {
         switch self {
         case .unusable: "key-unusable"
         case .foreign: "key-owner"
@@ -115,9 +115,9 @@ enum KeyFinding: Finding, Equatable {
         if case .hidden = self { false } else { true }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
-        case .unusable(let sentence): sentence
+        case .unusable(let message): message
         case .foreign(let path, let user):
             "\(path) belongs to user \(user), which is neither root nor the user of electd"
         case .hidden(let path):
@@ -128,7 +128,7 @@ enum KeyFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .unusable: "correct it on this host; all hosts of the cluster need the same key"
         case .foreign(let path, _):
@@ -139,31 +139,31 @@ enum KeyFinding: Finding, Equatable {
     }
 }
 
-struct KeyFigures {
+struct KeySnapshot {
     var path: String
-    var trouble: String?
+    var readError: String?
     var owner: UInt32?
-    var rightful: [UInt32]
+    var allowedOwners: [UInt32]
     var isHidden: Bool
     var isChanged = false
 
     func examined() -> Examination {
         if isHidden {
-            return Examination("key", saw: path, [KeyFinding.hidden(path: path)])
+            return Examination("key", summary: path, [KeyFinding.hidden(path: path)])
         }
-        var findings: [KeyFinding] = trouble.map { [.unusable($0)] } ?? []
-        if let owner, !rightful.contains(owner) {
+        var findings: [KeyFinding] = readError.map { [.unusable($0)] } ?? []
+        if let owner, !allowedOwners.contains(owner) {
             findings.append(.foreign(path: path, user: owner))
         }
         if isChanged { findings.append(.changed(path: path)) }
-        return Examination("key", saw: path, findings)
+        return Examination("key", summary: path, findings)
     }
 
-    init(lookingAt file: KeyFile) {
+    init(reading file: KeyFile) {
         let path = file.path
         self.path = path
-        rightful = [0, geteuid()]
-        if let user = HostProbe.user(named: "electd") { rightful.append(user) }
+        allowedOwners = [0, geteuid()]
+        if let user = HostProbe.user(named: "electd") { allowedOwners.append(user) }
         var status = stat()
         owner = unsafe stat(path, &status) == 0 && !file.isSecret ? status.st_uid : nil
         isHidden = false
@@ -175,21 +175,21 @@ struct KeyFigures {
             isChanged = used != nil && used != key
         } catch {
             isHidden = unsafe access(path, R_OK) != 0 && errno == EACCES
-            trouble = error.description
+            readError = error.description
         }
     }
 
     init(
         path: String,
-        trouble: String?,
+        readError: String?,
         owner: UInt32?,
-        rightful: [UInt32] = [0],
+        allowedOwners: [UInt32] = [0],
         isHidden: Bool = false
     ) {
         self.path = path
-        self.trouble = trouble
+        self.readError = readError
         self.owner = owner
-        self.rightful = rightful
+        self.allowedOwners = allowedOwners
         self.isHidden = isHidden
     }
 }
@@ -198,14 +198,14 @@ struct KeyFigures {
 /// Without this finding it would seem healthy.
 struct LeaderFinding: Finding, Equatable {
     var cause: String
-    var sentence: String
+    var message: String
     /// The advice of electd; nil if it only names this command.
     var known: String?
 
-    var word: String { "no-leader" }
+    var code: String { "no-leader" }
     var isFault: Bool { true }
 
-    var step: String {
+    var remedy: String {
         if let known { return known }
         return switch cause {
         case "genesis":
@@ -226,28 +226,28 @@ struct LeaderFinding: Finding, Equatable {
     }
 }
 
-/// Reports a missing leader. If too few voters answer, only `WayFinding.noQuorum` reports it.
+/// Reports a missing leader. If too few voters answer, only `PathFinding.noQuorum` reports it.
 func examine(leaderOf status: Status, hasQuorum: Bool) -> Examination {
     let epoch = status.answer.epoch
     if status.answer.role != .unsure, let leader = status.answer.leader {
         // `ClusterFinding.notAdmitted` reports the former identity of this host.
         let down = status.downVoters.filter { $0.name != status.selfName }
-        return Examination("leader", saw: "\(leader), epoch \(epoch)", down)
+        return Examination("leader", summary: "\(leader), epoch \(epoch)", down)
     }
-    let saw = epoch == 0 ? "none, and no decree yet" : "none, epoch \(epoch) at least"
+    let summary = epoch == 0 ? "none, and no decree yet" : "none, epoch \(epoch) at least"
     // The text ends with the next step, which has its own line here.
     let parts = status.text.split(separator: "; next: ", maxSplits: 1).map(String.init)
     let known = parts.count > 1 && !parts[1].contains("electctl doctor") ? parts[1] : nil
-    let sentence = parts.first ?? status.text
-    let finding = LeaderFinding(cause: status.cause, sentence: sentence, known: known)
-    return Examination("leader", saw: saw, hasQuorum ? [finding] : [])
+    let message = parts.first ?? status.text
+    let finding = LeaderFinding(cause: status.cause, message: message, known: known)
+    return Examination("leader", summary: summary, hasQuorum ? [finding] : [])
 }
 
 enum VersionFinding: Finding, Equatable {
     case daemon(running: String, installed: String)
     case members([String])
 
-    var word: String {
+    var code: String {
         switch self {
         case .daemon: "version-daemon"
         case .members: "version-members"
@@ -257,7 +257,7 @@ enum VersionFinding: Finding, Equatable {
     /// A cluster is upgraded host by host, so different releases are not a fault.
     var isFault: Bool { false }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .daemon(let running, let installed):
             "electd runs release \(running), but \(installed) is installed"
@@ -266,7 +266,7 @@ enum VersionFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .daemon: "run 'systemctl restart electd', which keeps the leader and the epoch"
         case .members: "upgrade the older ones, one host after another"
@@ -283,5 +283,5 @@ func examine(versions hosts: [MeasuredHost], daemon: String, program: String) ->
     if Set(known.compactMap(\.release)).count > 1 {
         findings.append(.members(known.map { "\($0.name) \($0.release ?? "")" }))
     }
-    return Examination("versions", saw: daemon, findings)
+    return Examination("versions", summary: daemon, findings)
 }

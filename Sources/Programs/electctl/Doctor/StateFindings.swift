@@ -21,7 +21,7 @@ enum StateFinding: Finding, Equatable {
     case gone(path: String)
     case open(path: String, mode: UInt32)
 
-    var word: String {
+    var code: String {
         switch self {
         case .unreachable: "daemon-unreachable"
         case .forbidden: "daemon-forbidden"
@@ -38,20 +38,20 @@ enum StateFinding: Finding, Equatable {
 
     var isFault: Bool { true }
 
-    var sentence: String {
+    var message: String {
         switch self {
-        case .unreachable(let sentence), .forbidden(let sentence), .unable(let sentence): sentence
+        case .unreachable(let message), .forbidden(let message), .unable(let message): message
         case .held(let path, let holder):
             "process \(holder) uses \(path), but does not answer"
-        case .removed(let sentence), .unreadable(let sentence), .unwritable(let sentence): sentence
-        case .copied(let sentence): sentence
+        case .removed(let message), .unreadable(let message), .unwritable(let message): message
+        case .copied(let message): message
         case .gone(let path): "\(path) was removed while electd runs"
         case .open(let path, let mode):
             "the mode of \(path) is 0\(String(mode, radix: 8)), so others can read this host's private key"
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .unreachable:
             "run 'systemctl start electd'; if it stops again, run 'journalctl -u electd'"
@@ -74,37 +74,37 @@ enum StateFinding: Finding, Equatable {
     }
 }
 
-struct StateFigures {
+struct StateSnapshot {
     var path: String
     var daemon: ClientError
     var holder: Int32?
     var tombstone: String?
     var copy: String?
-    var trouble: String?
-    var writing: String?
+    var readError: String?
+    var writeError: String?
     var mode: UInt32?
     var isHidden = false
     var record: String?
     var name: String?
 
     func examined() -> Examination {
-        let sentence = daemon.description
+        let message = daemon.description
         let isSilent = daemon.exitCode == .unreachable
         var findings: [StateFinding] =
             switch daemon.exitCode {
-            case .unreachable: [.unreachable(sentence)]
-            case .refused: [.forbidden(sentence)]
-            default: [.unable(sentence)]
+            case .unreachable: [.unreachable(message)]
+            case .refused: [.forbidden(message)]
+            default: [.unable(message)]
             }
         // A removed host or a copy must not be told to start electd.
         if let end = tombstone.map(StateFinding.removed) ?? copy.map(StateFinding.copied) {
             findings = isSilent ? [end] : findings + [end]
         }
         if let holder, isSilent { findings.append(.held(path: path, by: holder)) }
-        if let trouble { findings.append(.unreadable(trouble)) }
-        if let writing { findings.append(.unwritable(writing)) }
+        if let readError { findings.append(.unreadable(readError)) }
+        if let writeError { findings.append(.unwritable(writeError)) }
         if let mode, mode & 0o077 != 0 { findings.append(.open(path: path, mode: mode)) }
-        return Examination("daemon", saw: record ?? "no state in \(path)", findings)
+        return Examination("daemon", summary: record ?? "no state in \(path)", findings)
     }
 }
 
@@ -121,12 +121,12 @@ func examine(filesOf setup: Setup) -> Examination {
     }
     return Examination(
         "files",
-        saw: gone.isEmpty ? "the state file and the lease page are in place" : "removed",
+        summary: gone.isEmpty ? "the state file and the lease page are in place" : "removed",
         findings
     )
 }
 
-extension StateFigures {
+extension StateSnapshot {
     /// Returns how long syncs in the state directory took.
     mutating func measure() -> Measured? {
         let directory: Directory
@@ -138,7 +138,7 @@ extension StateFigures {
             if isHidden {
                 record = "this user cannot read \(path)"
             } else if error.errno != .noSuchFileOrDirectory {
-                trouble = "\(error)"
+                readError = "\(error)"
             }
             return nil
         }
@@ -160,13 +160,13 @@ extension StateFigures {
                 let decree = found.decided.map { "decree \($0.slot)" } ?? "no decree yet"
                 record = "stopped; the state of \(found.node), \(decree)"
             } catch {
-                trouble = error.description
+                readError = error.description
             }
         }
         do throws(SystemError) {
-            return try TimingFigures.syncs(in: directory)
+            return try TimingSnapshot.syncs(in: directory)
         } catch {
-            writing = "\(error)"
+            writeError = "\(error)"
             return nil
         }
     }

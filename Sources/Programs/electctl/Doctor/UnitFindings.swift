@@ -23,7 +23,7 @@ struct ReportedUnit: Finding {
         statement = line.statement
     }
 
-    var word: String {
+    var code: String {
         switch kind {
         case .target, .member, .failing, .running, .idle, .starting: "unit-starting"
         case .missing: "unit-not-running"
@@ -63,7 +63,7 @@ struct ReportedUnit: Finding {
         }
     }
 
-    var sentence: String {
+    var message: String {
         switch kind {
         case .target, .member, .failing, .running, .idle, .starting: "\(unit) is \(kind.rawValue)"
         case .missing: absence
@@ -116,7 +116,7 @@ struct ReportedUnit: Finding {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch kind {
         case .target, .member, .failing, .running, .idle, .starting, .missing, .stopping, .stray:
             "run 'systemctl status \(unit)'"
@@ -213,7 +213,7 @@ extension UnitReport {
         return (running.isEmpty ? [] : ["Units    \(running)"])
             + others.compactMap { line in
                 ReportedUnit(line).map {
-                    "Job      \($0.isFault ? paint.bad($0.sentence) : $0.sentence); see 'journalctl -u \(line.unit)'"
+                    "Job      \($0.isFault ? paint.bad($0.message) : $0.message); see 'journalctl -u \(line.unit)'"
                 }
             }
     }
@@ -224,7 +224,7 @@ enum UnitFinding: Finding, Equatable {
     /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
     case slowToStop(unit: String, timeout: String, stopGuard: Span)
 
-    var word: String {
+    var code: String {
         switch self {
         case .noCompanion: "unit-companion"
         case .slowToStop: "unit-slow-to-stop"
@@ -233,7 +233,7 @@ enum UnitFinding: Finding, Equatable {
 
     var isFault: Bool { true }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .noCompanion(let state):
             "electd-switch.service is \(state), so leader units cannot start on this host"
@@ -243,7 +243,7 @@ enum UnitFinding: Finding, Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch self {
         case .noCompanion: "run 'systemctl enable --now electd-switch'"
         case .slowToStop: "run 'systemctl start electd-guard'"
@@ -251,7 +251,7 @@ enum UnitFinding: Finding, Equatable {
     }
 }
 
-struct UnitFigures {
+struct UnitSnapshot {
     var units: [String]
     var report: UnitReport
     var companion: String
@@ -274,12 +274,12 @@ struct UnitFigures {
             }
         }
         let reported: [any Finding] = report.lines.compactMap { ReportedUnit($0) }
-        let saw = units.isEmpty ? "this host has no leader units" : units.joined(separator: " ")
-        return Examination("units", saw: saw, reported + findings)
+        let summary = units.isEmpty ? "this host has no leader units" : units.joined(separator: " ")
+        return Examination("units", summary: summary, reported + findings)
     }
 
     /// Returns nil if there is no systemctl(1), or no such target.
-    static func here(runtime: String, stopGuard: Span) -> UnitFigures? {
+    static func here(runtime: String, stopGuard: Span) -> UnitSnapshot? {
         guard let members = show("ConsistsOf", of: "electd-leader.target"),
             let companion = show("ActiveState", of: "electd-switch.service")?.first
         else { return nil }
@@ -287,7 +287,7 @@ struct UnitFigures {
         let running = report.all(.running).map(\.unit)
 
         let units = Set(members + running).sorted()
-        var figures = UnitFigures(
+        var snapshot = UnitSnapshot(
             units: units,
             report: report,
             companion: companion,
@@ -298,9 +298,9 @@ struct UnitFigures {
         {
             // The daemon names the directory of the report, so a name may look like an option.
             let question = ["systemctl", "show", "-p", "Id", "-p", "TimeoutStopUSec", "--"]
-            figures.unguarded = HostProbe.program(question + units) ?? ""
+            snapshot.unguarded = HostProbe.program(question + units) ?? ""
         }
-        return figures
+        return snapshot
     }
 
     private static func show(_ property: String, of unit: String) -> [String]? {

@@ -93,7 +93,7 @@ extension KeyCommand {
             do {
                 let isResumed = unsafe access(next.path, F_OK) == 0
                 if !isResumed {
-                    let reply = try hand(file, to: &electd)
+                    let reply = try send(file, to: &electd)
                     if reply.isChange { return printResult(reply) }
                     try demandReplaceable(file)
                     // A host that joins before all members have the new key needs both.
@@ -101,7 +101,7 @@ extension KeyCommand {
                 }
                 let reply: RotateKeyReply
                 do throws(Failure) {
-                    reply = try hand(next, to: &electd)
+                    reply = try send(next, to: &electd)
                 } catch {
                     // Without a reply, electd may have taken the key.
                     if error.status == .unreachable { throw error }
@@ -160,7 +160,7 @@ extension KeyCommand {
                 daemon.runs($0) && KeyFile.credentialSource(of: $0) == named.path
             }
             if !(isConfigured || isCredential == true)
-                || daemon.controls(wayTo: FilePath(named.path))
+                || daemon.controls(pathTo: FilePath(named.path))
             {
                 try daemon.become()
             }
@@ -207,7 +207,7 @@ extension KeyCommand {
             )
         }
 
-        private func hand(
+        private func send(
             _ file: KeyFile,
             to electd: inout Electd
         ) throws(Failure) -> RotateKeyReply {

@@ -92,7 +92,7 @@ private func waitUntil(
     _ question: (Survey) -> Verdict
 ) throws(Failure) -> Verdict {
     let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
-    var noticeAt = Instant.now() + silence
+    var noticeAt = Instant.now() + progressDelay
     while true {
         let verdict: Verdict
         do throws(ClientError) {

@@ -115,7 +115,7 @@ struct Survey {
 
     private var readmission: String {
         let finding = ClusterFinding.notAdmitted(status.selfName)
-        return "\(finding.sentence); \(finding.step)"
+        return "\(finding.message); \(finding.remedy)"
     }
 
     private func probe(of member: Member) -> MeasuredHost? {

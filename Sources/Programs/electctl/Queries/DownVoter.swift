@@ -10,18 +10,18 @@ struct DownVoter: Finding, Equatable {
     /// Whether the cluster has no voter to spare.
     let isCritical: Bool
 
-    var word: String { "voter-down" }
+    var code: String { "voter-down" }
 
-    /// `WayFinding.silent` is the fault.
+    /// `PathFinding.silent` is the fault.
     var isFault: Bool { false }
 
-    var sentence: String {
+    var message: String {
         "the voter \(name) is down"
             + (isCritical
                 ? "; if another voter fails, the cluster may be left without a leader" : "")
     }
 
-    var step: String {
+    var remedy: String {
         if replacement == name { return Self.readmission(of: name) }
         let command =
             replacement.map { "'electctl replace \(name) --by \($0)'" }

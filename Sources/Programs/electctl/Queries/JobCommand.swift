@@ -41,7 +41,7 @@ struct JobCommand: ParsableCommand {
         if json {
             standardOutput(job.json)
         } else if !quiet {
-            standardOutput(job.sentence(at: .now()).printable)
+            standardOutput(job.message(at: .now()).printable)
         }
         if job.kind != .running { throw Failure(job.kind == .unknown ? .unknown : .no) }
     }
@@ -59,13 +59,13 @@ struct JobCommand: ParsableCommand {
     /// electd may not run yet, or restart meanwhile.
     private func awaitJob() throws -> JobStatus {
         let end = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
-        var noticeAt = Instant.now() + silence
+        var noticeAt = Instant.now() + progressDelay
         while true {
             let obstacle: String
             do throws(ClientError) {
                 let job = try ask(within: min(.seconds(5), max(end - .now(), .seconds(1))))
                 if job.kind == .running { return job }
-                obstacle = job.sentence(at: .now()).printable
+                obstacle = job.message(at: .now()).printable
             } catch .answered(.busy(let text)) {
                 obstacle = text
             } catch {

@@ -5,7 +5,7 @@ import Control
 extension HistoryEntry {
     /// This decree in plain words, for `electctl status`. The history itself is terse, and cannot be
     /// reworded because programs read it.
-    var sentence: String {
+    var message: String {
         if cause == "elected" { return "\(leader) became the first leader" }
         if let why = reasonForNewLeader { return "\(leader) took over because \(why)" }
         return memberEvent ?? "\(topic): \(changeWithReason)"

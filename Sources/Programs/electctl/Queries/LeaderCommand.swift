@@ -78,7 +78,7 @@ private func askForLeader(at path: String) throws(Failure) -> LeaderReply {
 ///
 ///     leader [--socket PATH]
 ///     is-leader [--quiet | -q] [--socket PATH]
-struct PlainQuestion: Equatable {
+struct FastQuery: Equatable {
     enum Verb: Equatable {
         case leader
         case isLeader(quiet: Bool)
@@ -194,15 +194,15 @@ struct WaitLeaderCommand: ParsableCommand {
         let limit = timeout == .zero ? nil : timeout
         do throws(ClientError) {
             do throws(ClientError) {
-                let first = Duration(min(limit ?? silence, silence))
+                let first = Duration(min(limit ?? progressDelay, progressDelay))
                 return try Electd.waitLeader(wait, socket: socket.path, timeout: first)
             } catch .answered(.timedOut(let text)) {
-                if let limit, limit <= silence { throw .answered(.timedOut(text)) }
+                if let limit, limit <= progressDelay { throw .answered(.timedOut(text)) }
                 reportWait(for: wanted, at: socket.path, host: host)
                 return try Electd.waitLeader(
                     wait,
                     socket: socket.path,
-                    timeout: limit.map { Duration($0 - silence) }
+                    timeout: limit.map { Duration($0 - progressDelay) }
                 )
             }
         } catch {

@@ -47,10 +47,10 @@ func watchMembers(at socket: String) throws(Failure) {
         while true {
             endIfOutputIsClosed()
             switch try watch.next(timeout: wait.map(Duration.init)) {
-            case .snapshot(let status): take(status)
-            case .event(let reply): if reply.sequence > sequence ?? 0 { take(reply.status) }
+            case .snapshot(let status): update(status)
+            case .event(let reply): if reply.sequence > sequence ?? 0 { update(reply.status) }
             case .gap: until = .zero
-            case nil: if let status = try? status(at: socket) { take(status) }
+            case nil: if let status = try? status(at: socket) { update(status) }
             }
             let now = Instant.now()
             standardOutput(lines: members.changes(isCurrent: now < until))
@@ -60,7 +60,7 @@ func watchMembers(at socket: String) throws(Failure) {
         throw Failure(error)
     }
 
-    func take(_ status: Status) {
+    func update(_ status: Status) {
         until = status.listEnd
         // An old list proves no change. After a lost disk it is even empty.
         if sequence == nil || .now() < until {

@@ -110,7 +110,7 @@ extension MembersReply {
         let lines = table(rows, isNumber: [3, 4])
         let pause = pauseLeft.map { left in
             let time = Span.milliseconds(left).roundedText
-            return ["", "Paused for another \(time): \(Status.ofPause)"]
+            return ["", "Paused for another \(time): \(Status.pauseEffect)"]
         }
         return [paint.head(lines[0])]
             + lines.dropFirst().enumerated().map { index, line in

@@ -85,7 +85,7 @@ extension Status {
         // Only the daemon's text names the hosts that wait for admission.
         let requests = text.split(separator: "; ").filter { $0.contains(" asks to join: ") }
         // `since` also starts again after a restart, or after a time without a quorum.
-        let event = newest.sentence + (newest.time < since ? " (at \(newest.time))" : "")
+        let event = newest.message + (newest.time < since ? " (at \(newest.time))" : "")
         return ([event] + requests.map(String.init)).joined(separator: "; ").printable
     }
 
@@ -97,7 +97,7 @@ extension Status {
             let line = "the leader is \(leader), and \(reachableVoters) (electd runs no job)"
             return [quorum.reachable == quorum.voters ? paint.good(line) : line]
         }
-        let line = job.sentence(at: Instant(now)).printable
+        let line = job.message(at: Instant(now)).printable
         return [
             job.kind == .running && !job.cannotMove
                 ? paint.good(line) : job.kind == .none ? line : paint.bad(line)
@@ -142,7 +142,7 @@ extension Status {
     private func pause(at now: UInt64, _ paint: Paint) -> [String] {
         guard pausedUntil > now else { return [] }
         let left = brief(pausedUntil, minus: now)
-        return ["Paused   \(paint.bad("for another \(left)")): \(Status.ofPause)"]
+        return ["Paused   \(paint.bad("for another \(left)")): \(Status.pauseEffect)"]
     }
 
     private func keyChange(_ paint: Paint) -> [String] {
@@ -157,17 +157,17 @@ extension Status {
         unreadyReasons.map { "Ready    \(paint.bad("no")): \($0)" }
     }
 
-    private var differences: [String] { missingUnits.map { "Differs  \($0.sentence)".printable } }
+    private var differences: [String] { missingUnits.map { "Differs  \($0.message)".printable } }
 
     private func repairs(_ paint: Paint) -> [String] {
         if !inOtherCluster.isEmpty {
             let split = ClusterFinding.split(inOtherCluster)
-            return ["Repair   \(paint.bad(split.sentence)): \(split.step)"]
+            return ["Repair   \(paint.bad(split.message)): \(split.remedy)"]
         }
-        return downVoters.map { "Repair   \(paint.bad("\($0.name) is down")): \($0.step)" }
+        return downVoters.map { "Repair   \(paint.bad("\($0.name) is down")): \($0.remedy)" }
     }
 
-    static let ofPause =
+    static let pauseEffect =
         "no other member becomes leader automatically; see 'electctl resume --help'"
 
     private func majority(_ paint: Paint) -> String {

@@ -124,7 +124,7 @@ struct JobWatch: ~Copyable {
                 try standGuard(for: electctl)
                 exit(0)
             }
-            let failure = try accompany(guardian)
+            let failure = try supervise(guardian)
             do { try addresses.removeLeftovers() } catch {
                 standardError("electctl: a virtual IP may stay until it expires: \(error)")
             }
@@ -179,7 +179,7 @@ struct JobWatch: ~Copyable {
 
     /// Returns when the guard has ended and nothing of the command is left. The result is the exit
     /// status of the guard if it could not start the command.
-    private mutating func accompany(_ guardian: Int32) throws(SystemError) -> Int32? {
+    private mutating func supervise(_ guardian: Int32) throws(SystemError) -> Int32? {
         while true {
             let hasStarted = record.process != 0 || record.status != nil
             if hasStarted { try passSignals() }

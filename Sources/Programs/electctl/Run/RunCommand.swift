@@ -155,7 +155,7 @@ struct RunCommand: ParsableCommand {
                 return
             } catch .answered(.timedOut) {
                 waited = waited + .seconds(1)
-                if waited == silence { reportWait(for: "this host to lead", at: socket.path) }
+                if waited == progressDelay { reportWait(for: "this host to lead", at: socket.path) }
             } catch {
                 throw Failure(error)
             }

@@ -44,7 +44,7 @@ extension HostSetup {
             if isLate { throw Failure(.timedOut, "\(reason); electd keeps trying") }
             // Do not repeat a reason in which only a time has changed.
             let words: String = reason.filter { !$0.isNumber }
-            if waited >= silence, words != reported {
+            if waited >= progressDelay, words != reported {
                 standardError("waiting: \(reason)")
                 reported = words
             }
@@ -94,7 +94,7 @@ extension Status {
 
     /// Why this host has no vote although it asked for one, and how to repair the cluster.
     fileprivate func remarks(_ state: HostState) -> [String] {
-        let repairs = downVoters.map { "\($0.sentence): \($0.step)" }
+        let repairs = downVoters.map { "\($0.message): \($0.remedy)" }
         guard let limit = state.cluster?.settings.maxVoters, quorum.voters >= Int(limit),
             state.member?.wantsVote ?? false
         else { return repairs }
@@ -107,12 +107,12 @@ extension Status {
         let place =
             "\(selfName) is \(role == .observer ? "an" : "a") \(role.rawValue) of \(cluster)"
         if spare > 0 { return "\(place): \(spare) of \(quorum.voters) hosts may fail" }
-        let step =
+        let advice =
             switch members.count {
             case 1: "failover needs 2 more hosts"
             case 2: "failover needs 1 more host"
             default: "see 'electctl status'"
             }
-        return "\(place): not fault-tolerant yet; \(step)"
+        return "\(place): not fault-tolerant yet; \(advice)"
     }
 }

@@ -81,9 +81,9 @@ struct HostSetup: ~Copyable {
         try applyOptions()
     }
 
-    /// Refuses with this sentence, unless the host may start over.
-    mutating func contradict(_ sentence: String) throws(Failure) {
-        guard mayStartOver else { throw Failure(.refused, sentence) }
+    /// Refuses with this message, unless the host may start over.
+    mutating func contradict(_ message: String) throws(Failure) {
+        guard mayStartOver else { throw Failure(.refused, message) }
         isOutdated = true
     }
 
@@ -116,7 +116,7 @@ struct HostSetup: ~Copyable {
 
     private mutating func applyOptions() throws(Failure) {
         if let name = options.name { try want(.nodeName, name, has: configuration.nodeName) }
-        if let time = options.forgetAfter { try wantToPass(after: time) }
+        if let time = options.forgetAfter { try wantEphemeral(after: time) }
         guard let addresses = options.address else { return }
         if let member = state?.member {
             if addresses.allSatisfy({ member.allAddresses.contains("\($0)") }) { return }
@@ -134,7 +134,7 @@ struct HostSetup: ~Copyable {
         }
     }
 
-    private mutating func wantToPass(after time: Span) throws(Failure) {
+    private mutating func wantEphemeral(after time: Span) throws(Failure) {
         let label = "\(ForgetAfter.label)=\(time.timeSpan.filter { $0 != " " })"
         if let member = state?.member, member.forgetAfter != time {
             throw Failure(

@@ -54,7 +54,7 @@ struct InitCommand: ParsableCommand {
         let key = configuration.clusterKeyPath
         let isKeyNew = try makeClusterKey(key)
         let remarks = (founding.isNew ? DefaultFinding.all(in: configuration) : []).map {
-            "\($0.sentence); before you start electd, write \($0.recommendedLines) on each host"
+            "\($0.message); before you start electd, write \($0.recommendedLines) on each host"
         }
         if json {
             var writer = JSONWriter()

@@ -52,9 +52,9 @@ struct LeaveCommand: ParsableCommand {
                 )
             }
         }
-        var step = ""
+        var advice = ""
         if isCounted {
-            step = "; if the others still list it, run 'electctl remove \(name)' on a member"
+            advice = "; if the others still list it, run 'electctl remove \(name)' on a member"
         }
         if isRemoved { try waitForExit(files) }
         try files.stop(service)
@@ -64,7 +64,7 @@ struct LeaveCommand: ParsableCommand {
         let hasChanged = try files.setAside()
         standardError(
             hasChanged
-                ? "this host is in no cluster now\(step)"
+                ? "this host is in no cluster now\(advice)"
                 : "this host is in no cluster; no file was changed"
         )
     }
