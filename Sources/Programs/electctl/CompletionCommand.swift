@@ -4,6 +4,7 @@ import ArgumentParser
 import Control
 import ElectClient
 
+/// `electctl completion` prints the script with which a shell completes commands and member names.
 struct CompletionCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "completion",

@@ -6,6 +6,7 @@ import Control
 import Glibc
 import Linux
 
+/// The root command. It parses the arguments, and turns errors into messages and exit statuses.
 @main
 struct Electctl: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -39,7 +40,8 @@ struct Electctl: ParsableCommand {
             }
             try JoinCommand.refuseToken(among: CommandLine.arguments.dropFirst())
             var command = try parseAsRoot()
-            // In a script, an empty variable can lead to this. Status 0 would mean "yes".
+            // A missing command must fail. In `if electctl $COMMAND`, an empty variable would
+            // otherwise count as "yes".
             if command is Electctl || command is KeyCommand {
                 standardError(command is Electctl ? overview : helpMessage(for: KeyCommand.self))
                 throw Failure(.usage)
@@ -109,14 +111,14 @@ extension Electctl {
     ]
 }
 
-/// Returns nil if no word is near.
+/// Finds the word that the user has probably mistyped; nil if none is similar enough.
 func nearest(to typed: String, among words: [String]) -> String? {
     let distances = words.map { (word: $0, distance: distance(typed.lowercased(), $0)) }
     guard let best = distances.min(by: { $0.distance < $1.distance }) else { return nil }
     return best.distance <= max(1, typed.count / 3) ? best.word : nil
 }
 
-/// Counts the letters to delete, insert, change, or swap with the next one.
+/// The edit distance: how many letters must be deleted, inserted, changed or swapped.
 private func distance(_ one: String, _ other: String) -> Int {
     let a = Array(one)
     let b = Array(other)

@@ -14,6 +14,7 @@ import Systemd
 internal import Linux
 internal import Synchronization
 
+/// A file that the daemon has open, and the warnings for its removal or replacement.
 struct WatchedFile: Sendable {
     enum State {
         case unchanged, gone, replaced
@@ -75,12 +76,14 @@ extension WatchedFile {
     }
 }
 
+/// Schedules the checks of the watched files, and reports each change once.
 struct FileWatcher {
     private let files: [WatchedFile]
     private let results: CheckResults
     private var reported: [WatchedFile.State]
     private var checkAt: Instant
-    /// It grows, because each check wakes the worker.
+    /// The interval doubles, because each check wakes the worker thread of an otherwise idle
+    /// daemon.
     private var interval = Self.intervalMin
 
     static let intervalMin = Span.seconds(5)
@@ -111,6 +114,7 @@ struct FileWatcher {
     }
 }
 
+/// Passes the results of a check from the worker thread to the event loop.
 private final class CheckResults: Sendable {
     private let state = Mutex<(isUnderWay: Bool, found: [WatchedFile.State]?)>((false, nil))
 

@@ -30,7 +30,7 @@ struct JournalLines: ~Copyable {
         entries = nil
     }
 
-    /// The descriptor gets the lines while the journal is gone.
+    /// Sends structured entries, and falls back to the descriptor while the journal is unavailable.
     init(entries: consuming UnixDatagram, descriptor: Int32) {
         self.descriptor = descriptor
         hasPriorities = true
@@ -114,7 +114,7 @@ extension Event {
         }
     }
 
-    /// As `kind` in a reply of Watch.
+    /// The name of this event in the field `kind` of a reply of Watch.
     var kind: String {
         switch self {
         case .started: "started"
@@ -183,6 +183,7 @@ extension Event.Ceased {
     }
 }
 
+/// A structured field of a journal entry, by which `journalctl` can filter.
 struct JournalField: Hashable {
     var name: String
     var value: String

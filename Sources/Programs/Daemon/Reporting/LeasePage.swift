@@ -14,6 +14,7 @@ internal import JobRules
 internal import Linux
 internal import Paxos
 
+/// The writing side of the lease page.
 struct LeasePage: ~Copyable {
     struct Identity: Hashable {
         /// The kernel's 16 bytes for this boot.
@@ -135,7 +136,8 @@ struct LeasePage: ~Copyable {
         SharedMapping.fence(.sequentiallyConsistent)
     }
 
-    /// It is on the page so that it outlasts a crash.
+    /// Until when programs were told that they may work. It is stored in the page, so that a daemon
+    /// that restarts after a crash still waits for them.
     var promisedUntil: Instant {
         get { Instant(mapping.load64(at: LeasePageLayout.promisedUntilOffset, .relaxed)) }
         set { mapping.store64(UInt64(newValue), at: LeasePageLayout.promisedUntilOffset, .relaxed) }
@@ -159,7 +161,8 @@ struct LeasePage: ~Copyable {
         Instant(mapping.load64(at: LeasePageLayout.lostPageEndOffset, .relaxed))
     }
 
-    /// The lease stays. A program that loses its connection can tell this from a crash.
+    /// Marks a planned restart, which keeps the lease. A program that loses its connection can then
+    /// tell the restart from a crash.
     func recordRestart(at now: Instant) {
         let odd = beginWriting()
         mapping.store64(UInt64(now), at: LeasePageLayout.restartedAtOffset, .relaxed)

@@ -7,6 +7,7 @@ internal import Linux
 internal import Paxos
 internal import Session
 
+/// The totals since the daemon's start, for the metrics.
 struct Counters {
     /// Messages to and from a member. Fragments, and copies over several addresses, count as one.
     struct Link {
@@ -435,6 +436,7 @@ struct Exposition {
     }
 }
 
+/// Counts durations in the fixed buckets that all Prometheus histograms of electd share.
 struct Histogram {
     /// The upper bounds, from 100 µs to 10 s. Longer durations have their own bucket.
     static let bounds = [

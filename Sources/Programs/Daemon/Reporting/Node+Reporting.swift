@@ -8,6 +8,7 @@ internal import JobRules
 internal import Linux
 internal import Paxos
 
+/// The state of everything that the daemon publishes: files, journal, history and metrics.
 struct Reporter: ~Copyable {
     var publisher: Publisher
     var status: StatusReport
@@ -49,7 +50,8 @@ struct Reporter: ~Copyable {
     }
 }
 
-/// A class, because a copy of all these fields costs a tenth of a call.
+/// An encoded reply of GetLeader. It is a class, because copying its fields would take a tenth of
+/// the time of a call.
 final class CachedReply {
     let answer: Answer
     let reply: LeaderReply
@@ -75,13 +77,14 @@ extension Node {
         }
     }
 
-    /// This comes first whenever the process may have slept.
+    /// Withdraws an expired answer. Call this first after any wait, because the process may have
+    /// been suspended beyond the end of its lease.
     func withdrawIfOver() {
         let now = Instant.now()
         if reporter.publisher.isOver(at: now) { withdraw(because: nil, at: now) }
     }
 
-    /// Replaces the published answer by the current one, which says less.
+    /// Replaces the published answer when this host stops leading or loses its leader.
     func withdraw(because cause: String?, at now: Instant = .now()) {
         let answer = replica.answer(at: now)
         reporter.publisher.withdraw(to: answer, at: now)
@@ -171,8 +174,8 @@ extension Node {
         case .removed: leaveCluster()
         case .superseded(let survivor): leaveCluster(for: survivor)
         case .storageFailed: lifetime.end(with: .failure)
-        // This run never votes again. The other members count the next run if the other copy is
-        // gone.
+        // Another host uses this host's identity, so this process must not vote again. A restart
+        // helps once the clone is gone.
         case .copied(me): lifetime.end(with: .failure)
         case .olderImage: setAsideState()
         default: break

@@ -120,7 +120,8 @@ struct Publisher: ~Copyable {
     /// reader finds about a third of it left, or more.
     func refreshAt(_ lease: Span) -> Instant { filesWrittenAt + max(lease / 4, Self.refreshMin) }
 
-    /// Returns an error only if the write before this one succeeded.
+    /// Writes the status files. Only the first of a series of errors is returned, so that it is
+    /// logged once.
     mutating func write(_ status: Status, at now: Instant) -> SystemError? {
         filesWrittenAt = now
         do throws(SystemError) {
@@ -159,8 +160,8 @@ struct Publisher: ~Copyable {
     }
 }
 
-/// Each file is replaced by a rename, so a reader never sees half a file. There is no sync, because
-/// the files are in memory.
+/// Writes status.json, status.env and the member list. Each file is replaced by a rename, so a
+/// reader never sees half of it. No sync is needed, because the files are in memory.
 struct StatusFile {
     private struct Written {
         var status: Status
@@ -206,7 +207,8 @@ struct StatusFile {
         for (name, text) in texts {
             try directory.replace(name, with: text.bytes, mode: 0o644, durable: false)
         }
-        // A hook that the file starts would get an old list, and would not be started again.
+        // Write the list only while it is current. A hook that watches the file would otherwise act
+        // on an outdated list, and would not run again when the list is confirmed.
         if status.membersUntil ?? 0 > UInt64(.now()) {
             try write(members: new.members, in: directory)
         }

@@ -95,7 +95,7 @@ struct StatusReport {
     private mutating func cachedAnswer(_ answer: Answer, at now: Instant) -> CachedAnswer {
         let key = AnswerKey(answer)
         if let last, last.key == key {
-            // The wall clock may have been set since. One second is rounding.
+            // Follow a step of the wall clock. A difference of one second is only rounding.
             let started = wallClock() - Int((now - last.since).wholeSeconds)
             if abs(started - last.sinceTime) > 1 { self.last?.sinceTime = started }
             return self.last ?? last
@@ -257,7 +257,7 @@ extension [UInt8] {
     }
 }
 
-/// An answer without its end, which moves with every renewal.
+/// Identifies an answer regardless of its expiry, so that a renewal does not count as a change.
 struct AnswerKey: Hashable {
     private let standing: Standing
     private let slot: Slot

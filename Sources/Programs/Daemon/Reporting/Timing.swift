@@ -14,10 +14,11 @@ internal import Election
 internal import Linux
 internal import Paxos
 
+/// Computes the reply of GetTiming.
 struct TimingReport {
     private let settings: Settings
     private let roundTrips: [Span]
-    /// The longest one to a voter that still answers.
+    /// The longest round trip to a voter that still answers.
     private let presentTrip: Span
     private let candidates: Int
     private let syncs: Measurements

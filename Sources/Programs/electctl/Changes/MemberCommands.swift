@@ -6,6 +6,7 @@ import Control
 import ElectClient
 import ElectTypes
 
+/// `electctl add` approves a host before it joins.
 struct AddCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
@@ -36,6 +37,7 @@ struct AddCommand: ParsableCommand {
     }
 }
 
+/// `electctl remove` ends a membership from any other host, for example that of a dead one.
 struct RemoveCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
@@ -61,6 +63,7 @@ struct RemoveCommand: ParsableCommand {
     }
 }
 
+/// `electctl replace` moves a vote to another member, or readmits a reinstalled host.
 struct ReplaceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace",
@@ -89,6 +92,7 @@ struct ReplaceCommand: ParsableCommand {
     }
 }
 
+/// `electctl drain` keeps the job away from a member, which continues to vote.
 struct DrainCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain",
@@ -142,6 +146,7 @@ struct DrainCommand: ParsableCommand {
     }
 }
 
+/// `electctl undrain` undoes `drain`.
 struct UndrainCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "undrain",
@@ -161,6 +166,7 @@ struct UndrainCommand: ParsableCommand {
     }
 }
 
+/// `electctl pause` suspends failover, so that planned work on the network moves nothing.
 struct PauseCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause",
@@ -187,6 +193,7 @@ struct PauseCommand: ParsableCommand {
     }
 }
 
+/// `electctl resume` ends a pause early.
 struct ResumeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume",

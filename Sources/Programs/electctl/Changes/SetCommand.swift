@@ -7,6 +7,7 @@ import ElectClient
 import ElectTypes
 import Linux
 
+/// `electctl set` parses `key=value` arguments into a change of the settings or of one member.
 struct SetCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",

@@ -5,6 +5,7 @@ import Control
 import ElectClient
 import Linux
 
+/// `electctl transfer` asks the leader for a planned hand-over.
 struct TransferCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "transfer",

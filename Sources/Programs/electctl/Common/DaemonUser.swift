@@ -5,7 +5,8 @@ import Glibc
 import Linux
 import SystemPackage
 
-/// The user of a daemon that has fewer rights than this process of root.
+/// The unprivileged user that the daemon runs as. When electctl runs as root, it must not trust
+/// paths that this user could have manipulated.
 struct DaemonUser {
     private let user: uid_t
     private let group: gid_t
@@ -31,7 +32,7 @@ struct DaemonUser {
         return shown?.split(separator: "\n") == ["\(user)"]
     }
 
-    /// Whether this user can change the file or directory at this path, or the way to it.
+    /// Whether this user can change the file or directory at this path, or redirect the path.
     func controls(_ path: FilePath) -> Bool {
         var found = stat()
         guard unsafe stat(path.string, &found) == 0 else { return true }

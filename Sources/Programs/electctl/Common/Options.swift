@@ -8,6 +8,7 @@ import ElectTypes
 import Glibc
 import Linux
 
+/// `--socket`, for the commands that talk to a running daemon.
 struct SocketOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -30,6 +31,7 @@ func acrossRestart<Reply>(_ ask: () throws(ClientError) -> Reply) throws(ClientE
     do throws(ClientError) { return try ask() } catch .disconnected { return try ask() }
 }
 
+/// `--config`, for the commands that read electd.conf themselves.
 struct ConfigurationOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -58,6 +60,7 @@ struct ConfigurationOption: ParsableArguments {
     }
 }
 
+/// Locates the configuration and the state, for the commands that work while electd is stopped.
 struct HostOptions: ParsableArguments {
     @OptionGroup var file: ConfigurationOption
     @Option(
@@ -114,6 +117,7 @@ extension Failure {
     do { return try Span(timeSpan: text) } catch { throw ValidationError(error.description) }
 }
 
+/// `--timeout`, for the commands that may have to wait for a hand-over.
 struct TimeoutOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -134,6 +138,7 @@ struct TimeoutOption: ParsableArguments {
     }
 }
 
+/// The options of all commands that change the cluster, and the call that makes the change.
 struct ChangeOptions: ParsableArguments {
     @OptionGroup var timeoutOption: TimeoutOption
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
@@ -167,6 +172,7 @@ struct ChangeOptions: ParsableArguments {
     }
 }
 
+/// `--force` and its confirmation, for changes that leave no spare voter.
 struct ForceOptions: ParsableArguments {
     @Flag(help: "Do it even if every remaining voter is needed. Asks first.") var force = false
     @Flag(help: "Do not ask.") var yes = false

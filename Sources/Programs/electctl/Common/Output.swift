@@ -164,6 +164,7 @@ func table(_ rows: [[String]], isNumber: Set<Int>) -> [String] {
     }
 }
 
+/// Colours text for a terminal, or leaves it plain for a pipe.
 struct Paint {
     var isOn: Bool
 

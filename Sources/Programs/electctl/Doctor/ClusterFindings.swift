@@ -18,7 +18,7 @@ enum ClusterFinding: Finding, Equatable {
         }
     }
 
-    /// Any host can send a datagram, and a small cluster may be meant so.
+    /// A packet with another key may come from any stranger, and a small cluster may be intended.
     var isFault: Bool {
         switch self {
         case .split, .notAdmitted: true

@@ -67,6 +67,7 @@ struct DoctorCommand: ParsableCommand {
     }
 }
 
+/// Everything that the doctor asks a running daemon, including a fresh probe of all members.
 struct DaemonSnapshot {
     let hosts: [MeasuredHost]
     let status: Status
@@ -75,7 +76,7 @@ struct DaemonSnapshot {
 
     init(asking socket: String) throws(ClientError) {
         var electd = try Electd(socket: socket)
-        // This comes first, so that the rest is from the time of the measurement.
+        // Measuring takes over a second, so do it first. Otherwise the status would be outdated.
         var measured = try electd.measure()
         if Self.lacksPathBetweenObservers(measured.hosts, of: try electd.status().members) {
             measured = try electd.measure()
@@ -126,7 +127,8 @@ extension DoctorReport {
                 KeySnapshot(reading: KeyFile(snapshot.setup, configuration)).examined()
             )
         }
-        // Such a host is not one of the members, so the ways between them say nothing.
+        // Members do not answer the probes of a host that is not one of them, which would look like
+        // a broken network.
         let isOutsider =
             ["not_member", "other_cluster"].contains(status.cause) || status.awaitsReadmission
         let hasQuorum = snapshot.quorum.reachable >= snapshot.quorum.needed
@@ -254,16 +256,18 @@ extension DoctorReport {
     }
 }
 
-/// Findings are made from snapshot, which tests can choose, and not from files or programs.
+/// Something that the doctor reports. Findings are derived from snapshots, and never directly from
+/// the host, so that tests can supply any situation.
 protocol Finding: Sendable {
-    /// For programs. It never changes.
+    /// The identifier that scripts match, which must never change.
     var code: String { get }
-    /// A fault must be corrected. The rest are remarks.
+    /// A fault makes the doctor exit with status 1. Any other finding is only a remark.
     var isFault: Bool { get }
     var message: String { get }
     var remedy: String { get }
 }
 
+/// The result for one topic, such as the clocks: what was checked, and what is wrong.
 struct Examination: Sendable {
     var group: String
     var summary: String
@@ -276,6 +280,7 @@ struct Examination: Sendable {
     }
 }
 
+/// All examinations, which `electctl doctor` prints as text or JSON.
 struct DoctorReport: JSONWritable {
     var examinations: [Examination]
 

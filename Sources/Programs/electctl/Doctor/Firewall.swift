@@ -132,6 +132,7 @@ struct Firewall {
     }
 }
 
+/// Splits one nftables rule into its keywords and values.
 private struct Words {
     private var rest: ArraySlice<String>
 

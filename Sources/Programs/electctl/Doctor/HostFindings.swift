@@ -6,6 +6,7 @@ import Election
 import Glibc
 import Linux
 
+/// A clock that could make a host act on an expired lease.
 enum ClockFinding: Finding, Equatable {
     case rateMismatch(host: String, ppm: Int, allowed: UInt64)
     case slewed(ppm: Int64, allowed: UInt64)
@@ -53,6 +54,7 @@ enum ClockFinding: Finding, Equatable {
     }
 }
 
+/// The source and rate of this host's clock, and the rates of the other members' clocks.
 struct ClockSnapshot {
     var hosts: [MeasuredHost]
     var drift: UInt64
@@ -137,6 +139,7 @@ enum ClockRate {
     }
 }
 
+/// A disk or a scheduler that is too slow for the lease.
 enum TimingFinding: Finding, Equatable {
     case slowDisk(worst: UInt64, lease: UInt64)
     case late(worst: UInt64, heartbeat: UInt64)
@@ -175,6 +178,7 @@ enum TimingFinding: Finding, Equatable {
     }
 }
 
+/// The measured delays, and the settings in milliseconds with which they are compared.
 struct TimingSnapshot {
     var lease: UInt64
     var heartbeat: UInt64
@@ -228,6 +232,7 @@ struct TimingSnapshot {
     }
 }
 
+/// A privilege or resource limit of the daemon that is unsuitable for production.
 enum ProcessFinding: Finding, Equatable {
     case isRoot
     case mayGainPrivileges
@@ -245,7 +250,8 @@ enum ProcessFinding: Finding, Equatable {
         }
     }
 
-    /// The remarks are about an electd that a person has started by hand, perhaps for a test.
+    /// Missing hardening is only a remark, because it is normal for a daemon that was started by
+    /// hand.
     var isFault: Bool {
         switch self {
         case .fewFiles, .swappable: true
@@ -280,6 +286,7 @@ enum ProcessFinding: Finding, Equatable {
     }
 }
 
+/// What /proc says about the daemon's process.
 struct ProcessSnapshot {
     var status: String
     var limits: String

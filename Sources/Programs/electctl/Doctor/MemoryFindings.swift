@@ -22,6 +22,7 @@ struct UnlockedProcess: Finding, Equatable {
     }
 }
 
+/// The processes that must keep working while the root disk hangs.
 struct MemorySnapshot {
     /// `status` is the text of /proc/PID/status.
     var processes: [(name: String, process: Int32, status: String)]

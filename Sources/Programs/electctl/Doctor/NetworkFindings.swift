@@ -6,6 +6,7 @@ import ElectTypes
 import Linux
 import SystemPackage
 
+/// An address that other hosts cannot use, or that is on the wrong host.
 enum AddressFinding: Finding, Equatable {
     case unknown(member: String, address: String)
     case loopback(member: String, address: String)
@@ -76,6 +77,7 @@ enum AddressFinding: Finding, Equatable {
     }
 }
 
+/// The members' addresses, and how they compare with this host's interfaces and resolver.
 struct AddressSnapshot {
     var members: [Member]
     var selfName: String
@@ -86,7 +88,7 @@ struct AddressSnapshot {
     var outdated: [String] = []
     /// The addresses of this member that no interface has, without their ports.
     var absent: [String] = []
-    /// The floating addresses that this host has, if it does not lead.
+    /// The virtual IPs that are on this host although it does not lead.
     var virtualIPs: [InterfaceAddress] = []
 
     func examined() -> Examination {
@@ -194,6 +196,7 @@ extension Setup {
     }
 }
 
+/// A network path between two members that is broken, slow or filtered.
 enum PathFinding: Finding, Equatable {
     case noQuorum(reachable: Int, needed: Int)
     case silent(String)
@@ -284,6 +287,7 @@ enum PathFinding: Finding, Equatable {
     }
 }
 
+/// The results of probing all network paths, and the firewall rules that may explain a failure.
 struct PathSnapshot {
     var selfName: String
     var hosts: [MeasuredHost]

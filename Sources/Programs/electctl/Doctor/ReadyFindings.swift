@@ -5,6 +5,7 @@ import Control
 import ElectTypes
 import Linux
 
+/// A failing health check, or a mistake in `[Ready]`.
 enum ReadyFinding: Finding, Equatable {
     case host(reason: String)
     case recovering(reason: String)

@@ -33,7 +33,8 @@ struct LateRenewal: Finding, Equatable {
         "late-renewal"
     }
 
-    /// The cause may be over, such as the reboot of a switch.
+    /// This is only a remark, because the cause may have been temporary, such as the reboot of a
+    /// switch.
     var isFault: Bool { false }
 
     var message: String {
@@ -50,7 +51,7 @@ struct LateRenewal: Finding, Equatable {
 }
 
 extension TimingReply {
-    /// Returns nil if this host has not led lately, or electd is of an older release.
+    /// Returns nil if this host has not led in the last day, or electd is of an older release.
     func examineRenewals(stopGuard: Span?) -> Examination? {
         guard let job, let delay = job.delay else { return nil }
         return Examination(

@@ -5,6 +5,7 @@ import Control
 import ElectTypes
 import Glibc
 
+/// An electd.conf that is invalid, or contradicts the running cluster.
 enum ConfigurationFinding: Finding, Equatable {
     case wrong(String)
     case renamed(file: String, running: String)
@@ -96,6 +97,7 @@ func examine(
     }
 }
 
+/// A cluster key file that is unusable, exposed, or not the one in use.
 enum KeyFinding: Finding, Equatable {
     case unusable(String)
     case foreign(path: String, user: UInt32)
@@ -139,6 +141,7 @@ enum KeyFinding: Finding, Equatable {
     }
 }
 
+/// The result of reading the cluster key file.
 struct KeySnapshot {
     var path: String
     var readError: String?
@@ -243,6 +246,7 @@ func examine(leaderOf status: Status, hasQuorum: Bool) -> Examination {
     return Examination("leader", summary: summary, hasQuorum ? [finding] : [])
 }
 
+/// An upgrade that has not been completed, on this host or in the cluster.
 enum VersionFinding: Finding, Equatable {
     case daemon(running: String, installed: String)
     case members([String])

@@ -8,6 +8,7 @@ import Linux
 import StateStore
 import SystemPackage
 
+/// Why the daemon does not answer, or cannot use its state directory.
 enum StateFinding: Finding, Equatable {
     case unreachable(String)
     case forbidden(String)
@@ -74,6 +75,7 @@ enum StateFinding: Finding, Equatable {
     }
 }
 
+/// The contents of the state directory, which the doctor reads if the daemon does not answer.
 struct StateSnapshot {
     var path: String
     var daemon: ClientError

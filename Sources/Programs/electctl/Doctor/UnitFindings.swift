@@ -7,7 +7,7 @@ import Glibc
 import JobRules
 import Linux
 
-/// A line of the companion's report, in words.
+/// Presents one line of the report of electd-switch as a finding.
 struct ReportedUnit: Finding {
     private let kind: UnitReport.Kind
     private let unit: String
@@ -183,7 +183,8 @@ struct ReportedUnit: Finding {
 }
 
 extension UnitReport {
-    /// Empty if no companion runs for the daemon of that directory.
+    /// Reads the report of electd-switch. It is empty if electd-switch does not run, because the
+    /// file may then be outdated.
     init(runtime: String) {
         let companion = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap {
             CompanionProcess(text: $0).id
@@ -219,6 +220,7 @@ extension UnitReport {
     }
 }
 
+/// A stopped service of electd that the leader units depend on.
 enum UnitFinding: Finding, Equatable {
     case noCompanion(state: String)
     /// The guard does not run. Only the guard kills a unit in time if electd-switch hangs.
@@ -251,6 +253,7 @@ enum UnitFinding: Finding, Equatable {
     }
 }
 
+/// The leader units of this host, as systemd and electd-switch report them.
 struct UnitSnapshot {
     var units: [String]
     var report: UnitReport

@@ -9,6 +9,7 @@ import Glibc
 import Linux
 import SystemPackage
 
+/// `electctl key` groups the commands that create and rotate the cluster key.
 struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key",
@@ -124,7 +125,8 @@ extension KeyCommand {
             }
         }
 
-        /// electd also refuses a key that it has just taken, and no other key file may have that key.
+        /// Explains why the file of an interrupted rotation is kept: electd may already use its
+        /// key, and the file may be the only copy.
         private func keeping(_ next: KeyFile, after failure: Failure) -> Failure {
             Failure(
                 failure.status,
@@ -196,7 +198,8 @@ extension KeyCommand {
             try directory.sync()
         }
 
-        /// A tool may run the command on all hosts at once. The next handshakes show that.
+        /// Detects that another member has created a different key at the same time, as happens if
+        /// a tool runs this command on all hosts. The next handshakes reveal the conflict.
         private func demandOneChange(_ electd: inout Electd) throws(Failure) {
             sleep(for: .milliseconds(500))
             guard let status = try? electd.status(), status.withoutNewKey.contains(status.selfName)

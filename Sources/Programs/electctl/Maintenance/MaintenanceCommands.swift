@@ -6,6 +6,7 @@ import ElectClient
 import ElectTypes
 import Linux
 
+/// `electctl ok-to-stop` guards maintenance: it fails if stopping this host would cause an outage.
 struct OkToStopCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ok-to-stop",
@@ -59,6 +60,7 @@ struct OkToStopCommand: ParsableCommand {
     }
 }
 
+/// `electctl wait-ready` holds a rolling restart back until this host can be relied on again.
 struct WaitReadyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "wait-ready",

@@ -7,6 +7,7 @@ import ElectClient
 import ElectTypes
 import Linux
 
+/// `electctl job` tells monitoring and scripts whether the job runs anywhere in the cluster.
 struct JobCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "job",

@@ -7,6 +7,7 @@ import ElectClient
 import ElectTypes
 import Linux
 
+/// `electctl leader` gives scripts the name of the leader.
 struct LeaderCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "leader",
@@ -21,6 +22,7 @@ struct LeaderCommand: ParsableCommand {
     func run() throws { try printLeader(askingAt: socket.path, json: json) }
 }
 
+/// `electctl is-leader` gives scripts and probes this host's role as an exit status.
 struct IsLeaderCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "is-leader",
@@ -112,6 +114,7 @@ struct FastQuery: Equatable {
     }
 }
 
+/// `electctl wait-leader` blocks a script until a matching host leads.
 struct WaitLeaderCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "wait-leader",

@@ -35,11 +35,12 @@ struct MemberWatch {
     }
 }
 
-/// Events carry each list. A renewal is not an event, so electd is asked when the list would expire.
+/// Prints the changes of the member list. Events announce them, but do not announce that an
+/// unchanged list is still current, so this also polls when the list is about to expire.
 func watchMembers(at socket: String) throws(Failure) {
     var members = MemberWatch()
     var until = Instant.zero
-    /// Of the newest status; nil before the first.
+    /// The sequence number of the newest status; nil before the first.
     var sequence: UInt64?
     do throws(ClientError) {
         var watch = try Watch(socket: socket)
@@ -62,7 +63,8 @@ func watchMembers(at socket: String) throws(Failure) {
 
     func update(_ status: Status) {
         until = status.listEnd
-        // An old list proves no change. After a lost disk it is even empty.
+        // Do not derive changes from an expired list. After a lost disk it is empty, which would
+        // look as if all members had left.
         if sequence == nil || .now() < until {
             standardOutput(lines: members.changes(to: MemberList(status)))
         }
@@ -77,7 +79,8 @@ private func status(at socket: String) throws(ClientError) -> Status {
 }
 
 extension Status {
-    /// An older electd knows only the end of its answer.
+    /// When the member list expires. Older releases do not report that, so the lease stands in for
+    /// it.
     fileprivate var listEnd: Instant {
         Instant(nanoseconds: Int64(clamping: membersUntil ?? answer.validUntil))
     }

@@ -7,6 +7,7 @@ import ElectClient
 import ElectTypes
 import Linux
 
+/// `electctl members` lists the hosts, as a table for people or filtered for service discovery.
 struct MembersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "members",

@@ -6,6 +6,7 @@ import Control
 import ElectClient
 import ElectTypes
 
+/// `electctl watch` streams the daemon's events, and reconnects after its restart.
 struct WatchCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
@@ -72,11 +73,12 @@ func milliseconds(_ nanoseconds: UInt64) -> String {
     return "\(micro / 1000).\(String(repeating: "0", count: 3 - fraction.count))\(fraction) ms"
 }
 
-/// Writes a measurement of electd for a sentence.
+/// Formats a measured duration for a message, such as `1.5ms`.
 func roundedText(nanoseconds: UInt64) -> String {
     Span(nanoseconds: Int64(clamping: nanoseconds)).roundedText
 }
 
+/// `electctl history` lists past changes, for example to explain a failover afterwards.
 struct HistoryCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
@@ -122,6 +124,7 @@ func page(of entries: [HistoryEntry], _ paint: Paint) -> [String] {
     return [paint.head(lines[0])] + lines.dropFirst()
 }
 
+/// `electctl timing` shows the measured delays, which help to choose a lease.
 struct TimingCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "timing",
@@ -183,6 +186,7 @@ extension TimingReply {
     }
 }
 
+/// `electctl metrics` prints the Prometheus metrics, for hosts without electd-http.
 struct MetricsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "metrics",

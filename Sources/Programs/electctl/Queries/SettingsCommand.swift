@@ -5,6 +5,7 @@ import Control
 import ElectClient
 import ElectTypes
 
+/// `electctl settings` prints the cluster's settings in the form that `electctl set` accepts.
 struct SettingsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "settings",

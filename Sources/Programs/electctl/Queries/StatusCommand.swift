@@ -8,6 +8,7 @@ import ElectTypes
 import JobRules
 import Linux
 
+/// `electctl status` shows this host's view of the cluster on one page.
 struct StatusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
@@ -138,7 +139,7 @@ extension Status {
         return "\(unsure): the lease has expired, and electd has reported nothing since"
     }
 
-    /// A person who finds no leader may not know of the pause.
+    /// A pause can be the reason why there is no leader, and another operator may have started it.
     private func pause(at now: UInt64, _ paint: Paint) -> [String] {
         guard pausedUntil > now else { return [] }
         let left = brief(pausedUntil, minus: now)
@@ -208,7 +209,8 @@ extension Status {
         // A member that went down often must answer for a while before it is up again.
         if member.reachable { return member.up ? agreed : "\(agreed), answers again" }
         guard let lastHeard = member.lastHeard else { return "\(agreed), never heard" }
-        // A host that was heard this lately is deaf, or has stopped cleanly.
+        // A host that is down but was just heard either receives nothing, or has just stopped
+        // cleanly.
         if !member.up, Instant(now) - Instant(lastHeard) < .seconds(2) {
             return "\(agreed), heard \(ageInTable(now, minus: lastHeard)) ago, does not answer"
         }

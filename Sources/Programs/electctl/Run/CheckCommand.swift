@@ -8,6 +8,7 @@ import Glibc
 import Linux
 import HealthChecks
 
+/// `electctl check` runs the health checks, as a service or once for debugging.
 struct CheckCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",

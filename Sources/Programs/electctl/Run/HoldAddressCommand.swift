@@ -3,6 +3,7 @@
 import ArgumentParser
 import VirtualIP
 
+/// `electctl hold-address` manages a virtual IP without electd-address@.service.
 struct HoldAddressCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "hold-address",

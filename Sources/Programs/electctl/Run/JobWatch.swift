@@ -55,6 +55,7 @@ struct JobRecord: ~Copyable {
     }
 }
 
+/// Runs the command of `electctl run` for one leadership, and ends it before the lease expires.
 struct JobWatch: ~Copyable {
     private let command: [[CChar]]
     private let socket: String
@@ -154,7 +155,7 @@ struct JobWatch: ~Copyable {
         try Children.standGuard(name: AddressGuard.processName, signalAtParentEnd: SIGCHLD)
         try Children.adoptOrphans()
         lockMemory()
-        // The fork shares these with electctl.
+        // The guard has inherited electctl's timer and connections, but needs its own.
         timer = try BootTimer()
         hold = nil
         readiness = nil
@@ -262,7 +263,7 @@ struct JobWatch: ~Copyable {
         try Children.signalAll(signal, group: record.group, shared: [getpgrp(), callerGroup])
     }
 
-    /// Notes which descendants have ended or stopped. Returns whether any is left.
+    /// Collects the descendants that have ended or stopped. Returns whether any is left.
     private func reap(_ electctl: Int32?) throws(SystemError) -> Bool {
         do {
             while let news = try Children.next() {
@@ -290,7 +291,8 @@ struct JobWatch: ~Copyable {
     private mutating func passSignals() throws(SystemError) {
         if hasTerminal, groupSignals == nil { groupSignals = GroupSignals() }
         while let (signal, isFromKernel) = try nextSignal() {
-            // A key of the terminal reaches the command directly.
+            // The terminal sends the signal for a key such as Ctrl-C to the command too, so do not
+            // forward it.
             let isKey = isFromKernel && [SIGINT, SIGQUIT, SIGWINCH].contains(signal)
             let process = record.process
             guard signal != SIGCHLD, process != 0 else { continue }

@@ -9,6 +9,7 @@ import Glibc
 import JobRules
 import Linux
 
+/// `electctl run` waits for the leadership, and then lets `JobWatch` run the user's command.
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
@@ -73,7 +74,8 @@ struct RunCommand: ParsableCommand {
         }
     }
 
-    /// Only a follower is silent: in every other case the command may run on no host.
+    /// For `--no-wait`. A follower fails silently, so that cron sends no mail. Every other failure
+    /// has a message, because the command may then run on no host.
     private func demandLeadership() throws(Failure) {
         do { try printRole(askingAt: socket.path, quiet: true) } catch {
             guard error.status == .unknown, error.message.isEmpty else { throw error }

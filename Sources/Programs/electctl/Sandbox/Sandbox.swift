@@ -76,7 +76,8 @@ struct Sandbox: ~Copyable {
             waitForInput(at: [signals.descriptor.rawValue])
             while let (signal, isFromKernel) = try signals.nextWithSender() {
                 if signal == SIGINT { wasInterrupted = true }
-                // A key of the terminal reaches the command directly.
+                // The terminal sends the signal for a key such as Ctrl-C to the command too, so do
+                // not forward it.
                 let isKey = isFromKernel && [SIGINT, SIGQUIT].contains(signal)
                 if signal != SIGCHLD, !isKey { kill(process, signal) }
             }

@@ -6,6 +6,7 @@ import Control
 import Glibc
 import Linux
 
+/// `electctl sandbox` lets a developer try a program against a temporary cluster.
 struct SandboxCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "sandbox",

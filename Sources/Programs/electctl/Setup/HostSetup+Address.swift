@@ -5,8 +5,8 @@ import Control
 import Linux
 
 extension HostSetup {
-    /// Names a value of `--address` that is not this host's. Most of them are accepted, because a
-    /// router may forward an address, and a name may come into DNS later.
+    /// Warns if a value of `--address` does not belong to this host. It is usually not an error,
+    /// because a router may forward the address, or the name may be added to DNS later.
     func check(_ address: Endpoint) throws(Failure) {
         let host = address.host
         let own = localAddresses { _ in true }.map(\.host).joined(separator: ", ")

@@ -14,7 +14,7 @@ extension HostSetup {
     func startAndWait(asking members: [Endpoint] = []) throws(Failure) -> String {
         if let service = Service(reading: options.file) {
             try service.systemctl("enable")
-            // The companion reads its section only when it starts.
+            // electd-switch reads `[Switch]` only when it starts.
             if state?.member == nil {
                 try service.systemctl("try-restart", "electd-switch.service")
             }

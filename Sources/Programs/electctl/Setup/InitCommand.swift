@@ -9,6 +9,7 @@ import Linux
 import StateStore
 import SystemPackage
 
+/// `electctl init` prepares a host to bootstrap a cluster from a fixed list of members.
 struct InitCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "init",

@@ -10,6 +10,7 @@ import Linux
 import StateStore
 import SystemPackage
 
+/// `electctl join` configures this host from a token, and waits until the cluster admits it.
 struct JoinCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "join",

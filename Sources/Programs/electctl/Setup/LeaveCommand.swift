@@ -9,6 +9,7 @@ import Election
 import Linux
 import StateStore
 
+/// `electctl leave` removes this host from its cluster, and sets its files aside.
 struct LeaveCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "leave",
@@ -27,7 +28,7 @@ struct LeaveCommand: ParsableCommand {
 
     func run() throws {
         let files = try SetupFiles(path: file.path())
-        // The member that a copy names is the original.
+        // A cloned host must not remove its member, because that would remove the original host.
         let isOut = files.tombstone != nil || files.copyObjection != nil
         let state = isOut ? nil : try files.configuration.hostState()
         var isRemoved = state?.isRemoved ?? false

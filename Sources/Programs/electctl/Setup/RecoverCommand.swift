@@ -8,6 +8,7 @@ import Linux
 import StateStore
 import SystemPackage
 
+/// `electctl recover` is the last resort after a majority of the voters is lost for good.
 struct RecoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",

@@ -8,6 +8,7 @@ import Election
 import Linux
 import StateStore
 
+/// The options that `create` and `join` share.
 struct SetupOptions: ParsableArguments {
     @Option(help: "The name of this host in the cluster. Default: the host name.", transform: valid)
     var name: String?
@@ -35,6 +36,7 @@ struct SetupOptions: ParsableArguments {
     @OptionGroup var file: ConfigurationOption
 }
 
+/// `electctl create` bootstraps a cluster of one host, which others can then join.
 struct CreateCommand: ParsableCommand {
     static let recommendedLease = "2s"
     static let recommendedHeartbeat = "200ms"
@@ -129,6 +131,7 @@ struct CreateCommand: ParsableCommand {
     }
 }
 
+/// `electctl token` prints the join token again, with the current key and addresses.
 struct TokenCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "token",
