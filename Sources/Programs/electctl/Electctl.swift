@@ -31,15 +31,16 @@ struct Electctl: ParsableCommand {
         // If a standard stream is closed, a file that a command opens must not get its number.
         holdStandardStreams()
         endOnSignalsAsProcessOne()
+        let arguments = normalized(Array(CommandLine.arguments.dropFirst()))
         do {
-            if let question = FastQuery(CommandLine.arguments.dropFirst()) {
+            if let question = FastQuery(arguments) {
                 return try question.run()
             }
-            if let objection = objection(toCommand: CommandLine.arguments.dropFirst()) {
+            if let objection = objection(toCommand: arguments) {
                 throw Failure(.usage, objection)
             }
-            try JoinCommand.refuseToken(among: CommandLine.arguments.dropFirst())
-            var command = try parseAsRoot()
+            try JoinCommand.refuseToken(among: arguments[...])
+            var command = try parseAsRoot(arguments)
             // A missing command must fail. In `if electctl $COMMAND`, an empty variable would
             // otherwise count as "yes".
             if command is Electctl || command is KeyCommand {
@@ -59,7 +60,7 @@ struct Electctl: ParsableCommand {
                     separator: "\n",
                     omittingEmptySubsequences: false
                 ).map(String.init)
-                lines[0] += hint(for: CommandLine.arguments.dropFirst(), after: lines[0])
+                lines[0] += hint(for: arguments, after: lines[0])
                 standardError("electctl: \(lines.joined(separator: "\n"))")
                 Glibc.exit(Control.ExitCode.usage.rawValue)
             }
@@ -89,7 +90,9 @@ extension Electctl {
                 continue
             }
             let names = known.compactMap { $0.configuration.commandName } + ["--version"]
-            let near = nearest(to: word, among: names).map { "; did you mean '\(path) \($0)'?" }
+            let synonym = command is Electctl.Type ? synonyms[word] : nil
+            let meant = synonym ?? nearest(to: word, among: names)
+            let near = meant.map { "; did you mean '\(path) \($0)'?" }
             return "there is no command '\(path) \(word)'\(near ?? "; see '\(path) --help'")"
         }
         return nil
@@ -101,12 +104,21 @@ extension Electctl {
             let start = message.firstRange(of: "nexpected argument '")?.upperBound,
             let end = message[start...].firstIndex(of: "'")
         else { return "" }
-        return " (did you mean '\(option) \(message[start..<end])'?)"
+        let value = String(message[start..<end])
+        let isTimeout = verb == "wait-leader" && (try? timeSpan(value)) != nil
+        return " (did you mean '\(isTimeout ? "--timeout" : option) \(value)'?)"
     }
 
+    /// What other cluster managers call these commands.
+    private static let synonyms = [
+        "failover": "transfer", "switchover": "transfer", "move": "transfer", "list": "members",
+        "ls": "members", "get": "settings", "show": "status",
+    ]
+
+    /// For each command, the option that a stray argument was probably meant for.
     private static let likelyOptions = [
-        "transfer": "--to", "wait-leader": "--host", "replace": "--by", "add": "--role",
-        "pause": "--for", "history": "--count", "watch": "--count", "init": "--member",
+        "wait-leader": "--host", "replace": "--by", "add": "--role",
+        "history": "--count", "watch": "--count", "init": "--member",
         "recover": "--keep", "join": "--token-file",
     ]
 }

@@ -308,8 +308,8 @@ struct ChangingTests {
         }
         #expect(
             try electctl("transfer --wait --socket \(daemon.socket)") == """
-                electctl: db3 was too slow, so db2 leads instead, under epoch 418; see \
-                'electctl timing', then try again
+                electctl: db3 did not take over, so db2 leads instead, under epoch 418; \
+                'electctl status' shows whether db3 still answers
                 exit 1
 
                 """

@@ -37,6 +37,50 @@ struct OverviewTests {
     }
 }
 
+@Suite("what people type")
+struct ArgumentTests {
+    @Test(
+        "options may precede the command, and run needs no '--'",
+        arguments: [
+            ("--socket status leader", "leader --socket status"),
+            ("--json --socket=a key rotate file", "key rotate --json --socket=a file"),
+            ("--socket a run --as web echo -n -- hi", "run --socket a --as web -- echo -n -- hi"),
+            ("run --no-wait -- echo", "run --no-wait -- echo"),
+            ("run --help", "run --help"),
+            ("--socket", "--socket"),
+        ]
+    )
+    func rewriting(typed: String, parsed: String) {
+        let arguments = Electctl.normalized(typed.components(separatedBy: " "))
+        #expect(arguments.joined(separator: " ") == parsed)
+    }
+
+    @Test(
+        "a value without its option makes the same call",
+        arguments: [("transfer", "--to", "db2"), ("pause", "--for", "10min")]
+    )
+    func bareValue(command: String, option: String, value: String) throws {
+        let directory = try TemporaryDirectory()
+        let daemon = try FakeDaemon(in: directory.path) { _, _ in [.close] }
+        let start = "--socket \(daemon.socket) \(command) --timeout 0"
+        _ = try electctl("\(start) \(value)")
+        _ = try electctl("\(start) \(option) \(value)")
+        #expect(try electctl("\(start) \(value) \(option) \(value)").hasSuffix("exit 2\n"))
+        #expect(daemon.calls.count == 2 && daemon.calls.first == daemon.calls.last)
+    }
+
+    @Test(
+        "the commands of other tools lead to ours",
+        arguments: [
+            ("failover", "transfer"), ("switchover", "transfer"), ("list", "members"),
+            ("get", "settings"),
+        ]
+    )
+    func synonym(typed: String, meant: String) {
+        #expect(Electctl.objection(toCommand: [typed])?.hasSuffix("'electctl \(meant)'?") == true)
+    }
+}
+
 @Suite("electctl completion")
 struct CompletionTests {
     @Test(

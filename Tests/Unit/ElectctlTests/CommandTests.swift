@@ -250,8 +250,9 @@ struct CommandTests {
                 == "electctl: there is no command 'electctl nosuch'; see 'electctl --help'\nexit 2\n"
         )
         #expect(try electctl("help key generate").hasSuffix("\nexit 0\n"))
-        let transfer = try electctl("transfer db2")
-        #expect(transfer.contains("(did you mean '--to db2'?)") && transfer.hasSuffix("exit 2\n"))
+        let wait = try electctl("wait-leader db2")
+        #expect(wait.contains("(did you mean '--host db2'?)") && wait.hasSuffix("exit 2\n"))
+        #expect(try electctl("wait-leader 30").contains("(did you mean '--timeout 30'?)"))
     }
 
     @Test("transfer prints the new leader, or why it was refused")

@@ -158,7 +158,7 @@ struct DoctorHereTests {
         #expect(process(oomScoreAdjustment: 500) == ["process-expendable"])
     }
 
-    @Test("the snapshot of a process are read from /proc")
+    @Test("the snapshot of a process is read from /proc")
     func ownProcess() throws {
         let snapshot = try #require(ProcessSnapshot(of: getpid()))
         #expect(snapshot.policy == Int(sched_getscheduler(0)))

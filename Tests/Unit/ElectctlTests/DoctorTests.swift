@@ -10,7 +10,7 @@ import Testing
 
 @testable import electctl
 
-/// Each finding of `electctl doctor`, from snapshot in which only that is wrong.
+/// Each finding of `electctl doctor`, from a snapshot in which only that is wrong.
 @Suite("electctl doctor")
 struct DoctorTests {
     private func codes(_ examination: Examination) -> [String] {

@@ -12,8 +12,8 @@ struct AddCommand: ParsableCommand {
         commandName: "add",
         abstract: "Allow a host with this name to join.",
         discussion: """
-            Required with admission=approve; otherwise it only sets the role in advance. The host itself \
-            needs Join= in its configuration and the cluster key.
+            Required with admission=approve; otherwise it only sets the role in advance. This command \
+            only reserves the name: run 'electctl join' on the host afterwards.
             """
     )
 
@@ -183,10 +183,14 @@ struct PauseCommand: ParsableCommand {
         help: ArgumentHelp("How long, at most a day.", valueName: "time"),
         transform: timeSpan
     )
-    var duration: Span
+    var duration: Span?
+    @Argument(help: "The same as --for.", transform: timeSpan) var time: Span?
     @OptionGroup var options: ChangeOptions
 
     func run() throws {
+        guard duration == nil || time == nil, let duration = duration ?? time else {
+            throw Failure(.usage, "say once how long the pause lasts, as in 'electctl pause 10min'")
+        }
         let milliseconds = UInt64(clamping: duration.wholeMilliseconds)
         let done = "automatic changes of the leader are paused for \(duration.exactText)"
         try options.make(.pause(milliseconds: milliseconds), done: done)

@@ -25,10 +25,16 @@ struct TransferCommand: ParsableCommand {
         completion: memberCompletion()
     )
     var to: String?
+    @Argument(help: "The same as --to.", completion: memberCompletion()) var name: String?
     @OptionGroup var timeoutOption: TimeoutOption
     @Flag(help: "Wait until the next leader has its lease.") var wait = false
     @Flag(name: .shortAndLong, help: "Print nothing.") var quiet = false
     @Flag(help: "Print the reply as JSON.") var json = false
+
+    mutating func validate() throws {
+        if to != nil, name != nil { throw ValidationError("name the next leader only once") }
+        to = to ?? name.take()
+    }
 
     func run() throws {
         let began = Instant.now()
@@ -78,8 +84,8 @@ struct TransferCommand: ParsableCommand {
         guard let leader = answer.leader, leader != reply.to else { return }
         throw Failure(
             .failure,
-            "\(reply.to) was too slow, so \(leader) leads instead, under epoch \(answer.epoch); "
-                + "see 'electctl timing', then try again"
+            "\(reply.to) did not take over, so \(leader) leads instead, under epoch \(answer.epoch); "
+                + "'electctl status' shows whether \(reply.to) still answers"
         )
     }
 }

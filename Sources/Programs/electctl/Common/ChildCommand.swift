@@ -4,13 +4,13 @@
 
 import Glibc
 
-/// The arguments after `--` as bytes, because a `String` replaces those that are not UTF-8.
-func exactCommand() -> [[CChar]] {
+/// The last `count` arguments as bytes, because a `String` replaces those that are not UTF-8.
+func exactCommand(count: Int) -> [[CChar]] {
     let all = (0..<Int(CommandLine.argc)).map { index -> [CChar] in
         guard let word = unsafe CommandLine.unsafeArgv[index] else { return [0] }
         return unsafe Array(UnsafeBufferPointer(start: word, count: strlen(word) + 1))
     }
-    return Array(all.drop { !$0.elementsEqual("--".utf8CString) }.dropFirst())
+    return Array(all.suffix(count))
 }
 
 func unblockSignals() {

@@ -18,6 +18,9 @@ struct RunCommand: ParsableCommand {
             The exit status is that of the command; 75 if the command was ended because leadership \
             was lost, except with --forever; with --no-wait 3 if this host does not lead, and 4 if \
             that is unknown.
+
+            If this host is cut off, the command has only a fraction of the lease to stop: 0.34s with \
+            a lease of 2s. 'electctl timing' shows this time.
             """
     )
 
@@ -40,7 +43,7 @@ struct RunCommand: ParsableCommand {
         help: ArgumentHelp("The name of this job for Program= in electd.conf.", valueName: "name")
     )
     var program = "run"
-    @Argument(parsing: .postTerminator, help: "The command and its arguments, after '--'.")
+    @Argument(parsing: .postTerminator, help: "The command and its arguments; '--' is optional.")
     var command: [String]
 
     func validate() throws {
@@ -211,8 +214,9 @@ struct RunCommand: ParsableCommand {
         unsafe setenv("ELECTD_LEADER", status.selfName, 1)
         unsafe setenv("ELECTD_CLUSTER", status.cluster, 1)
         let tenure = Tenure(epoch: epoch, grace: grace)
+        let arguments = exactCommand(count: command.count)
         var watch: JobWatch
-        do { watch = try JobWatch(exactCommand(), socket: socket.path, tenure, page, hold) } catch {
+        do { watch = try JobWatch(arguments, socket: socket.path, tenure, page, hold) } catch {
             throw Failure(.failure, error.description)
         }
         watch.readiness = readiness

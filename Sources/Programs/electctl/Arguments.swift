@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+
+// People type more forms than swift-argument-parser accepts. They are rewritten before it sees them:
+//
+//      --socket PATH key rotate   ──▶   key rotate --socket PATH
+//      run --as web echo -n hi    ──▶   run --as web -- echo -n hi
+
+extension Electctl {
+    /// The options whose next argument is their value, and therefore not the name of a command.
+    private static let optionsWithValue = [
+        "--socket", "--config", "--state-dir", "--timeout", "--grace", "--as",
+    ]
+
+    static func normalized(_ arguments: [String]) -> [String] {
+        // These two belong to the parser, and are followed by no command.
+        if ["---completion", "--generate-completion-script"].contains(arguments.first) {
+            return arguments
+        }
+        var rest = arguments[...]
+        var options = removeOptions(from: &rest)
+        guard let name = rest.popFirst(), name != "--" else { return arguments }
+        if name == "run" {
+            options += removeOptions(from: &rest)
+            if let program = rest.first, program != "--" { options.append("--") }
+        }
+        guard !options.isEmpty else { return arguments }
+        let command = configuration.subcommands.first { $0.configuration.commandName == name }
+        let subcommands = command?.configuration.subcommands.map { $0.configuration.commandName }
+        var path = [name]
+        if let next = rest.first, subcommands?.contains(next) == true {
+            path.append(rest.removeFirst())
+        }
+        return path + options + rest
+    }
+
+    private static func removeOptions(from arguments: inout ArraySlice<String>) -> [String] {
+        var options: [String] = []
+        while let option = arguments.first, option.hasPrefix("-"), option != "--" {
+            let count = optionsWithValue.contains(option) ? 2 : 1
+            options += arguments.prefix(count)
+            arguments = arguments.dropFirst(count)
+        }
+        return options
+    }
+}
