@@ -68,12 +68,12 @@ extension JobState {
         let gate = facts.hasJob ? facts.report.target?.gate ?? .closed : .closed
         let block = facts.block.map { "Strict=yes forbids it: \($0)" }
         let end = facts.isOff ? "jobs=off" : facts.handsOver ? "hand-over" : block
-        let awaited = facts.hasJob ? facts.report.awaitedUnit : nil
+        let awaited = facts.hasJob ? facts.report.awaitedUnit?.text : nil
 
         if facts.hasJob, let silence = facts.silence {
             self.init(.unknown, unit: Self.companion, reason: silence)
         } else if let stuck = facts.report.all(.stuck, .undemoted).first, facts.hasJob {
-            self.init(.failed, unit: stuck.unit, reason: Self.cannotEnd)
+            self.init(.failed, unit: stuck.unit.text, reason: Self.cannotEnd)
         } else if let end, gate != .closed || facts.hasHolder {
             self.init(.stopping, unit: awaited ?? "", reason: end)
         } else if facts.isOff {
@@ -115,17 +115,17 @@ extension JobState {
                 !["failed", "inactive", "active"].contains($0)
             }
             let reason = words.joined(separator: ": ")
-            self.init(.failed, unit: failure.unit, reason: reason, movesAt: series?.movesAt)
+            self.init(.failed, unit: failure.unit.text, reason: reason, movesAt: series?.movesAt)
         } else if let socket = report.first(.notListening) {
-            self.init(.failed, unit: socket.unit, reason: JobState.notListening)
+            self.init(.failed, unit: socket.unit.text, reason: JobState.notListening)
         } else if let line = report.first(.unobserved, .frozen) {
-            self.init(.stopped, unit: line.unit, reason: line.detail.words.last ?? "")
+            self.init(.stopped, unit: line.unit.text, reason: line.detail.words.last ?? "")
         } else if let stopped {
-            self.init(.stopped, unit: stopped)
+            self.init(.stopped, unit: stopped.text)
         } else if let line = report.first(.masked, .skipped) {
-            self.init(.stopped, unit: line.unit, reason: line.detail)
+            self.init(.stopped, unit: line.unit.text, reason: line.detail)
         } else if let line = starting ?? failure {
-            self.init(.starting, unit: line.unit)
+            self.init(.starting, unit: line.unit.text)
         } else if let script = report.first(.runningWithoutProcess) {
             // An init script that only loads firewall rules looks the same as one whose daemon has
             // failed to start, so report it as running but add a remark.

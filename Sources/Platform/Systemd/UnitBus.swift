@@ -4,20 +4,20 @@
 // systemctl(1) does, and so needs neither polkit nor a D-Bus daemon.
 
 internal import CSystemd
-public import ElectTypes
+package import ElectTypes
 internal import Glibc
 
-public struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
+package struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
     /// As in `StartUnit electd-leader.target`.
-    public var request: String
+    package var request: String
     /// As in `org.freedesktop.DBus.Error.AccessDenied`; empty without a reply.
-    public var name: String
-    public var message: String
+    package var name: String
+    package var message: String
 
-    public var description: String { "\(request): \(message)" }
+    package var description: String { "\(request): \(message)" }
 
     /// Whether the service manager has rejected the name of the unit.
-    public var isBadName: Bool {
+    package var isBadName: Bool {
         name.hasSuffix(".UnknownObject") || name.hasSuffix(".InvalidArgs")
     }
 
@@ -35,28 +35,46 @@ public struct BusError: Error, Equatable, Sendable, CustomStringConvertible {
 }
 
 /// A value of D-Bus. Booleans are numbers; arrays and structures are lists.
-public enum BusValue: Equatable, Sendable {
+package enum BusValue: Equatable, Sendable {
     case text(String)
     case number(UInt64)
     case list([BusValue])
 
-    public var text: String { if case .text(let text) = self { text } else { "" } }
-    public var number: UInt64 { if case .number(let number) = self { number } else { 0 } }
-    public var list: [BusValue] { if case .list(let list) = self { list } else { [] } }
-    public var texts: [String] { list.map(\.text) }
+    package var text: String { if case .text(let text) = self { text } else { "" } }
+    package var number: UInt64 { if case .number(let number) = self { number } else { 0 } }
+    package var list: [BusValue] { if case .list(let list) = self { list } else { [] } }
+    package var unit: UnitName { UnitName(text) }
+    package var units: [UnitName] { list.map(\.unit) }
+    package var texts: [String] { list.map(\.text) }
 
     /// A missing element is an empty list.
-    public subscript(index: Int) -> BusValue { index < list.count ? list[index] : .list([]) }
+    package subscript(index: Int) -> BusValue { index < list.count ? list[index] : .list([]) }
 }
 
-public enum UnitEvent: Equatable, Sendable {
+/// A unit as `systemctl list-units` shows it.
+package struct ListedUnit: Equatable, Sendable {
+    package let name: UnitName
+    package let active: ActiveState
+    package let sub: SubState
+    package let job: QueuedJob?
+
+    /// - Parameter row: An element of the reply to ListUnitsByPatterns.
+    package init(_ row: BusValue) {
+        name = row[0].unit
+        active = ActiveState(row[3].text)
+        sub = SubState(row[4].text)
+        job = row[8].text.isEmpty ? nil : QueuedJob(row[8].text)
+    }
+}
+
+package enum UnitEvent: Equatable, Sendable {
     /// `state` is nil unless the event has the `ActiveState`. `job` is 0 without one.
-    case changed(unit: String, state: String?, job: UInt64)
+    case changed(unit: UnitName, state: ActiveState?, job: UInt64)
     /// A run has ended, or a start has failed. `runTime` is that of the main process, in microseconds.
-    case exited(unit: String, isClean: Bool, runTime: UInt64)
+    case exited(unit: UnitName, isClean: Bool, runTime: UInt64)
     /// The last `changed` of the unit has the state in which the job has left it.
-    case jobEnded(UInt64, unit: String, result: String)
-    case jobQueued(UInt64, unit: String)
+    case jobEnded(UInt64, unit: UnitName, result: QueuedJobResult)
+    case jobQueued(UInt64, unit: UnitName)
     /// The service manager begins or ends a reload.
     case reload
 
@@ -65,20 +83,21 @@ public enum UnitEvent: Equatable, Sendable {
         "ExecMainExitTimestampMonotonic",
     ]
 
-    fileprivate init(of unit: String, _ values: [String: BusValue]) {
+    fileprivate init(of unit: UnitName, _ values: [String: BusValue]) {
         let start = values["ExecMainStartTimestampMonotonic"]?.number ?? 0
         let exit = values["ExecMainExitTimestampMonotonic"]?.number ?? 0
+        let result = values["Result"].map { UnitResult($0.text) }
         if exit > start {
             let isClean =
                 values["ExecMainCode"]?.number == UInt64(CLD_EXITED)
-                && values["Result"]?.text == "success"
+                && result == .success
             self = .exited(unit: unit, isClean: isClean, runTime: exit - start)
-        } else if values["Result"].map({ $0.text != "success" }) == true {
+        } else if let result, result != .success {
             self = .exited(unit: unit, isClean: false, runTime: 0)
         } else {
             self = .changed(
                 unit: unit,
-                state: values["ActiveState"]?.text,
+                state: values["ActiveState"].map { ActiveState($0.text) },
                 job: values["Job"]?[0].number ?? 0
             )
         }
@@ -87,7 +106,7 @@ public enum UnitEvent: Equatable, Sendable {
 
 /// No call takes longer than `limit`, even if the service manager hangs. `start`, `stop` and
 /// `reload` do not wait at all; the service manager handles them before later calls.
-@safe public struct UnitBus: ~Copyable {
+@safe package struct UnitBus: ~Copyable {
     private let bus: OpaquePointer
 
     private static let service = "org.freedesktop.systemd1"
@@ -98,7 +117,7 @@ public enum UnitEvent: Equatable, Sendable {
     ///   - limit: nil does not wait for the connection. Then use only `ask` and `nextReply`.
     ///   - needsEvents: whether to fail without the private socket, which alone sends them. It is
     ///     missing for a moment at each `systemctl daemon-reexec`.
-    public init(limit: Span?, needsEvents: Bool = false) throws(BusError) {
+    package init(limit: Span?, needsEvents: Bool = false) throws(BusError) {
         var opened: OpaquePointer?
         var result: Int32
         if geteuid() == 0, unsafe needsEvents || access(Self.privateSocket, F_OK) == 0 {
@@ -128,7 +147,7 @@ public enum UnitEvent: Equatable, Sendable {
         unsafe self.bus = bus
     }
 
-    public func setLimit(_ limit: Span) {
+    package func setLimit(_ limit: Span) {
         _ = unsafe sd_bus_set_method_call_timeout(bus, UInt64(max(1, limit.wholeMicroseconds)))
     }
 
@@ -137,71 +156,70 @@ public enum UnitEvent: Equatable, Sendable {
 
     /// Readable when an event has arrived. A call may also receive events, so read all of them
     /// before waiting.
-    public var descriptor: Int32 { unsafe sd_bus_get_fd(bus) }
+    package var descriptor: Int32 { unsafe sd_bus_get_fd(bus) }
 
     /// Cancels a job that stops the unit.
     ///
     /// - Parameter alone: whether to start it without the units that it wants or requires.
-    public func start(_ unit: String, alone: Bool = false) throws(BusError) {
-        try send("StartUnit", [unit, alone ? "ignore-requirements" : "replace"])
+    package func start(_ unit: UnitName, alone: Bool = false) throws(BusError) {
+        try send("StartUnit", [unit.text, alone ? "ignore-requirements" : "replace"])
     }
 
     /// Does nothing unless the unit is active.
-    public func restart(_ unit: String) throws(BusError) {
-        try send("TryRestartUnit", [unit, "replace"])
+    package func restart(_ unit: UnitName) throws(BusError) {
+        try send("TryRestartUnit", [unit.text, "replace"])
     }
 
     /// Cancels a job that starts the unit.
     ///
     /// - Parameter alone: whether to stop it at once, and without the units that depend on it.
-    public func stop(_ unit: String, alone: Bool = false) throws(BusError) {
-        try send("StopUnit", [unit, alone ? "ignore-dependencies" : "replace"])
+    package func stop(_ unit: UnitName, alone: Bool = false) throws(BusError) {
+        try send("StopUnit", [unit.text, alone ? "ignore-dependencies" : "replace"])
     }
 
-    public func thaw(_ unit: String) throws(BusError) { try send("ThawUnit", [unit]) }
+    package func thaw(_ unit: UnitName) throws(BusError) { try send("ThawUnit", [unit.text]) }
 
-    public func reload() throws(BusError) { try send("Reload", []) }
+    package func reload() throws(BusError) { try send("Reload", []) }
 
-    /// Returns the loaded units that match a pattern, and loads none. `job` is the type of the
-    /// queued job, or empty.
-    public func units(
-        matching patterns: [String]
-    ) throws(BusError) -> [(name: String, active: String, sub: String, job: String)] {
-        let arguments: [BusValue] = [.list([]), .list(patterns.map { .text($0) })]
+    /// Returns those of the units that are loaded, and loads none. A template stands for all its
+    /// instances.
+    package func list(_ units: [UnitName]) throws(BusError) -> [ListedUnit] {
+        let patterns = units.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
+        let arguments: [BusValue] = [.list([]), .list(patterns.map { .text($0.text) })]
         let reply = try call("ListUnitsByPatterns", arguments)
-        return (reply.read()?.list ?? []).map { ($0[0].text, $0[3].text, $0[4].text, $0[8].text) }
+        return (reply.read()?.list ?? []).map(ListedUnit.init)
     }
 
-    package func stopJobs() throws(BusError) -> [(id: UInt64, unit: String)] {
+    package func stopJobs() throws(BusError) -> [(id: UInt64, unit: UnitName)] {
         let jobs = try call("ListJobs", []).read()?.list ?? []
-        return jobs.filter { $0[2].text == "stop" }.map { ($0[0].number, $0[1].text) }
+        return jobs.filter { QueuedJob($0[2].text) == .stop }.map { ($0[0].number, $0[1].unit) }
     }
 
-    public func text(_ property: String, of unit: String) throws(BusError) -> String {
+    package func text(_ property: String, of unit: UnitName) throws(BusError) -> String {
         try value(property, of: unit).text
     }
 
     /// - Parameter interface: `Unit`, or a type of unit such as `Service`.
-    public func value(
+    package func value(
         _ property: String,
         in interface: String = "Unit",
-        of unit: String
+        of unit: UnitName
     ) throws(BusError) -> BusValue {
         let reply = try call("Get", [.text("\(Self.service).\(interface)"), .text(property)], unit)
         return reply.read() ?? .list([])
     }
 
     /// Reads several properties with one call. A unit has only those of its type.
-    public func values(
+    package func values(
         _ properties: Set<String>,
-        of unit: String
+        of unit: UnitName
     ) throws(BusError) -> [String: BusValue] {
         let reply = try call("GetAll", [.text("")], unit)
         return reply.readDictionary(keys: properties)
     }
 
     /// Asks for a property of a unit without waiting. Returns the number of the question.
-    public func ask(_ property: String, of unit: String) throws(BusError) -> UInt64 {
+    package func ask(_ property: String, of unit: UnitName) throws(BusError) -> UInt64 {
         let message = try request("Get", [.text("\(Self.service).Unit"), .text(property)], unit)
         var question: UInt64 = 0
         let result = unsafe sd_bus_send(bus, message.pointer, &question)
@@ -211,7 +229,7 @@ public enum UnitEvent: Equatable, Sendable {
 
     /// Returns nil if no reply to `ask` waits, and drops all events. The value of an error is its
     /// message.
-    public func nextReply() throws(BusError) -> (question: UInt64, value: BusValue)? {
+    package func nextReply() throws(BusError) -> (question: UInt64, value: BusValue)? {
         while let message = try nextMessage() {
             if let question = message.question { return (question, message.read() ?? .list([])) }
         }
@@ -229,20 +247,27 @@ public enum UnitEvent: Equatable, Sendable {
     /// Returns nil if no event waits. The private socket sends events without a subscription.
     ///
     /// - Throws: if the connection is lost.
-    public func nextEvent() throws(BusError) -> UnitEvent? {
+    package func nextEvent() throws(BusError) -> UnitEvent? {
         while let message = try nextMessage() {
             switch message.member {
             case "Reloading": return .reload
             case "JobNew":
                 let values = BusValue.list((0..<3).compactMap { _ in message.read() })
-                return .jobQueued(values[0].number, unit: values[2].text)
+                return .jobQueued(values[0].number, unit: values[2].unit)
             case "JobRemoved":
                 let values = BusValue.list((0..<4).compactMap { _ in message.read() })
-                return .jobEnded(values[0].number, unit: values[2].text, result: values[3].text)
+                return .jobEnded(
+                    values[0].number,
+                    unit: values[2].unit,
+                    result: QueuedJobResult(values[3].text)
+                )
             case "PropertiesChanged":
                 guard let unit = message.object(below: "\(Self.path)/unit") else { continue }
                 _ = message.read()
-                return UnitEvent(of: unit, message.readDictionary(keys: UnitEvent.properties))
+                return UnitEvent(
+                    of: UnitName(unit),
+                    message.readDictionary(keys: UnitEvent.properties)
+                )
             default: break
             }
         }
@@ -258,7 +283,7 @@ public enum UnitEvent: Equatable, Sendable {
     private func call(
         _ method: String,
         _ arguments: [BusValue],
-        _ unit: String? = nil
+        _ unit: UnitName? = nil
     ) throws(BusError) -> BusMessage {
         let message = try request(method, arguments, unit)
         var error = unsafe sd_bus_error()
@@ -274,11 +299,11 @@ public enum UnitEvent: Equatable, Sendable {
     private func request(
         _ method: String,
         _ arguments: [BusValue],
-        _ unit: String?
+        _ unit: UnitName?
     ) throws(BusError) -> BusMessage {
         var encoded: UnsafeMutablePointer<CChar>?
         defer { unsafe free(encoded) }
-        if let unit { _ = unsafe sd_bus_path_encode("\(Self.path)/unit", unit, &encoded) }
+        if let unit { _ = unsafe sd_bus_path_encode("\(Self.path)/unit", unit.text, &encoded) }
         let path = unsafe encoded.map { unsafe String(cString: $0) } ?? Self.path
         let interface = unit == nil ? "\(Self.service).Manager" : "org.freedesktop.DBus.Properties"
         var made: OpaquePointer?
@@ -298,7 +323,7 @@ public enum UnitEvent: Equatable, Sendable {
 }
 
 /// The service manager uses this clock for its timestamps.
-public func monotonicMicroseconds() -> UInt64 {
+package func monotonicMicroseconds() -> UInt64 {
     var time = timespec()
     unsafe clock_gettime(CLOCK_MONOTONIC, &time)
     return UInt64(time.tv_sec) * 1_000_000 + UInt64(time.tv_nsec) / 1_000

@@ -44,7 +44,7 @@ struct Companion: ~Copyable {
         .milliseconds(250), .milliseconds(100), .milliseconds(10)
     )
 
-    init(_ configuration: Configuration, target: String) throws(SystemError) {
+    init(_ configuration: Configuration, target: UnitName) throws(SystemError) {
         let runtime = configuration.runtimeDirectory
         let files = try SwitchDirectory(runtime: runtime)
         let signals = try SignalSource([SIGTERM, SIGINT, SIGUSR1])
@@ -56,7 +56,7 @@ struct Companion: ~Copyable {
         readiness = HostReadiness(socket: socket, moveAfter: configuration.moveAfter)
         writesGates = target == Side.leader.target && runtime == SwitchFile.defaultRuntime
         supervisor = Supervisor(holdLimit: configuration.holdLimit)
-        units = UnitWatch(target: target, fence: configuration.fence)
+        units = UnitWatch(target: target, fence: configuration.fence.map { UnitName($0) })
         lease = LeaseWatch(runtime: runtime, stopGuard: configuration.stopGuard)
     }
 
@@ -227,7 +227,7 @@ struct Companion: ~Copyable {
             for line in new.lines where report?.lines.contains(line) != true { logFinding(line) }
             report = new
             try files.write(.report, new)
-            try files.write(.status, new.statusLines)
+            try files.write(.status, new.statusLines.text)
         }
         let target = seen.set.leader.target
         notifier.status =

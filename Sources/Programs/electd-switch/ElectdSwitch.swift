@@ -90,7 +90,7 @@ struct ElectdSwitch: ParsableCommand {
         let stopGuard = configuration.stopGuard
         if isGuard { return runGuard(runtime: runtime, stopGuard) }
         do throws(SystemError) {
-            var companion = try Companion(configuration, target: target)
+            var companion = try Companion(configuration, target: UnitName(target))
             try companion.run()
             return .success
         } catch {

@@ -94,7 +94,7 @@ struct Guard: ~Copyable {
         }
     }
 
-    private func kill(_ units: [String], due: Instant?) {
+    private func kill(_ units: [UnitName], due: Instant?) {
         let killed = ControlGroups(of: units, containers: files.containers).kill()
         guard !killed.isEmpty else { return }
         let late = due.map { Instant.now() - $0 } ?? .zero
@@ -108,7 +108,7 @@ struct Guard: ~Copyable {
     }
 
     /// Returns the states of the units; nil unless systemd has replied.
-    private func stop(_ units: [String], unlessStarting spared: [String] = []) -> [String:
+    private func stop(_ units: [UnitName], unlessStarting spared: [UnitName] = []) -> [UnitName:
         UnitState]?
     {
         guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return nil }
@@ -126,9 +126,8 @@ struct Guard: ~Copyable {
         return states(of: [Side.leader.target] + units, bus)
     }
 
-    private func states(of units: [String], _ bus: borrowing UnitBus) -> [String: UnitState]? {
-        let patterns = units.map { $0.isTemplate ? $0.with(instance: "*") : $0 }
-        return (try? bus.units(matching: patterns))?.reduce(into: [:]) {
+    private func states(of units: [UnitName], _ bus: borrowing UnitBus) -> [UnitName: UnitState]? {
+        (try? bus.list(units))?.reduce(into: [:]) {
             $0[$1.name] = UnitState(active: $1.active, sub: $1.sub, job: $1.job)
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HealthChecks
+import Linux
 import Systemd
 
 /// Gives the same answers as `systemctl is-active`, over one lasting connection.
@@ -8,10 +9,6 @@ final class BusQuestions: UnitQuestions {
     private var bus: UnitBus?
     private var unanswered = 0
 
-    private static let types = [
-        "service", "socket", "target", "device", "mount", "automount", "swap", "timer", "path",
-        "slice", "scope",
-    ]
     /// Questions to a service manager that hangs must not pile up.
     private static let unansweredMax = 64
 
@@ -22,16 +19,16 @@ final class BusQuestions: UnitQuestions {
             bus = try? UnitBus(limit: nil)
             unanswered = 0
         }
-        let hasType = Self.types.contains { unit.hasSuffix(".\($0)") }
+        let hasType = UnitName(unit).kind != nil
         unanswered += 1
-        return try? bus?.ask("ActiveState", of: hasType ? unit : "\(unit).service")
+        return try? bus?.ask("ActiveState", of: hasType ? UnitName(unit) : "\(unit).service")
     }
 
     func nextAnswer() -> (question: UInt64, isActive: Bool)? {
         do {
             guard let (question, state) = try bus?.nextReply() else { return nil }
             unanswered -= 1
-            return (question, ["active", "reloading", "refreshing"].contains(state.text))
+            return (question, ActiveState(state.text).isUp)
         } catch {
             bus = nil
             return nil

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Glibc
 import Testing
 
@@ -29,7 +30,7 @@ struct ControlGroupsTests {
         group("system.slice/system-job.slice/job@a.service/inner", .max)
         group("machine.slice/box.scope/system.slice/other.service", .max)
         group("system.slice/_memory.service", .max)
-        func populated(_ units: String...) -> Set<String> {
+        func populated(_ units: UnitName...) -> Set<UnitName> {
             ControlGroups(of: units, below: [root]).populated
         }
         #expect(populated("job@a.service") == ["job@a.service"])

@@ -15,7 +15,7 @@ final class GateTests {
 
     deinit { try? FileManager.default.removeItem(atPath: root) }
 
-    private func facts(needs: [String] = [], dropIns: [String] = []) -> UnitFacts {
+    private func facts(needs: [UnitName] = [], dropIns: [String] = []) -> UnitFacts {
         var facts = UnitFacts()
         facts.needs = needs
         facts.dropIns = dropIns
@@ -23,7 +23,7 @@ final class GateTests {
     }
 
     /// The generated text for each unit. A relative name is below /etc/systemd/system.
-    private func generated(_ files: [String: String]) throws -> [String: String] {
+    private func generated(_ files: [String: String]) throws -> [UnitName: String] {
         for (name, text) in files {
             let file = URL(
                 filePath: root + (name.hasPrefix("/") ? "" : "/etc/systemd/system/") + name
@@ -63,7 +63,7 @@ final class GateTests {
         ])
         let units =
             "a.timer b.service c.socket c@.service data.mount db.service db@.service dump@.service"
-        #expect(texts.filter { $1.contains("Condition") }.keys.sorted() == units.words)
+        #expect(texts.filter { $1.contains("Condition") }.keys.sorted() == [UnitName](text: units))
         #expect(texts["db@.service"] == DropIn.gate(.leader, of: "db@.service").text)
         #expect(texts["b.service"]?.contains("Before=shutdown.target") == true)
         #expect(texts["c.socket"]?.contains("After=") == false)

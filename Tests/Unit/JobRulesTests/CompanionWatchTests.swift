@@ -125,8 +125,8 @@ import Testing
     @Test("the guard offers no kill for a mount or an unfenced promotion")
     func verdicts() {
         var files = SwitchState()
-        func verdict(_ active: String?, hasFence: Bool = false) -> GuardRules.Progress? {
-            let states = active.map { ["a.service": UnitState(active: $0, job: "stop")] }
+        func verdict(_ active: ActiveState?, hasFence: Bool = false) -> GuardRules.Progress? {
+            let states = active.map { [UnitName("a.service"): UnitState(active: $0, job: .stop)] }
             return GuardRules.progress(
                 files,
                 hasFence: hasFence,
@@ -135,19 +135,19 @@ import Testing
             )
         }
         files.listed = ["a.service"]
-        #expect(verdict(nil) == .verdict(.killable) && verdict("failed") == .verdict(.ended))
+        #expect(verdict(nil) == .verdict(.killable) && verdict(.failed) == .verdict(.ended))
         for report in [nil, UnitReport(text: "escapes a.service")] {
             #expect(GuardRules.progress(files, hasFence: true, report: report, states: nil) == nil)
         }
         files.markers = ["a.service": .begun]
         #expect(verdict(nil) == nil && verdict(nil, hasFence: true) == .verdict(.killable))
         #expect(
-            verdict("inactive") == .verdict(.ended)
-                && verdict("failed") == .undemoted(["a.service"])
+            verdict(.inactive) == .verdict(.ended)
+                && verdict(.failed) == .undemoted(["a.service"])
         )
-        #expect(verdict("failed", hasFence: true) == .verdict(.ended))
+        #expect(verdict(.failed, hasFence: true) == .verdict(.ended))
         files.listed = ["data.mount"]
-        #expect(verdict(nil, hasFence: true) == nil && verdict("deactivating") == nil)
+        #expect(verdict(nil, hasFence: true) == nil && verdict(.deactivating) == nil)
     }
 
     @Test("a failed write of the files is repeated")

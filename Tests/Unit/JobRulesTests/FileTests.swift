@@ -53,9 +53,9 @@ import Testing
             "idle a masked": .masked,
             "idle a skipped": .skipped,
             "missing a inactive stopped": .stoppedByHand,
-            "missing a failed not-started": .notStarted(state: "failed"),
+            "missing a failed not-started": .notStarted(state: .failed),
             "missing a restarting signal": .failed(state: "restarting", reason: "signal"),
-            "stopping a is deactivating": .stopping(.state("deactivating")),
+            "stopping a is deactivating": .stopping(.state(.deactivating)),
             "stopping a stops after another unit": .stopping(.awaitsOtherUnit),
             "stopping a is still mounted": .stopping(.mount),
             "stopping a has left processes": .stopping(.processes),
@@ -109,7 +109,7 @@ import Testing
     @Test("the list and the gate decide the state of the units")
     func units() {
         var files = JobFiles()
-        func units(_ listed: [String]?, isOpen: Bool) -> JobFiles.Units {
+        func units(_ listed: [UnitName]?, isOpen: Bool) -> JobFiles.Units {
             files.updateUnits(
                 listed: listed,
                 isGateOpen: isOpen,

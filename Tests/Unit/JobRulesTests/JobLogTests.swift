@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Testing
 
 @testable import JobRules
@@ -9,17 +10,17 @@ import Testing
 
     private mutating func finish(
         _ job: UInt64,
-        of unit: String,
+        of unit: UnitName,
         isDown: Bool = true,
-        as result: String = "done"
+        as result: QueuedJobResult = .done
     ) {
         log.observeState(of: unit, isDown: isDown, job: job)
         log.recordEnd(of: job, for: unit, result: result)
     }
 
-    private func history(of unit: String) -> JobHistory? {
+    private func history(of unit: UnitName) -> JobHistory? {
         var log = log
-        var states = ["app": UnitState(), "db": UnitState()]
+        var states: [UnitName: UnitState] = ["app": UnitState(), "db": UnitState()]
         log.complete(&states)
         return states[unit]?.jobs
     }
@@ -69,12 +70,12 @@ import Testing
 
     @Test(
         "a job that does not succeed is no stop",
-        arguments: ["failed", "canceled", "dependency"]
+        arguments: [QueuedJobResult.failed, .canceled, .dependency, .other]
     )
-    mutating func unsuccessful(result: String) {
+    mutating func unsuccessful(result: QueuedJobResult) {
         finish(1, of: "app", as: result)
         #expect(history(of: "app")?.wasStopped == false)
-        #expect(history(of: "app")?.lostDependency == (result == "dependency"))
+        #expect(history(of: "app")?.lostDependency == (result == .dependency))
     }
 
     @Test(
@@ -83,11 +84,11 @@ import Testing
     )
     func fatalReload(lastJob: UInt64) {
         var log = JobLog()
-        var states = ["a": UnitState(active: "inactive")]
+        var states: [UnitName: UnitState] = ["a": UnitState(active: .inactive)]
         log.observeState(of: "a", isDown: false, isReloading: true, job: 1)
         log.observeState(of: "a", isDown: false, isReloading: true, job: lastJob)
         log.observeState(of: "a", isDown: true, job: lastJob)
-        log.recordEnd(of: lastJob, for: "a", result: "done")
+        log.recordEnd(of: lastJob, for: "a", result: .done)
         log.complete(&states)
         #expect(states["a"]?.jobs.wasStopped == (lastJob == 2))
     }
@@ -95,11 +96,13 @@ import Testing
     @Test("a stop job stays a stop although the service reloads while it waits")
     func reloadBeforeStop() {
         var log = JobLog()
-        var states = ["a": UnitState(active: "active", sub: "running", job: "stop")]
+        var states: [UnitName: UnitState] = [
+            "a": UnitState(active: .active, sub: .running, job: .stop)
+        ]
         log.observeState(of: "a", isDown: false, isReloading: true, job: 1)
         log.complete(&states)
         log.observeState(of: "a", isDown: true, job: 1)
-        log.recordEnd(of: 1, for: "a", result: "done")
+        log.recordEnd(of: 1, for: "a", result: .done)
         log.complete(&states)
         #expect(states["a"]?.jobs.wasStopped == true)
     }

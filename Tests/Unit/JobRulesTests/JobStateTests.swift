@@ -64,10 +64,10 @@ import Testing
         var target = UnitFacts()
         var masked = UnitFacts()
         target.needs = ["a.service", "b.service"]
-        masked.load = "masked"
+        masked.load = .masked
         seen.set = UnitSet([Side.leader.target: target, "a.service": masked])
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 0)
-        seen.units["b.service"] = UnitState(active: "active", sub: "running", job: "")
+        seen.units["b.service"] = UnitState(active: .active, sub: .running, job: nil)
         let report = UnitReport(seen.targetLine + seen.states).text
         #expect(state(report) == JobState(.stopped, unit: "a.service", reason: "masked"))
         seen.units = [:]

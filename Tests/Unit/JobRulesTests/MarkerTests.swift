@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Testing
 
 @testable import JobRules
 
 @Suite("the markers of promotions")
 struct MarkerTests {
-    private static let unit = "a.service"
+    private static let unit: UnitName = "a.service"
     private static let prepares = LastStart(id: "2", isOver: false, isUndone: false)
     private static let skipped = LastStart(id: "2", isUndone: false)
     private static let promotes = LastStart(id: "2", hasBegun: true, isOver: false, isUndone: false)
@@ -36,20 +37,20 @@ struct MarkerTests {
         (.finished("2"), demoted, .undone("2"), nil),
     ]
 
-    private func observation(_ start: LastStart, sub: String) -> Observation {
+    private func observation(_ start: LastStart, sub: SubState) -> Observation {
         var seen = Observation()
         seen.set = UnitSet([
             Side.leader.target: UnitFacts(needs: [Self.unit]),
             Self.unit: UnitFacts(isOneshot: true, remainsAfterExit: true, hasStopCommand: true),
         ])
-        let active = start.isOver ? "failed" : "active"
+        let active: ActiveState = start.isOver ? .failed : .active
         seen.units[Self.unit] = UnitState(active: active, sub: sub, lastStart: start)
         return seen
     }
 
     @Test("only evidence removes a marker, and only behind a closed gate", arguments: rows)
     func due(old: Marker?, start: LastStart, open: Marker?, closed: Marker?) {
-        var seen = observation(start, sub: start.isComplete ? "exited" : "dead")
+        var seen = observation(start, sub: start.isComplete ? .exited : .dead)
         seen.files.markers[Self.unit] = old
         #expect(seen.dueMarkers[Self.unit] == closed)
         seen.files.gates[.leader] = OpenGate(epoch: 1, since: 1)
@@ -58,7 +59,7 @@ struct MarkerTests {
 
     @Test("a start that ends between two questions may have left processes")
     func lateStart() {
-        var seen = observation(Self.promoted, sub: "start")
+        var seen = observation(Self.promoted, sub: .other("start"))
         seen.files.markers[Self.unit] = .begun
         #expect(seen.dueMarkers[Self.unit] == .begun)
     }

@@ -9,13 +9,13 @@ import Testing
 /// has opened at 10.
 private struct Leader {
     static let target = Side.leader.target
-    static let job = "job.service"
+    static let job: UnitName = "job.service"
     var seen = Observation()
     private var supervisor = Supervisor(holdLimit: .seconds(90))
     private var now = Instant.zero
 
     /// The job is not a member, like an instance of PostgreSQL.
-    init(_ change: (inout [String: UnitFacts]) -> Void = { _ in }) {
+    init(_ change: (inout [UnitName: UnitFacts]) -> Void = { _ in }) {
         var facts = [
             Self.target: UnitFacts(needs: ["all.service"]),
             "all.service": UnitFacts(dependents: [Self.job], needs: [Self.job]),
@@ -26,15 +26,15 @@ private struct Leader {
         seen.hold = .held
         seen.set = UnitSet(facts)
         seen.isCurrent = true
-        seen.units = facts.mapValues { _ in UnitState(active: "active", sub: "running", job: "") }
+        seen.units = facts.mapValues { _ in UnitState(active: .active, sub: .running, job: nil) }
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 10_000_000)
         seen.files.listed = seen.names(.leader)
     }
 
     mutating func end(
-        _ unit: String = job,
-        as active: String = "failed",
-        result: String = "signal",
+        _ unit: UnitName = job,
+        as active: ActiveState = .failed,
+        result: UnitResult = .signal,
         started: UInt64 = 11,
         at left: UInt64 = 20
     ) {
@@ -42,7 +42,7 @@ private struct Leader {
         state.result = result
         state.leftAt = left * 1_000_000
         state.downAt = state.leftAt
-        state.mainExit = result == "success" ? .clean : .signal
+        state.mainExit = result == .success ? .clean : .signal
         seen.units[unit] = state
     }
 
@@ -93,7 +93,7 @@ struct OutageTests {
 
     @Test("a crash is followed by a start unless the unit has its own rule, and always counts")
     func crash() {
-        for rule in [nil, "no", "on-abort"] {
+        for rule in [nil, RestartPolicy.no, .other] {
             var host = Leader { $0[job]?.restart = rule }
             host.end()
             #expect(host.starts() == (rule == nil ? [.start(job)] : []))
@@ -114,7 +114,7 @@ struct OutageTests {
     @Test("a clean exit is a stop, even if the stop command fails after it")
     func cleanExit() {
         var host = Leader()
-        host.end(result: "exit-code")
+        host.end(result: .exitCode)
         host.seen.units[job]?.mainExit = .clean
         #expect(host.starts() == [])
         #expect(host.detail == "inactive stopped")
@@ -122,8 +122,8 @@ struct OutageTests {
 
     @Test("a restart that failed with a dependency is made up for")
     func cancelledRestart() {
-        var host = Leader { $0[job]?.restart = "always" }
-        host.end(as: "inactive")
+        var host = Leader { $0[job]?.restart = .always }
+        host.end(as: .inactive)
         #expect(host.starts() == [.start(job)])
     }
 
@@ -132,7 +132,7 @@ struct OutageTests {
     )
     func forking() {
         var host = Leader { $0[job]?.isForking = true }
-        host.seen.units[job]?.sub = "exited"
+        host.seen.units[job]?.sub = .exited
         #expect(host.starts() == [])
         #expect(host.seen.failure == nil && host.detail == "no-process")
         host.seen.units[job]?.hadProcesses = true
@@ -141,9 +141,9 @@ struct OutageTests {
         #expect(host.starts() == [.restart(job)])
 
         // Once it was seen to run, a start that leaves no process has failed too.
-        host.seen.units[job] = UnitState(active: "active", sub: "running", job: "")
+        host.seen.units[job] = UnitState(active: .active, sub: .running, job: nil)
         #expect(host.starts() == [])
-        host.seen.units[job]?.sub = "exited"
+        host.seen.units[job]?.sub = .exited
         host.restartCompanion()
         #expect(host.starts() == [.restart(job)])
         #expect(host.seen.failure == .init(.missing, "job.service", "active no-process"))
@@ -151,20 +151,20 @@ struct OutageTests {
 
     @Test("a socket that lacks an address is reported, and restarted once its service is down")
     func changedSocket() {
-        let socket = "job.socket"
+        let socket: UnitName = "job.socket"
         var host = Leader {
             $0[Leader.target]?.needs.append(socket)
             $0[socket] = UnitFacts(dependents: ["on.service"])
             $0["on.service", default: UnitFacts()].triggeredBy = [socket]
         }
-        func actions(_ sub: String, on addresses: Set<String>) -> [Supervisor.Action] {
+        func actions(_ sub: SubState, on addresses: Set<String>) -> [Supervisor.Action] {
             host.seen.units[socket]?.sub = sub
             host.seen.units[socket]?.listenAddresses = addresses
             return host.starts()
         }
-        #expect(actions("listening", on: ["a", "b"]) == [])
-        #expect(actions("listening", on: ["a"]) == [])
-        #expect(actions("running", on: ["b"]) == [])
+        #expect(actions(.listening, on: ["a", "b"]) == [])
+        #expect(actions(.listening, on: ["a"]) == [])
+        #expect(actions(.running, on: ["b"]) == [])
         let report = UnitReport.Line(.missing, socket, "active not-listening")
         #expect(host.seen.states.contains(report))
         #expect(host.seen.failure == nil, "it does not count for MoveAfter=")
@@ -176,37 +176,37 @@ struct OutageTests {
             facts.report = UnitReport([.init("a.target", is: .target(.open(epoch: 1)))] + lines)
             return JobState(facts, at: .zero)
         }
-        #expect(state(report) == JobState(.failed, unit: socket, reason: "not-listening"))
-        #expect(state(report, crash).unit == job)
-        #expect(actions("listening", on: ["b"]) == [], "its service remains after its exit")
+        #expect(state(report) == JobState(.failed, unit: socket.text, reason: "not-listening"))
+        #expect(state(report, crash).unit == job.text)
+        #expect(actions(.listening, on: ["b"]) == [], "its service remains after its exit")
         host.seen.units["on.service"] = UnitState()
         host.restartCompanion()
-        #expect(actions("listening", on: ["a"]) == [.restart(socket)], "a reload has closed it")
+        #expect(actions(.listening, on: ["a"]) == [.restart(socket)], "a reload has closed it")
         host.seen.units[socket]?.triedAt = 11_000_000
-        #expect(actions("listening", on: ["c"]) == [])
+        #expect(actions(.listening, on: ["c"]) == [])
         #expect(!host.seen.states.contains(report))
-        _ = actions("running", on: [])
+        _ = actions(.running, on: [])
         #expect(host.seen.states.contains(report), "a typo has left no address")
-        #expect(actions("listening", on: ["c"]) == [.restart(socket)])
+        #expect(actions(.listening, on: ["c"]) == [.restart(socket)])
     }
 
     @Test(
         "of the masked units that are still active, only a service counts as running",
         arguments: ["more.socket", "more.path", "more.service"]
     )
-    func maskedWhileActive(unit: String) {
+    func maskedWhileActive(unit: UnitName) {
         var host = Leader {
             $0[Leader.target]?.needs.append(unit)
-            $0[unit, default: UnitFacts()].load = "masked"
+            $0[unit, default: UnitFacts()].load = .masked
         }
-        host.seen.units[unit] = UnitState(active: "active", sub: "running")
+        host.seen.units[unit] = UnitState(active: .active, sub: .running)
         #expect(host.seen.states.contains(.init(unit, is: unit.isService ? .running : .masked)))
     }
 
     @Test("a stop counts even if the unit fails in it, also for the next companion")
     func failedStop() {
         var host = Leader()
-        host.end(result: "timeout")
+        host.end(result: .timeout)
         host.seen.units[job]?.jobs.wasStopped = true
         #expect(host.starts() == [])
         host.restartCompanion()
@@ -221,7 +221,7 @@ struct OutageTests {
     func calledOff() {
         for epoch: UInt64 in [7, 9] {
             var host = Leader { $0["all.service"]?.isPlaceholder = true }
-            host.end(as: "inactive", result: "success")
+            host.end(as: .inactive, result: .success)
             #expect(host.starts() == [])
             let groups = [Leader.target, "all.service"]
             let due = groups.map(
@@ -236,7 +236,7 @@ struct OutageTests {
     @Test("jobs=on starts a unit that was stopped before jobs=off")
     func switchedOn() {
         var host = Leader()
-        host.end(as: "inactive", result: "success")
+        host.end(as: .inactive, result: .success)
         #expect(host.abortHandover(isJobAllowed: false).first == .start(Leader.target))
     }
 
@@ -244,7 +244,7 @@ struct OutageTests {
     func firstStop() {
         var host = Leader()
         #expect(host.starts() == [])
-        host.end(as: "inactive", result: "success", started: 5)
+        host.end(as: .inactive, result: .success, started: 5)
         host.restartCompanion()
         #expect(host.starts() == [])
         #expect(host.detail == "inactive stopped")
@@ -262,11 +262,11 @@ struct OutageTests {
             }
             host.end("db.service", at: 15)
             host.seen.units["db.service"]?.jobs.wasStopped = !isCrash
-            host.seen.units[job]?.job = "stop"
+            host.seen.units[job]?.job = .stop
             #expect(host.starts() == [])
-            host.end(as: "inactive", result: "success")
+            host.end(as: .inactive, result: .success)
             #expect(host.detail == (isCrash ? "inactive dependency" : "inactive stopped"))
-            host.seen.units["db.service"] = UnitState(active: "active", job: "")
+            host.seen.units["db.service"] = UnitState(active: .active, job: nil)
             #expect(host.starts(within: 0) == (isCrash ? [.start(job)] : []))
         }
     }
@@ -275,12 +275,14 @@ struct OutageTests {
         "a death by SIGTERM is a failure that only Restart=no and RestartPreventExitStatus= leave down"
     )
     func signal() {
-        for (rule, isPrevented) in [("on-failure", false), ("no", false), ("always", true)] {
+        for (rule, isPrevented) in [
+            (RestartPolicy.onFailure, false), (.no, false), (.always, true),
+        ] {
             var host = Leader { $0[job]?.restart = rule }
-            host.end(as: "inactive", result: "success")
+            host.end(as: .inactive, result: .success)
             host.seen.units[job]?.mainExit = .signal
             host.seen.units[job]?.isRestartPrevented = isPrevented
-            #expect(host.starts() == (rule == "on-failure" ? [.start(job)] : []))
+            #expect(host.starts() == (rule == .onFailure ? [.start(job)] : []))
             #expect(host.seen.failure?.detail == "inactive signal")
         }
     }
@@ -306,7 +308,7 @@ struct OutageTests {
     func stoppedDependency(isStoppedAgain: Bool) {
         var host = Leader { $0[job] = UnitFacts(dependsOn: ["db.service"]) }
         for unit in [job, "db.service"] {
-            host.end(unit, result: "exit-code")
+            host.end(unit, result: .exitCode)
             host.seen.units[unit]?.jobs.wasStopped = true
         }
         host.seen.units[job]?.jobs.earlierStops = ["unrelated.service", "db.service"]
@@ -315,7 +317,7 @@ struct OutageTests {
         #expect(host.detail == "inactive stopped db.service" && host.seen.failure == nil)
         host.seen.units[job]?.jobs = JobHistory()
         host.seen.units[job]?.jobs.wasStoppedAgain = isStoppedAgain
-        host.seen.units["db.service"] = UnitState(active: "active", job: "")
+        host.seen.units["db.service"] = UnitState(active: .active, job: nil)
         #expect(host.starts(within: 0) == (isStoppedAgain ? [] : [.start(job)]))
     }
 
@@ -328,7 +330,7 @@ struct OutageTests {
         }
         host.seen.units[job]?.jobs.earlierStops = ["db.service"]
         #expect(host.starts() == [])
-        host.seen.units["db.service"] = UnitState(active: "active", job: "")
+        host.seen.units["db.service"] = UnitState(active: .active, job: nil)
         #expect(host.starts(within: 0) == (time < 20 ? [.start(job)] : []))
     }
 
@@ -354,7 +356,7 @@ struct OutageTests {
             $0["db.service", default: UnitFacts()].stopsWhenUnneeded = isUnneeded
         }
         host.end()
-        host.end("db.service", as: "inactive", result: "success")
+        host.end("db.service", as: .inactive, result: .success)
         host.seen.units["db.service"]?.jobs.wasStopped = isUnneeded
         host.seen.units["db.service"]?.hasEndedItself = !isUnneeded
         #expect(host.starts() == [.start(job)] && host.seen.failure?.unit == job)
@@ -364,7 +366,7 @@ struct OutageTests {
         "a skipped service has failed if only an address, a mount, a task or its own socket is left"
     )
     func skippedAlone() {
-        let others = [
+        let others: [UnitName] = [
             "electd-address@10.0.0.9-24.service", "a.mount", "task.service", "job.socket",
             "job.timer", "b.socket",
             "b.service",
@@ -377,11 +379,11 @@ struct OutageTests {
                 ]
                 $0[job] = UnitFacts(triggeredBy: ["job.socket", "job.timer"])
             }
-            host.end(as: "inactive", result: "success")
+            host.end(as: .inactive, result: .success)
             host.seen.units[job]?.refusal = .condition
             if other == "task.service" {
                 #expect(host.seen.failure == nil, "the task is still at work")
-                host.end(other, as: "inactive", result: "success")
+                host.end(other, as: .inactive, result: .success)
             }
             return host.seen.failure != nil
         }
@@ -393,14 +395,14 @@ struct OutageTests {
         arguments: [false, true],
         [[], ["b.service"]]
     )
-    func skippedHelper(isOneshot: Bool, required: [String]) {
+    func skippedHelper(isOneshot: Bool, required: [UnitName]) {
         var host = Leader {
             $0[Leader.target] = UnitFacts(needs: ["all.service", "b.service"])
             $0["b.service"] = UnitFacts()
             $0["all.service"]?.isOneshot = isOneshot
             $0["all.service"]?.requires = required
         }
-        host.end(as: "inactive", result: "success")
+        host.end(as: .inactive, result: .success)
         host.seen.units[job]?.refusal = .condition
         #expect(
             host.seen.states.contains(
@@ -414,7 +416,7 @@ struct OutageTests {
         var host = Leader()
         host.end()
         #expect(host.starts(within: 0) == [])
-        host.end(as: "inactive", result: "success")
+        host.end(as: .inactive, result: .success)
         #expect(host.starts(within: 0) == [.start(job)])
     }
 
@@ -428,7 +430,7 @@ struct OutageTests {
         ] {
             var host = Leader()
             _ = host.starts()
-            host.end(as: "inactive", result: hasCrashed ? "signal" : "success")
+            host.end(as: .inactive, result: hasCrashed ? .signal : .success)
             host.seen.units[job]?.refusal = refusal
             #expect(host.detail == detail)
         }
@@ -437,9 +439,9 @@ struct OutageTests {
     @Test("with Restart=no, the processes of a script may end")
     func scriptWithoutRestart() {
         var host = Leader {
-            $0[job]?.isForking = true; $0[job]?.restart = "no"
+            $0[job]?.isForking = true; $0[job]?.restart = .no
         }
-        host.seen.units[job]?.sub = "exited"
+        host.seen.units[job]?.sub = .exited
         host.seen.units[job]?.hadProcesses = true
         #expect(host.seen.failure == nil)
     }
@@ -450,14 +452,14 @@ struct OutageTests {
             var host = Leader { facts in
                 facts[Leader.target] = UnitFacts(dependsOn: [job], needs: [job])
                 facts[Leader.target]?.boundTo = [job]
-                facts[job]?.restart = "always"
+                facts[job]?.restart = .always
             }
-            host.end(as: "inactive", at: isCrash ? 20 : 21)
-            host.end(Leader.target, as: "inactive", result: "success")
+            host.end(as: .inactive, at: isCrash ? 20 : 21)
+            host.end(Leader.target, as: .inactive, result: .success)
             host.seen.units[Leader.target]?.leftAt += 1
             for unit in [job, Leader.target] { host.seen.units[unit]?.jobs.wasStopped = true }
             #expect(host.starts() == (isCrash ? [.start(job)] : []))
-            host.seen.units[job] = UnitState(active: "active", job: "")
+            host.seen.units[job] = UnitState(active: .active, job: nil)
             #expect(host.starts(within: 0) == (isCrash ? [.startAlone(Leader.target)] : []))
         }
     }

@@ -8,8 +8,8 @@ import Testing
 /// All actions of each transition between the phases of the units, in their order.
 @Suite struct PhaseTests {
     private let target = Side.leader.target
-    private let a = "a.service"
-    private let b = "b.service"
+    private let a: UnitName = "a.service"
+    private let b: UnitName = "b.service"
     private let gate = OpenGate(epoch: 7, since: 1)
     private var supervisor = Supervisor(holdLimit: .seconds(10))
     private var seen = Observation()
@@ -30,7 +30,7 @@ import Testing
         seen.files.listed = [target, a, b]
         seen.files.gates = [.leader: gate]
         seen.files.environments = seen.environments
-        for unit in [target, a, b] { seen.units[unit] = UnitState(active: "active", triedAt: 2) }
+        for unit in [target, a, b] { seen.units[unit] = UnitState(active: .active, triedAt: 2) }
     }
 
     private mutating func expect(
@@ -89,7 +89,7 @@ import Testing
         script.isForking = true
         install(script)
         runAll()
-        seen.units[a]?.sub = "exited"
+        seen.units[a]?.sub = .exited
         seen.units[a]?.hadProcesses = true
         expect()
         expect(.warn("\(a) has no process left: restarting it"), .restart(a), second: 1)
@@ -108,7 +108,7 @@ import Testing
     mutating func unkillable() {
         seen.files.listed = [a]
         seen.isEnding = true
-        seen.units[a] = UnitState(active: "deactivating", job: "stop")
+        seen.units[a] = UnitState(active: .deactivating, job: .stop)
         expect()
         expect(.kill([a]), .warn("cannot end \(a): exiting anyway"), .exit, second: 16)
     }
@@ -119,7 +119,7 @@ import Testing
         seen.files = SwitchState(listed: [a], markers: [a: .finished("1")])
         seen.hold = .letGo
         seen.units[a] = UnitState(
-            active: "failed",
+            active: .failed,
             lastStart: LastStart(id: "1", hasBegun: true, isUndone: false)
         )
         expect(
@@ -139,7 +139,7 @@ import Testing
     @Test("a unit that runs on a follower is stopped, and reported once")
     mutating func stray() {
         seen.lease = nil
-        seen.units[a] = UnitState(active: "active")
+        seen.units[a] = UnitState(active: .active)
         expect(
             .warn("\(a) runs although this host does not lead: stopping it"),
             .stop(a, alone: false)

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+
 @testable import JobRules
 
 // Short ways to write the values that the companion fills in field by field.
 
 extension UnitFacts {
     init(
-        dependents: [String] = [],
-        dependsOn: [String] = [],
-        needs: [String] = [],
-        neededBy: [String] = [],
-        requires: [String] = [],
-        triggeredBy: [String] = [],
-        before: [String] = [],
-        after: [String] = [],
+        dependents: [UnitName] = [],
+        dependsOn: [UnitName] = [],
+        needs: [UnitName] = [],
+        neededBy: [UnitName] = [],
+        requires: [UnitName] = [],
+        triggeredBy: [UnitName] = [],
+        before: [UnitName] = [],
+        after: [UnitName] = [],
         dropIns: [String] = [],
         conditions: [String] = [],
         isOneshot: Bool = false,
@@ -41,15 +43,15 @@ extension UnitFacts {
 
 extension UnitState {
     init(
-        active: String = "inactive",
-        sub: String = "dead",
+        active: ActiveState = .inactive,
+        sub: SubState = .dead,
         hasProcesses: Bool = false,
         hasAddress: Bool = false,
         triedAt: UInt64 = 0,
         restarts: UInt64 = 0,
         lastStart: LastStart = LastStart()
     ) {
-        self.init(active: active, sub: sub, job: "")
+        self.init(active: active, sub: sub, job: nil)
         self.hasProcesses = hasProcesses
         self.hasAddress = hasAddress
         self.triedAt = triedAt
@@ -77,9 +79,9 @@ extension LastStart {
 
 extension SwitchState {
     init(
-        listed: [String]? = nil,
-        markers: [String: Marker] = [:],
-        inherited: [String] = []
+        listed: [UnitName]? = nil,
+        markers: [UnitName: Marker] = [:],
+        inherited: [UnitName] = []
     ) {
         self.init()
         self.listed = listed

@@ -28,7 +28,7 @@ import Testing
     )
     mutating func boot(hasJobBegun: Bool) {
         seen.files.listed = hasJobBegun ? ["job.service"] : nil
-        let blocked = ["start", "start", "", "start"].map { job in
+        let blocked = [QueuedJob.start, .start, nil, .start].map { job in
             seen.units["network-online.target"] = UnitState(job: job)
             return obstacle() != nil
         }
@@ -39,7 +39,7 @@ import Testing
         "a host that shuts down is unready when its units have ended, and a leader a second later"
     )
     mutating func shutdown() {
-        seen.units[Observation.shutdown] = UnitState(job: "start")
+        seen.units[Observation.shutdown] = UnitState(job: .start)
         seen.files.listed = ["job.service"]
         #expect(obstacle() == nil)
         seen.files.listed = nil
@@ -52,8 +52,8 @@ import Testing
         "a service that outlasts its lease by 5 s is an obstacle, but a mount is not",
         arguments: ["job.service", "data.mount"]
     )
-    mutating func leftover(unit: String) {
-        seen.units[unit] = UnitState(active: "deactivating")
+    mutating func leftover(unit: UnitName) {
+        seen.units[unit] = UnitState(active: .deactivating)
         seen.files.listed = [unit]
         seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 1)
         #expect([obstacle(), obstacle(at: 60)] == [nil, nil])

@@ -11,14 +11,14 @@ struct SupervisorTests {
     private func second(_ count: Int) -> Instant { .zero + .seconds(count) }
 
     /// A leader on which these members run.
-    private func leading(_ members: [String: UnitFacts]) -> Observation {
+    private func leading(_ members: [UnitName: UnitFacts]) -> Observation {
         var seen = Observation()
         seen.lease = LeaseTimes(stopAt: .never, killAt: .never, epoch: 7)
         seen.hold = .held
         seen.set = UnitSet(
             members.merging([target: UnitFacts(needs: members.keys.sorted())]) { $1 }
         )
-        seen.units = seen.set.facts.mapValues { _ in UnitState(active: "active", triedAt: 2) }
+        seen.units = seen.set.facts.mapValues { _ in UnitState(active: .active, triedAt: 2) }
         seen.files.gates[.leader] = OpenGate(epoch: 7, since: 1)
         seen.files.listed = seen.names(.leader)
         seen.isCurrent = true
@@ -48,11 +48,11 @@ struct SupervisorTests {
     @Test("a shutdown closes the gate, and a stopping service may then exceed HoldLimit=")
     func slowShutdown() {
         var seen = leading(["a.service": UnitFacts()])
-        seen.units[Observation.shutdown] = UnitState(job: "start")
+        seen.units[Observation.shutdown] = UnitState(job: .start)
         #expect(step(seen).first == .close(.leader))
         seen.files.gates = [:]
         seen.isEnding = true
-        seen.units["a.service"] = UnitState(active: "deactivating", job: "stop")
+        seen.units["a.service"] = UnitState(active: .deactivating, job: .stop)
         var supervisor = Supervisor(holdLimit: .seconds(3))
         let actions = (0..<20).flatMap { supervisor.step(seen, at: second($0)) }
         #expect(!actions.contains(.exit) && !actions.contains(.kill([target, "a.service"])))
@@ -63,7 +63,7 @@ struct SupervisorTests {
     )
     func notInstalled() {
         var facts = UnitFacts()
-        facts.load = "not-found"
+        facts.load = .notFound
         var seen = leading(["a.service": facts])
         seen.units["a.service"] = nil
         #expect(seen.failure?.detail == "inactive not-found" && seen.targetLine.count == 1)
@@ -93,11 +93,11 @@ struct SupervisorTests {
         seen.set = UnitSet(
             seen.set.facts.merging(["a@.service": UnitFacts(triggeredBy: ["a.timer"])]) { $1 }
         )
-        seen.units["a@new.service"] = UnitState(active: "failed", triedAt: 2)
-        seen.units["a@old.service"] = UnitState(active: "failed", triedAt: 0)
-        seen.units["b.service"]?.active = "deactivating"
+        seen.units["a@new.service"] = UnitState(active: .failed, triedAt: 2)
+        seen.units["a@old.service"] = UnitState(active: .failed, triedAt: 0)
+        seen.units["b.service"]?.active = .deactivating
         #expect(seen.states.map(\.kind) == [.running, .starting, .failedRun, .idle])
-        seen.units["b.service"]?.result = "signal"
+        seen.units["b.service"]?.result = .signal
         #expect(seen.failure?.unit == "b.service")
         seen.units = [:]
         seen.files = SwitchState(markers: ["b.service": .begun])
@@ -128,8 +128,8 @@ struct SupervisorTests {
         seen.hold = .letGo
         seen.files.gates = [:]
         seen.units[target] = nil
-        seen.units["a.service"]?.job = "stop"
-        seen.units["b.service"] = UnitState(active: "deactivating", job: "stop")
+        seen.units["a.service"]?.job = .stop
+        seen.units["b.service"] = UnitState(active: .deactivating, job: .stop)
         #expect(step(seen) == [.list(["b.service", "a.service"])])
         #expect(seen.states.map(\.detail) == ["stops after another unit", "is deactivating"])
     }
@@ -145,8 +145,8 @@ struct SupervisorTests {
     @Test(
         "a hand-over waits for a queued start, a process and an address, and names it",
         arguments: [
-            (UnitState(job: "start"), "has a queued job"),
-            (UnitState(active: "failed", hasProcesses: true), "has left processes"),
+            (UnitState(job: .start), "has a queued job"),
+            (UnitState(active: .failed, hasProcesses: true), "has left processes"),
             (UnitState(hasAddress: true), "has left its address"),
         ]
     )
@@ -158,7 +158,7 @@ struct SupervisorTests {
         seen.units = ["a.service": state]
         #expect(!step(seen).contains(.list(nil)))
         #expect(seen.states == [.init(.stopping, "a.service", detail)])
-        seen.units = ["a.service": UnitState(active: "failed")]
+        seen.units = ["a.service": UnitState(active: .failed)]
         #expect(step(seen) == [.list(nil), .clearDemotion, .letGo])
     }
 
@@ -169,7 +169,7 @@ struct SupervisorTests {
         ])
         seen.hold = .letGo
         seen.files.gates = [:]
-        seen.units["a.service"]?.active = "activating"
+        seen.units["a.service"]?.active = .activating
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(supervisor.step(seen, at: .zero) == [])
         #expect(supervisor.step(seen, at: second(10)).first == .stop(target, alone: false))
@@ -182,7 +182,7 @@ struct SupervisorTests {
         var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts(before: ["a.service"])])
         seen.isEnding = true
         seen.files.gates = [:]
-        seen.units[Observation.shutdown] = UnitState(job: "start")
+        seen.units[Observation.shutdown] = UnitState(job: .start)
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(
             supervisor.step(seen, at: .zero) == [
@@ -202,7 +202,7 @@ struct SupervisorTests {
     @Test("a restart that systemd has given up is started while the gate is open, and else stopped")
     func lostRestart() {
         var seen = leading(["a.service": UnitFacts()])
-        seen.units["a.service"] = UnitState(active: "activating", sub: "auto-restart-queued")
+        seen.units["a.service"] = UnitState(active: .activating, sub: .autoRestartQueued)
         #expect(step(seen) == [.start("a.service")])
         seen.hold = .letGo
         seen.files.gates = [:]
@@ -213,7 +213,7 @@ struct SupervisorTests {
     @Test("a unit that was stopped by hand is reported, but is not started and is not a failure")
     func stoppedByHand() {
         var seen = leading(["a.service": UnitFacts()])
-        seen.units["a.service"]?.active = "inactive"
+        seen.units["a.service"]?.active = .inactive
         seen.units["a.service"]?.jobs.wasStopped = true
         #expect(step(seen) == [])
         #expect(seen.states == [.init(.missing, "a.service", "inactive stopped")])
@@ -224,7 +224,7 @@ struct SupervisorTests {
     func cause() {
         var seen = leading(["a.service": UnitFacts(), "b.mount": UnitFacts()])
         seen.units["a.service"] = UnitState()
-        seen.units["b.mount"]?.active = "failed"
+        seen.units["b.mount"]?.active = .failed
         #expect(seen.failure == .init(.missing, "b.mount", "failed start-failed"))
     }
 
@@ -233,7 +233,7 @@ struct SupervisorTests {
         var supervisor = Supervisor(holdLimit: .seconds(90))
         #expect(supervisor.step(leading([:]), at: .zero).withoutNotes == [])
         var seen = leading(["a.service": UnitFacts(), "task.service": UnitFacts(isOneshot: true)])
-        for unit in seen.set.leader.units { seen.units[unit]?.active = "inactive" }
+        for unit in seen.set.leader.units { seen.units[unit]?.active = .inactive }
         seen.units["a.service"]?.jobs.wasStopped = true
         #expect(supervisor.step(seen, at: second(1)).withoutNotes == [.start("a.service")])
         #expect(supervisor.step(seen, at: second(9)).withoutNotes == [])

@@ -32,7 +32,7 @@ struct UnfinishedStopTests {
         let start = LastStart(id: "1", hasBegun: true, isComplete: true, isUndone: false)
         var seen = stopping(
             UnitFacts(isOneshot: true, remainsAfterExit: true, hasStopCommand: true),
-            UnitState(active: "failed", lastStart: start)
+            UnitState(active: .failed, lastStart: start)
         )
         seen.files.markers = ["a.service": .finished("1")]
         #expect(step(seen).contains(.object(["a.service"])) && !step(seen).contains(.list(nil)))
@@ -42,7 +42,7 @@ struct UnfinishedStopTests {
 
     @Test("the gate opens again after an aborted hand-over, but after a fence the units end first")
     func aborted() {
-        var seen = stopping(UnitFacts(), UnitState(active: "deactivating"))
+        var seen = stopping(UnitFacts(), UnitState(active: .deactivating))
         seen.hold = .held
         #expect(step(seen).contains(.prepare(epoch: 7)))
         seen.files.isFenced = true

@@ -34,7 +34,7 @@ import Testing
         seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
         seen.isCurrent = true
         let looping = (0..<8).filter { time in
-            var state = UnitState(active: time < 6 ? "activating" : "active")
+            var state = UnitState(active: time < 6 ? .activating : .active)
             state.restarts = UInt64(min(time, 5))
             seen.units["job.service"] = state
             _ = failures.step(seen, at: .zero + .seconds(time))
@@ -45,7 +45,7 @@ import Testing
 
     @Test("a failed unit makes the host unready for ten times MoveAfter=")
     func failed() {
-        #expect(unready { _ in UnitState(active: "failed") } == Array(3..<33))
+        #expect(unready { _ in UnitState(active: .failed) } == Array(3..<33))
     }
 
     @Test("a job that fails whenever this host leads returns ever more rarely, but every hour")
@@ -54,7 +54,7 @@ import Testing
         var seen = Observation()
         seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
         seen.isCurrent = true
-        seen.units["job.service"] = UnitState(active: "failed")
+        seen.units["job.service"] = UnitState(active: .failed)
         var pauses = [0]
         for time in stride(from: 0, to: 12_500, by: 30) {
             let isReady = failures.step(seen, at: .zero + .seconds(time)) == nil
@@ -71,7 +71,7 @@ import Testing
         var seen = Observation()
         seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
         seen.isCurrent = true
-        seen.units["job.service"] = UnitState(active: "failed")
+        seen.units["job.service"] = UnitState(active: .failed)
         seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
         for time in 1...2 { #expect(failures.step(seen, at: .zero + .seconds(time)) == nil) }
         let moves = moveAfter == 0 ? "0" : "4000000000"
@@ -86,7 +86,7 @@ import Testing
         arguments: [false, true]
     )
     func crashLoop(isTask: Bool) {
-        let active = isTask ? "activating" : "active"
+        let active: ActiveState = isTask ? .activating : .active
         func missing(crashes: [Int]) -> [Int] {
             var failures = UnitFailures(moveAfter: .zero)
             var seen = Observation()
@@ -109,8 +109,8 @@ import Testing
 
     @Test("restarts count even if the unit is always seen running, unless they are rare")
     func restarts() {
-        #expect(unready { UnitState(active: "active", restarts: UInt64($0 / 8)) }.first == 16)
-        #expect(unready { UnitState(active: "active", restarts: UInt64($0 / 90)) }.isEmpty)
+        #expect(unready { UnitState(active: .active, restarts: UInt64($0 / 8)) }.first == 16)
+        #expect(unready { UnitState(active: .active, restarts: UInt64($0 / 90)) }.isEmpty)
     }
 
     /// The same for a host that keeps leading, beside a task that is always at work.
@@ -128,9 +128,9 @@ import Testing
         ])
         seen.isCurrent = true
         seen.files.gates[.leader] = OpenGate(epoch: 1, since: 0)
-        seen.units["task.service"] = UnitState(active: "activating")
+        seen.units["task.service"] = UnitState(active: .activating)
         return (0..<200).filter { time in
-            var state = UnitState(active: "active")
+            var state = UnitState(active: .active)
             change(time, &state)
             seen.units["job.service"] = state
             return failures.step(seen, at: .zero + .seconds(time)) != nil
@@ -141,7 +141,7 @@ import Testing
     func repaired() {
         let unready = unreadyInPause { time, state in
             if time < 15 {
-                state.active = "failed"
+                state.active = .failed
                 state.jobs.wasStopped = time > 12
             }
         }
@@ -159,7 +159,7 @@ import Testing
         var seen = Observation()
         seen.set = UnitSet([Side.leader.target: UnitFacts(needs: ["job.service"])])
         seen.isCurrent = true
-        seen.units["job.service"] = UnitState(active: "failed")
+        seen.units["job.service"] = UnitState(active: .failed)
         let unready = (0..<100).filter { time in
             seen.files.gates[.leader] = time < movesAt ? OpenGate(epoch: 1, since: 0) : nil
             seen.files.listed = time < movesAt + 5 ? ["job.service"] : nil
@@ -187,7 +187,7 @@ import Testing
 
     @Test("starts that time out count, however long they take; one slow start does not")
     func timeouts() {
-        #expect(unready { UnitState(active: "activating", restarts: UInt64($0 / 90)) }.first == 180)
-        #expect(unready { _ in UnitState(active: "activating") }.isEmpty)
+        #expect(unready { UnitState(active: .activating, restarts: UInt64($0 / 90)) }.first == 180)
+        #expect(unready { _ in UnitState(active: .activating) }.isEmpty)
     }
 }

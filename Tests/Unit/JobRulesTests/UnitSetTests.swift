@@ -26,8 +26,8 @@ struct UnitSetTests {
 
     @Test("a service must require a mount and follow it, or precede it, perhaps through another")
     func mountOrder() {
-        let mount = ["a.mount"]
-        var facts = [
+        let mount: [UnitName] = ["a.mount"]
+        var facts: [UnitName: UnitFacts] = [
             "a.mount": UnitFacts(after: ["disk.service"]),
             "disk.service": UnitFacts(),
             "db.service": UnitFacts(requires: mount, after: mount),
@@ -65,7 +65,7 @@ struct UnitSetTests {
         "each way into the target but its own Wants= can have a remark, and so can a daemon outside it"
     )
     func membership() {
-        let members = ["both.service", "linked.service", "wanted.service"]
+        let members: [UnitName] = ["both.service", "linked.service", "wanted.service"]
         var facts = [target: UnitFacts(dependents: ["off.service"], needs: members)]
         for unit in members { facts[unit] = UnitFacts(neededBy: ["multi-user.target"]) }
         facts[target]?.declared = ["wanted.service"]

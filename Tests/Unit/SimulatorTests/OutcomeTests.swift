@@ -55,7 +55,7 @@ import Testing
             let generated = type == "oneshot" ? "on-failure" : "always"
             let service = JobSetup.Service(
                 kind: type == "oneshot" ? .task : .daemon,
-                restart: restart == "unset" ? generated : restart,
+                restart: RestartPolicy(restart == "unset" ? generated : restart),
                 relation: relation
             )
             let result = try result(of: event, for: service)
@@ -74,7 +74,7 @@ import Testing
         if event == "dependency-failure" {
             // With PartOf=, the service restarts with each attempt. systemd's start limit ends those.
             world.hosts[leader].machine.dueAt[JobSetup.dependency] = nil
-            world.hosts[leader].machine[JobSetup.dependency] = UnitState(active: "failed")
+            world.hosts[leader].machine[JobSetup.dependency] = UnitState(active: .failed)
             world.pass(seconds: 1)
         }
         #expect(world.violation == nil)
@@ -99,18 +99,18 @@ extension World {
         case "crash": kill([JobSetup.service], on: host)
         case "clean-exit": kill([JobSetup.service], on: host, by: .cleanExit)
         case "signal": kill([JobSetup.service], on: host, by: .signal)
-        case "stop": request("stop", of: JobSetup.service, on: host)
+        case "stop": request(.stop, of: JobSetup.service, on: host)
         case "dependency-stop":
-            request("stop", of: JobSetup.dependency, on: host)
+            request(.stop, of: JobSetup.dependency, on: host)
             pass(seconds: 6)
             #expect(hosts[host].machine[JobSetup.dependency].isDown)
-            request("start", of: JobSetup.dependency, on: host)
+            request(.start, of: JobSetup.dependency, on: host)
         case "dependency-glitch": crashDependency(on: host, failingStarts: 1)
         case "dependency-failure": crashDependency(on: host, failingStarts: .max)
         case "reload": stall(.systemd, on: host, for: 5 * Self.second)
         default:
-            hosts[host].machine[Observation.shutdown].job = "start"
-            request("stop", of: JobSetup.service, on: host)
+            hosts[host].machine[Observation.shutdown].job = .start
+            request(.stop, of: JobSetup.service, on: host)
         }
     }
 }

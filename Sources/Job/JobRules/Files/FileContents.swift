@@ -4,6 +4,8 @@
 // During an upgrade, processes of two releases share these files while the job runs, so no format
 // may change.
 
+package import ElectTypes
+
 /// A value that is stored in one of the shared files. Parsing never fails, because the mere
 /// existence of a file has a meaning, which must not be lost if its text is damaged.
 package protocol FileContents {
@@ -19,10 +21,15 @@ extension String: FileContents {
     package var words: [String] { split(whereSeparator: \.isWhitespace).map(String.init) }
 }
 
-/// Names of units, one on each line.
-extension [String]: FileContents {
-    package init(text: String) { self = text.words }
+extension [String] {
+    /// The text of a file that has these lines.
     package var text: String { map { "\($0)\n" }.joined() }
+}
+
+/// Names of units, one on each line.
+extension [UnitName]: FileContents {
+    package init(text: String) { self = text.words.map { UnitName($0) } }
+    package var text: String { map(\.text).text }
 }
 
 /// The contents of the file `pid`: the process ID of electd-switch.
@@ -46,7 +53,9 @@ extension OpenGate: FileContents {
 extension Marker: FileContents {
     /// The file names that a unit's marker can have. Only the first is written today, but release
     /// 0.2.0 wrote both, and either may be left after an upgrade.
-    package static func fileNames(of unit: String) -> [String] { ["\(unit).stop", "\(unit).post"] }
+    package static func fileNames(of unit: UnitName) -> [String] {
+        ["\(unit).stop", "\(unit).post"]
+    }
 
     package init(text: String) {
         let id = text.words.dropFirst().first ?? ""
@@ -66,7 +75,7 @@ extension Marker: FileContents {
     }
 }
 
-extension [String: UnitNote]: FileContents {
+extension [UnitName: UnitNote]: FileContents {
     private static let listenersMark = "listeners"
 
     package init(text: String) {
@@ -81,19 +90,19 @@ extension [String: UnitNote]: FileContents {
                 .init(start: $0, kind: .init(rawValue: words[5]) ?? .failed)
             }
             let rest = words.dropFirst(6)
-            note.cause = rest.prefix { $0 != Self.listenersMark }.first
+            note.cause = rest.prefix { $0 != Self.listenersMark }.first.map { UnitName($0) }
             let open = rest.drop { $0 != Self.listenersMark }.dropFirst()
             if let word = open.first, let start = UInt64(word) {
                 note.listeners = .init(start: start, addresses: Set(open.dropFirst()))
             }
-            self[words[0]] = note
+            self[UnitName(words[0])] = note
         }
     }
 
     package var text: String {
         let lines = map { unit, note in
             let end = note.end.map { "\($0.start) \($0.kind.rawValue)" } ?? "- -"
-            var rest = note.cause.map { [$0] } ?? []
+            var rest = note.cause.map { [$0.text] } ?? []
             if let open = note.listeners {
                 rest += [Self.listenersMark, "\(open.start)"] + open.addresses.sorted()
             }
@@ -108,7 +117,7 @@ extension Containers: FileContents {
     package init(text: String) {
         self.init()
         for words in text.split(separator: "\n").map({ String($0).words }) where words.count == 2 {
-            owners[words[0]] = words[1]
+            owners[UnitName(words[0])] = UnitName(words[1])
         }
     }
 

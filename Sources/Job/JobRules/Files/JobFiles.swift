@@ -22,11 +22,11 @@ package struct JobFiles {
         /// The file `units` does not exist, so a hand-over has no units to wait for.
         case none
         /// The file `units` lists these units, and their gate is open, so systemd may start them.
-        case running([String])
+        case running([UnitName])
         /// The gate is closed or not open yet, but the listed units may be running. Once they have
         /// all stopped, `undemoted` names those whose stop command has failed to undo a promotion.
         /// `verdict` is nil unless the guard has written one recently.
-        case stopping([String], undemoted: [String] = [], verdict: GuardVerdict? = nil)
+        case stopping([UnitName], undemoted: [UnitName] = [], verdict: GuardVerdict? = nil)
 
         var isGateOpen: Bool { if case .running = self { true } else { false } }
     }
@@ -45,9 +45,9 @@ package struct JobFiles {
     ///   - version: Returns a number that changes whenever the verdict's file is rewritten.
     ///   - now: A time taken before any of the files was read.
     package mutating func updateUnits(
-        listed: [String]?,
+        listed: [UnitName]?,
         isGateOpen: @autoclosure () -> Bool,
-        undemoted: @autoclosure () -> [String]?,
+        undemoted: @autoclosure () -> [UnitName]?,
         version: (GuardVerdict) -> Int?,
         at now: Instant
     ) {

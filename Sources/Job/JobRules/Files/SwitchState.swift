@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// The contents of a gate file. The units that electd manages have a `ConditionPathExists=` on this
 /// file, so systemd starts them only while it exists. The gate is then said to be open.
 package struct OpenGate: Equatable {
@@ -17,7 +19,7 @@ package struct OpenGate: Equatable {
 /// groups of those units, but must be ended with them.
 package struct Containers: Equatable {
     /// Maps the scope unit of each container to the leader unit that started it.
-    package var owners: [String: String] = [:]
+    package var owners: [UnitName: UnitName] = [:]
 
     package init() {}
 }
@@ -46,20 +48,20 @@ package struct SwitchState: Equatable {
 
     package var gates: [Side: OpenGate] = [:]
     package var opening: OpenGate?
-    package var notes: [String: UnitNote] = [:]
+    package var notes: [UnitName: UnitNote] = [:]
     package var environments: [Side: String] = [:]
     /// The leader units that may be running, from the file `units`; nil if it does not exist.
-    package var listed: [String]?
+    package var listed: [UnitName]?
     package var containers = Containers()
-    package var markers: [String: Marker] = [:]
+    package var markers: [UnitName: Marker] = [:]
     /// systemd's current invocation ID for each unit that has a marker.
-    package var invocations: [String: String] = [:]
+    package var invocations: [UnitName: String] = [:]
     /// Whether the units of `Fence=` have been killed since the last promotion.
     package var isFenced = false
     /// Whether the file `undemoted` exists, which tells the daemon that a demotion has failed.
     package var hasObjected = false
     package var isUpgraded = false
-    package var inherited: [String] = []
+    package var inherited: [UnitName] = []
 
     package init() {}
 
@@ -71,7 +73,7 @@ package struct SwitchState: Equatable {
 
     /// The listed units whose promotion may be in effect. A promotion is a oneshot unit that changes
     /// something outside itself, such as a database's role; its stop command is the demotion.
-    package var promoted: [String] {
+    package var promoted: [UnitName] {
         markers.keys.filter { unit in (listed ?? []).contains { $0 == unit || $0 == unit.template }
         }
         .sorted()
@@ -80,7 +82,7 @@ package struct SwitchState: Equatable {
     /// The listed units to kill when the lease ends. A promotion that has finished starting is
     /// spared, because any process in it belongs to the demotion. However, if its invocation ID
     /// differs from the marker's, the unit has started again and may be promoting, so it is killed.
-    package var unitsToKill: [String] {
+    package var unitsToKill: [UnitName] {
         (listed ?? []).filter { unit in
             invocations[unit].map { markers[unit] != .finished($0) } ?? true
         }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import ElectTypes
 
 // Each line of the file `report` has a kind, a unit, and sometimes a detail:
 //
@@ -12,7 +12,7 @@ extension UnitReport: FileContents {
         lines = text.split(separator: "\n").compactMap { line in
             let words = line.split(separator: " ", maxSplits: 2).map(String.init)
             guard words.count > 1, let kind = Kind(rawValue: words[0]) else { return nil }
-            return Line(kind, words[1], words.count > 2 ? words[2] : "")
+            return Line(kind, UnitName(words[1]), words.count > 2 ? words[2] : "")
         }
     }
 
@@ -26,7 +26,7 @@ extension UnitReport: FileContents {
 }
 
 extension UnitReport.Line {
-    package init(_ kind: UnitReport.Kind, _ unit: String, _ detail: String = "") {
+    package init(_ kind: UnitReport.Kind, _ unit: UnitName, _ detail: String = "") {
         self.init(unit, is: .init(kind, detail) ?? .finding(kind, detail: detail))
     }
 
@@ -86,10 +86,11 @@ extension UnitReport.Statement {
         switch kind {
         case .target: self = .target(UInt64(detail).map { .open(epoch: $0) } ?? .closed)
         case .member: self = .member(lastRun: UInt64(first))
-        case .missing where rest == "not-started": self = .notStarted(state: first)
-        case .missing where rest.hasPrefix("stopped "): self = .stoppedWith(rest.words.last ?? "")
+        case .missing where rest == "not-started": self = .notStarted(state: ActiveState(first))
+        case .missing where rest.hasPrefix("stopped "):
+            self = .stoppedWith(UnitName(rest.words.last ?? ""))
         case .missing: self = .failed(state: first, reason: rest)
-        case .stopping where first == "is": self = .stopping(.state(rest))
+        case .stopping where first == "is": self = .stopping(.state(ActiveState(rest)))
         case .failing:
             guard let since = Self.instant(first), let movesAt = Self.instant(rest) else {
                 return nil

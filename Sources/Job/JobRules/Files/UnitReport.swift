@@ -6,10 +6,10 @@ package import ElectTypes
 /// `electctl doctor` and the metrics all come from this report, so they agree with each other.
 package struct UnitReport: Equatable, Sendable {
     package struct Line: Equatable, Sendable {
-        package var unit: String
+        package var unit: UnitName
         package var statement: Statement
 
-        package init(_ unit: String, is statement: Statement) {
+        package init(_ unit: UnitName, is statement: Statement) {
             self.unit = unit
             self.statement = statement
         }
@@ -34,16 +34,15 @@ package struct UnitReport: Equatable, Sendable {
         case skippedHelper
         case stoppedByHand
         /// The unit is down because an administrator has stopped the named dependency.
-        case stoppedWith(String)
+        case stoppedWith(UnitName)
         /// The unit stopped while electd-switch was not watching, so it is unknown whether it
         /// failed or an administrator stopped it.
         case unobserved
         case frozen
         /// A reload has changed the address of this socket unit, which takes effect only at a restart.
         case notListening
-        /// The unit should run, but systemd has not tried to start it. `state` is its
-        /// `ActiveState`.
-        case notStarted(state: String)
+        /// The unit should run, but systemd has not tried to start it.
+        case notStarted(state: ActiveState)
         case failed(state: String, reason: String)
         /// The unit has to stop, for example for a hand-over, but has not finished stopping.
         case stopping(Remnant)
@@ -63,7 +62,7 @@ package struct UnitReport: Equatable, Sendable {
     /// Why a unit that has to stop does not count as stopped yet.
     package enum Remnant: Equatable, Sendable {
         /// The unit still has this `ActiveState`, for example `deactivating`.
-        case state(String)
+        case state(ActiveState)
         /// Its stop waits for the units that are ordered after it.
         case awaitsOtherUnit
         case mount, processes, address, queuedJob
@@ -123,7 +122,7 @@ package struct UnitReport: Equatable, Sendable {
     package func all(_ kinds: Kind...) -> [Line] { lines.filter { kinds.contains($0.kind) } }
 
     /// The leader's target; nil if it has no units on this host.
-    package var target: (unit: String, gate: Gate)? {
+    package var target: (unit: UnitName, gate: Gate)? {
         for line in lines {
             if case .target(let gate) = line.statement { return (line.unit, gate) }
         }
@@ -145,7 +144,7 @@ package struct UnitReport: Equatable, Sendable {
     }
 
     /// The unit that an administrator has stopped. It need not belong to the job.
-    var stoppedUnit: String? {
+    var stoppedUnit: UnitName? {
         if let own = first(.stoppedByHand) { return own.unit }
         for case .stoppedWith(let dependency) in lines.map(\.statement) { return dependency }
         return nil
@@ -153,8 +152,8 @@ package struct UnitReport: Equatable, Sendable {
 
     /// The unit that is holding up a stop. Units that are still `active` come last, because they
     /// are only waiting for others to stop first.
-    var awaitedUnit: String? {
-        let queued: [Statement] = [.stopping(.state("active")), .stopping(.awaitsOtherUnit)]
+    var awaitedUnit: UnitName? {
+        let queued: [Statement] = [.stopping(.state(.active)), .stopping(.awaitsOtherUnit)]
         let stopping = all(.stopping)
         return (stopping.first { !queued.contains($0.statement) } ?? stopping.first)?.unit
     }

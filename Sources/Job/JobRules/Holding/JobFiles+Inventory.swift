@@ -34,7 +34,7 @@ extension JobFiles {
     private var members: [Inventory.Item] {
         report.lines.compactMap { line in
             guard case .member(let lastRun) = line.statement else { return nil }
-            return Inventory.Item(line.unit, time: lastRun ?? 0)
+            return Inventory.Item(line.unit.text, time: lastRun ?? 0)
         }
     }
 }

@@ -66,7 +66,7 @@ struct UnitWait {
         return isLate || !undemoted.isEmpty ? .abort : .wait
     }
 
-    private var state: (listed: [String], undemoted: [String], verdict: GuardVerdict?) {
+    private var state: (listed: [UnitName], undemoted: [UnitName], verdict: GuardVerdict?) {
         switch units {
         case .none: broken("a hand-over waits for units, but none is listed")
         case .running(let listed): (listed, [], nil)
@@ -92,7 +92,7 @@ struct UnitWait {
         }
         let culprits = state.undemoted.isEmpty ? state.listed : state.undemoted
         let first = culprits.first ?? Side.leader.target
-        let names = culprits.count > 1 ? "\(first) and \(culprits.count - 1) more" : first
+        let names = culprits.count > 1 ? "\(first) and \(culprits.count - 1) more" : first.text
         return state.undemoted.isEmpty
             ? "\(names) did not stop on \(host) in \(holdLimit.exactText), so \(host) continues to lead: "
                 + "run 'systemctl status \(first)' there, or raise HoldLimit="

@@ -19,7 +19,7 @@ enum DownReason: Equatable {
     /// later, was skipped while the gate was closed, or is waiting for a unit that has failed.
     case notStarted
     case stopped, unobserved, skipped
-    case awaits(dependency: String)
+    case awaits(dependency: UnitName)
     case failed, interrupted
     /// The service's daemon has died, but systemd still shows the unit as active because it has
     /// `RemainAfterExit=yes`, as SysV scripts do.
@@ -33,18 +33,18 @@ enum DownReason: Equatable {
 
 extension Observation {
     /// The notes of the units that only an administrator may start again.
-    var stoppedByHand: [String: UnitNote] {
+    var stoppedByHand: [UnitName: UnitNote] {
         dueNotes.filter { unit, note in
             // If the unit has not run since the gate opened, its stop job may be left over from the
             // last time that the gate closed, rather than come from an administrator.
-            if self[unit].job == "stop" { return note.hasRun && note.cause == nil }
+            if self[unit].job == .stop { return note.hasRun && note.cause == nil }
             return isStoppedOnPurpose(unit, .leader)
         }
     }
 
     /// Why the unit is down. Nil if it runs or need not run, or if systemd is still starting,
     /// stopping or restarting it.
-    func downReason(of unit: String, _ side: Side) -> DownReason? {
+    func downReason(of unit: UnitName, _ side: Side) -> DownReason? {
         guard unit == set[side].target || set[side].expected.contains(unit),
             let reason = recordedReason(of: unit, side)
         else { return nil }
@@ -60,11 +60,11 @@ extension Observation {
 
     /// How long electd-switch waits before it starts the unit; nil if it should leave the unit
     /// alone.
-    func delayBeforeStart(of unit: String, _ side: Side) -> Span? {
+    func delayBeforeStart(of unit: UnitName, _ side: Side) -> Span? {
         let state = self[unit]
         let facts = set[unit]
         if state.hasLostRestart { return .zero }
-        guard facts.load == "loaded", let downReason = downReason(of: unit, side) else {
+        guard facts.load == .loaded, let downReason = downReason(of: unit, side) else {
             return nil
         }
         let delay = max(facts.restartDelay, JobTimeout.unitRetry)
@@ -72,32 +72,32 @@ extension Observation {
         case .notStarted: return .zero
         case .stopped, .unobserved, .skipped: return nil
         case .awaits(let other):
-            return self[other].active == "active" && self[other].job.isEmpty ? .zero : nil
+            return self[other].active == .active && self[other].job == nil ? .zero : nil
         case .noProcess, .interrupted: return delay
         case .notListening:
             // systemd would stop the socket, and then refuse to start it while its service is active.
             let services = facts.dependents.filter { self.set[$0].triggeredBy.contains(unit) }
             let isIdle = services.allSatisfy { self[$0].isDown || self[$0].awaitsRestart }
-            return state.sub == "listening" && isIdle ? delay : nil
+            return state.sub == .listening && isIdle ? delay : nil
         case .failed:
             if state.refusal != nil || isRestartAbandoned(unit) { return delay }
-            if state.isRestartPrevented || facts.restart == "no" { return nil }
+            if state.isRestartPrevented || facts.restart == .no { return nil }
             // A stop job that followed from the failure has cancelled the restart.
             if state.jobs.wasStopped { return delay }
             // Leave the restart to the unit's `Restart=`, unless it has none, or systemd regards
             // the exit as a success, as it does after SIGTERM.
-            return facts.restart == nil || state.result == "success" ? delay : nil
+            return facts.restart == nil || state.result == .success ? delay : nil
         }
     }
 
-    func isStoppedOnPurpose(_ unit: String, _ side: Side) -> Bool {
+    func isStoppedOnPurpose(_ unit: UnitName, _ side: Side) -> Bool {
         !set[unit].isTask && recordedReason(of: unit, side)?.needsAdministrator == true
     }
 
     /// Whether an administrator has stopped this dependency. A script outside the job that has finished
     /// its work may be started again, and so may a unit with `StopWhenUnneeded=yes`. For a service of
     /// the job, however, a clean exit is a deliberate stop, as with `pg_ctl stop`.
-    private func mustStayDown(_ dependency: String, _ side: Side) -> Bool {
+    private func mustStayDown(_ dependency: UnitName, _ side: Side) -> Bool {
         let state = self[dependency]
         let isDone =
             state.hasEndedItself && state.mainExit == .clean
@@ -107,9 +107,9 @@ extension Observation {
 
     /// Why the unit is down according to its own `UnitNote`, without checking the units it
     /// requires.
-    private func recordedReason(of unit: String, _ side: Side) -> DownReason? {
+    private func recordedReason(of unit: UnitName, _ side: Side) -> DownReason? {
         let state = self[unit]
-        guard let gate = files.gates[side], state.job.isEmpty, set[side].observed.contains(unit)
+        guard let gate = files.gates[side], state.job == nil, set[side].observed.contains(unit)
         else { return nil }
         let note = note(on: unit, side, gate)
         if let open = note.listeners?.addresses, open.isEmpty || open != state.listenAddresses {
@@ -131,14 +131,14 @@ extension Observation {
     /// The skip is then treated as a failure. Another service counts as able to work even while it
     /// is down, because its failure is handled separately. A socket or path that triggers the
     /// skipped unit does not count, and a finished task cannot stand in for a skipped daemon.
-    private func isJobMissing(without skipped: String) -> Bool {
+    private func isJobMissing(without skipped: UnitName) -> Bool {
         guard !isStoppedOnPurpose(set.leader.target, .leader) else { return false }
         return !set.leader.expected.contains { unit in
             let facts = set[unit]
-            guard facts.load == "loaded", self[unit].refusal != .condition else { return false }
+            guard facts.load == .loaded, self[unit].refusal != .condition else { return false }
             if facts.isTask, self[unit].hasEnded, !set[skipped].isTask { return false }
-            if unit.isService { return unit.floatingAddress == nil && !facts.isPlaceholder }
-            return unit.isTimer || (unit.isSocketOrPath && !set[skipped].triggeredBy.contains(unit))
+            if unit.isSocketOrPath, set[skipped].triggeredBy.contains(unit) { return false }
+            return set.role(of: unit).doesWork
         }
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import ElectTypes
 
 /// A systemd drop-in file that electd adds to a unit.
 package struct DropIn: Equatable {
@@ -15,7 +15,7 @@ package struct DropIn: Equatable {
     /// A target that the leader's services require, and that fails to start while they must stop.
     /// This blocks automatic restarts, for which systemd checks no conditions. Its unit file has
     /// the details.
-    package static let gateTarget = "electd-gate.target"
+    package static let gateTarget: UnitName = "electd-gate.target"
 
     package static func isGenerated(_ name: String) -> Bool {
         name.hasPrefix("zz-electd") || Side.allCases.map(memberName).contains(name)
@@ -26,7 +26,7 @@ package struct DropIn: Equatable {
     /// The drop-in for a dependency that only the job needs. `systemctl isolate` would stop such a
     /// unit, which could take the job down. With this drop-in, it stops only when the ordinary
     /// services do, for example on the way to rescue mode.
-    package static func needed(_ unit: String) -> DropIn {
+    package static func needed(_ unit: UnitName) -> DropIn {
         // A target gets `Conflicts=` instead, because `PartOf=` would also order it after
         // multi-user.target.
         let end =
@@ -49,10 +49,10 @@ package struct DropIn: Equatable {
     /// sorts last, so that no other drop-in resets the condition. It uses no command such as
     /// `ExecCondition=`, because that would run with the unit's files and environment, which the
     /// unit's user may control.
-    package static func gate(_ side: Side, of unit: String) -> DropIn {
+    package static func gate(_ side: Side, of unit: UnitName) -> DropIn {
         var text = "[Unit]\nConditionPathExists=\(side.gate.path())\nIgnoreOnIsolate=yes\n"
         // electd-address watches the lease itself, so it needs only the condition.
-        if unit.isService, unit.floatingAddress == nil {
+        if unit.isService, unit.virtualIP == nil {
             if side == .leader {
                 text += "Requires=\(gateTarget)\nAfter=\(gateTarget)\n"
                 // At shutdown, even a service with `DefaultDependencies=no` must stop before
@@ -67,14 +67,14 @@ package struct DropIn: Equatable {
 
 extension UnitSet {
     /// Whether the unit needs the gate drop-in, but has not received it from electd's generator.
-    func lacksGate(_ unit: String, _ side: Side) -> Bool {
+    func lacksGate(_ unit: UnitName, _ side: Side) -> Bool {
         self[unit].hasFile && !self[unit].dropIns.contains(DropIn.gate(side, of: unit).name)
     }
 
     /// The text of the gate drop-in for each unit that lacks it. An instance is left out if its
     /// template is in the group, because the template's drop-in covers it.
-    package var missingGates: [String: String] {
-        var texts: [String: String] = [:]
+    package var missingGates: [UnitName: String] {
+        var texts: [UnitName: String] = [:]
         for side in Side.allCases {
             let units = self[side].units
             for unit in units

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// Recognises commands that start processes outside their unit's control group, where killing the
 /// unit does not reach them. Only the leader can observe where the processes really run. Inspecting
 /// the command lets electd also warn on followers, and before the unit has ever run.
@@ -12,7 +14,7 @@ package enum EscapingCommand {
         "change the user with User= or 'runuser -u', and start a container with "
         + "'podman run --cgroups=split' and no restart policy, as in electd-recipes(7)"
 
-    package static func warning(_ unit: String, way: String) -> String {
+    package static func warning(_ unit: UnitName, way: String) -> String {
         "processes of \(unit) leave its control group (\(way)), so they can run on two hosts at once"
     }
 

@@ -14,12 +14,12 @@ package struct GuardRules {
         case readFiles
         /// Kills the units. `due` is when the lease required the kill; nil if that is unknown, or
         /// the kill is a repetition.
-        case kill([String], due: Instant?)
-        case removeAddresses(of: [String])
+        case kill([UnitName], due: Instant?)
+        case removeAddresses(of: [UnitName])
         case fence
         /// Asks systemd to stop the units, and calls `recordStop` if it has replied. Only systemd can
         /// run a demotion, close a socket, or cancel a restart that has passed the gate.
-        case stop([String])
+        case stop([UnitName])
         /// Stops the listed units through systemd in place of electd-switch, and writes the result
         /// of `progress` for the daemon. With `sparesPromotion`, it does nothing while a promotion
         /// is still starting, because interrupting the start would skip the demotion.
@@ -31,7 +31,7 @@ package struct GuardRules {
     /// What the guard reports to the daemon while it stops the units in place of electd-switch.
     package enum Progress: Equatable {
         case verdict(GuardVerdict)
-        case undemoted([String])
+        case undemoted([UnitName])
     }
 
     /// How often the guard polls if inotify is unavailable, or while it stands in for
@@ -109,11 +109,11 @@ package struct GuardRules {
         _ files: SwitchState,
         hasFence: Bool,
         report: UnitReport?,
-        states: [String: UnitState]?
+        states: [UnitName: UnitState]?
     ) -> Progress? {
         let unfenced = hasFence ? [] : files.promoted
         // The guard's own stop job may still be queued, even for a unit that is already down.
-        guard let states, states.values.allSatisfy({ $0.isDown && ["", "stop"].contains($0.job) })
+        guard let states, states.values.allSatisfy({ $0.isDown && [nil, .stop].contains($0.job) })
         else {
             let escapes = report.map { !$0.all(.escapes).isEmpty } ?? true
             let hasMount = (files.listed ?? []).contains(where: \.isMount)
@@ -121,7 +121,7 @@ package struct GuardRules {
         }
         // Only electd-switch updates the markers, so the guard cannot tell a failed promotion from
         // a failed demotion. It assumes the latter.
-        let failed = unfenced.filter { states[$0]?.active == "failed" }
+        let failed = unfenced.filter { states[$0]?.active == .failed }
         return failed.isEmpty ? .verdict(.ended) : .undemoted(failed)
     }
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// What systemd's start and stop jobs have done to a unit since it last ran. No property of the
 /// unit shows this. In this file, "job" means a job in systemd's queue, not the leader's workload.
 package struct JobHistory: Equatable {
@@ -8,7 +10,7 @@ package struct JobHistory: Equatable {
     /// Whether the unit was already down when that stop job ran.
     package var wasStoppedAgain = false
     /// The units that already had a stop job queued when this unit got its own, oldest first.
-    package var earlierStops: [String] = []
+    package var earlierStops: [UnitName] = []
     /// Whether that stop job was queued before electd-switch connected, so that `earlierStops` lacks
     /// the stops that had finished by then.
     var wasQueuedUnseen = false
@@ -52,18 +54,18 @@ package struct JobLog {
         }
     }
 
-    private var queued: [String: Job] = [:]
+    private var queued: [UnitName: Job] = [:]
     /// The last completed stop job of each unit. It is kept after the unit has started again,
     /// because it may explain why other units have stopped.
-    private var lastStops: [String: Job] = [:]
-    private var histories: [String: JobHistory] = [:]
-    private var reloading: Set<String> = []
+    private var lastStops: [UnitName: Job] = [:]
+    private var histories: [UnitName: JobHistory] = [:]
+    private var reloading: Set<UnitName> = []
 
     package init() {}
 
     /// Records a new job. systemd may announce the jobs of one transaction in any order, so their
     /// IDs decide which is older.
-    package mutating func recordQueued(_ id: UInt64, for unit: String) {
+    package mutating func recordQueued(_ id: UInt64, for unit: UnitName) {
         guard queued[unit]?.id != id else { return }
         for (other, job) in queued where id < job.id { queued[other]?.earlier.insert(id) }
         queued[unit] = Job(id: id, earlier: Set(queued.values.map(\.id).filter { $0 < id }))
@@ -71,7 +73,7 @@ package struct JobLog {
 
     /// Records the stop jobs that are already queued when a connection to systemd begins. Their
     /// events were missed, but their IDs still show their order.
-    package mutating func recordConnection(stops: [(id: UInt64, unit: String)]) {
+    package mutating func recordConnection(stops: [(id: UInt64, unit: UnitName)]) {
         for stop in stops where queued[stop.unit]?.id != stop.id {
             observeState(of: stop.unit, isDown: false, job: stop.id)
             queued[stop.unit]?.wasQueuedUnseen = true
@@ -80,7 +82,7 @@ package struct JobLog {
 
     /// - Parameter job: The ID of the unit's queued job; 0 if it has none.
     package mutating func observeState(
-        of unit: String,
+        of unit: UnitName,
         isDown: Bool,
         isReloading: Bool = false,
         job: UInt64
@@ -98,14 +100,13 @@ package struct JobLog {
         }
     }
 
-    /// - Parameter result: as in the signal JobRemoved of org.freedesktop.systemd1(5).
-    package mutating func recordEnd(of id: UInt64, for unit: String, result: String) {
+    package mutating func recordEnd(of id: UInt64, for unit: UnitName, result: QueuedJobResult) {
         guard let job = queued[unit], job.id == id else { return }
         queued[unit] = nil
         var history = JobHistory()
-        if result == "dependency" {
+        if result == .dependency {
             history.lostDependency = true
-        } else if result == "done", job.course == .wentDown || job.course == .stayedDown {
+        } else if result == .done, job.course == .wentDown || job.course == .stayedDown {
             history.wasStopped = true
             history.wasStoppedAgain = job.course == .stayedDown
             lastStops[unit] = job
@@ -116,20 +117,20 @@ package struct JobLog {
     }
 
     /// Forgets the finished jobs of all units except these.
-    package mutating func keepOnly(_ units: Set<String>) {
+    package mutating func keepOnly(_ units: Set<UnitName>) {
         lastStops = lastStops.filter { units.contains($0.key) }
         histories = histories.filter { units.contains($0.key) }
     }
 
-    package mutating func complete(_ states: inout [String: UnitState]) {
+    package mutating func complete(_ states: inout [UnitName: UnitState]) {
         // A service can reload by itself while its stop job waits for other units.
-        for (unit, state) in states where state.job == "stop" && queued[unit]?.course == .reloaded {
+        for (unit, state) in states where state.job == .stop && queued[unit]?.course == .reloaded {
             queued[unit]?.course = .up
         }
-        let stops = lastStops.merging(queued.filter { states[$0.key]?.job == "stop" }) { $1 }
+        let stops = lastStops.merging(queued.filter { states[$0.key]?.job == .stop }) { $1 }
         for (unit, state) in states {
             var history = histories[unit] ?? JobHistory()
-            if history.wasStopped || state.job == "stop", let own = stops[unit] {
+            if history.wasStopped || state.job == .stop, let own = stops[unit] {
                 history.wasQueuedUnseen = own.wasQueuedUnseen
                 history.earlierStops = stops.filter { own.earlier.contains($1.id) }
                     .sorted { $0.value.id < $1.value.id }.map(\.key)

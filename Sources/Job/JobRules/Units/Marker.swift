@@ -10,6 +10,8 @@
 //      none ──▶ undone ──▶ begun ──▶ finished ──▶ undone ──▶ none
 //          gate opens  starts     exits      stop succeeds  gate closes
 
+import ElectTypes
+
 package enum Marker: Equatable {
     /// The start with this invocation ID is not in effect, but the unit can start again at any
     /// time.
@@ -43,13 +45,13 @@ package struct LastStart: Equatable {
 
 extension Observation {
     /// The markers that should exist, given the current states of the units.
-    var dueMarkers: [String: Marker] {
-        var markers: [String: Marker] = [:]
+    var dueMarkers: [UnitName: Marker] {
+        var markers: [UnitName: Marker] = [:]
         for unit in all(.leader) + files.markers.keys { markers[unit] = dueMarker(of: unit) }
         return markers
     }
 
-    private func dueMarker(of unit: String) -> Marker? {
+    private func dueMarker(of unit: UnitName) -> Marker? {
         let old = files.markers[unit]
         let state = self[unit]
         let start = self[unit].lastStart
@@ -57,12 +59,12 @@ extension Observation {
         guard set[unit].isPromotion else {
             // If the unit file is gone, systemd can no longer run the demotion. Keep the marker
             // then, unless the promotion was already undone.
-            return set[unit].load == "loaded" || old?.isUndone == true ? nil : old
+            return set[unit].load == .loaded || old?.isUndone == true ? nil : old
         }
         guard isOpen || old != nil else { return nil }
         // `start` is read later than `state`, so both must show that the start has finished. While
         // the unit is still starting, `hasProcesses` is not read and proves nothing.
-        if start.isComplete, state.sub == "exited", !state.hasProcesses {
+        if start.isComplete, state.sub == .exited, !state.hasProcesses {
             return .finished(start.id)
         }
         let mayStart = isOpen || !state.isDown

@@ -21,7 +21,7 @@ package struct UnitState: Equatable {
         package var triedAt: UInt64 = 0
         package var leftAt: UInt64 = 0
         package var downAt: UInt64 = 0
-        package var result = "success"
+        package var result = UnitResult.success
         package var restarts: UInt64 = 0
         /// How the main process of the last start has ended; nil if systemd does not know.
         package var mainExit: MainExit?
@@ -43,10 +43,9 @@ package struct UnitState: Equatable {
         package init() {}
     }
 
-    package var active: String
-    package var sub: String
-    /// The type of the queued job, such as `start`; empty without one.
-    package var job: String
+    package var active: ActiveState
+    package var sub: SubState
+    package var job: QueuedJob?
     /// Whether its control group has processes. Only read if systemd expects none.
     package var hasProcesses = false
     package var hasAddress = false
@@ -60,7 +59,7 @@ package struct UnitState: Equatable {
     /// Only read for a promotion.
     package var lastStart = LastStart()
 
-    package init(active: String = "inactive", sub: String = "dead", job: String = "") {
+    package init(active: ActiveState = .inactive, sub: SubState = .dead, job: QueuedJob? = nil) {
         self.active = active
         self.sub = sub
         self.job = job
@@ -71,17 +70,17 @@ package struct UnitState: Equatable {
         set { details[keyPath: path] = newValue }
     }
 
-    package var isDown: Bool { active == "inactive" || active == "failed" }
-    package var awaitsRestart: Bool { sub.hasPrefix("auto-restart") }
+    package var isDown: Bool { active.isDown }
+    package var awaitsRestart: Bool { sub == .autoRestart || sub == .autoRestartQueued }
     /// Whether a start is in progress. A stop would interrupt it without running `ExecStop=`.
-    package var isStarting: Bool { active == "activating" && !awaitsRestart }
+    package var isStarting: Bool { active == .activating && !awaitsRestart }
     /// Whether the unit waits for an automatic restart whose job no longer exists. systemd 257
     /// stays in this state forever if a dependency has failed during the restart.
-    var hasLostRestart: Bool { sub == "auto-restart-queued" && job.isEmpty }
+    var hasLostRestart: Bool { sub == .autoRestartQueued && job == nil }
     /// Its stop waits until the units that are ordered after it have ended.
-    var awaitsStop: Bool { active == "active" && job == "stop" }
+    var awaitsStop: Bool { active == .active && job == .stop }
     package var runs: Bool { !isDown || hasProcesses || hasAddress }
-    package var hasEnded: Bool { !runs && job.isEmpty }
+    package var hasEnded: Bool { !runs && job == nil }
 }
 
 /// This host's lease, with the times at which the units must be stopped and killed unless it is
@@ -129,7 +128,7 @@ package struct Observation {
     package var files = SwitchState()
     package var set = UnitSet([:])
     /// The state of each unit. A unit without an entry counts as inactive.
-    package var units: [String: UnitState] = [:]
+    package var units: [UnitName: UnitState] = [:]
     /// Whether `set` and `units` are complete, and were read after the last change of a gate.
     /// Otherwise they are the last known values, and prove nothing.
     package var isCurrent = false
@@ -139,13 +138,13 @@ package struct Observation {
 
     package init() {}
 
-    package static let shutdown = "shutdown.target"
+    package static let shutdown: UnitName = "shutdown.target"
 
-    package subscript(unit: String) -> UnitState { units[unit] ?? UnitState() }
+    package subscript(unit: UnitName) -> UnitState { units[unit] ?? UnitState() }
 
     var handsOver: Bool { stopRequest != nil }
 
-    package var isShuttingDown: Bool { self[Self.shutdown].job == "start" }
+    package var isShuttingDown: Bool { self[Self.shutdown].job == .start }
 
     /// Whether this host leads, and the units were started under another epoch.
     var hasNewEpoch: Bool {
@@ -156,13 +155,13 @@ package struct Observation {
     }
 
     /// Whether the unit's last restart was part of its design, as for a worker that exits after a batch.
-    func isRestartRoutine(_ unit: String) -> Bool {
+    func isRestartRoutine(_ unit: UnitName) -> Bool {
         self[unit].hasCompletedRun && self.set[unit].hasOwnRestart
     }
 
     /// The side's target, followed by its units. For the leader, this includes listed units that
     /// have been removed from the target but still have to be stopped.
-    package func names(_ side: Side) -> [String] {
+    package func names(_ side: Side) -> [UnitName] {
         let names = [set[side].target] + set[side].units
         guard side == .leader else { return names }
         let former = Set(files.listed ?? []).subtracting(names).sorted()
@@ -173,9 +172,9 @@ package struct Observation {
     }
 
     /// Like `names`, but with each template replaced by its instances.
-    package func all(_ side: Side) -> [String] { instances(of: names(side)) }
+    package func all(_ side: Side) -> [UnitName] { instances(of: names(side)) }
 
-    private func instances(of names: [String]) -> [String] {
+    private func instances(of names: [UnitName]) -> [UnitName] {
         names.flatMap { name in
             guard name.isTemplate else { return [name] }
             return units.keys.filter { $0.template == name && !names.contains($0) }.sorted()

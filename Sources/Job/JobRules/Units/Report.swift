@@ -3,7 +3,7 @@
 // Builds the lines of the `UnitReport`. They come from the same `Observation` that the `Supervisor`
 // acts on, so the report agrees with its decisions.
 
-import ElectTypes
+package import ElectTypes
 
 extension Observation {
     /// The line for the leader target, which says whether the gate is open and under which epoch.
@@ -13,7 +13,7 @@ extension Observation {
         // stays in the set although nothing starts it. A unit that is wanted but not installed
         // counts only on the leader, which must report it as failed.
         let hasMember = self.set.leader.members.contains { unit in
-            !isMasked(unit) && (self.set[unit].load != "not-found" || files.listed != nil)
+            !isMasked(unit) && (self.set[unit].load != .notFound || files.listed != nil)
         }
         let isRunning = all(.leader).dropFirst().contains(where: { !self[$0].hasEnded })
         guard hasMember || (isRunning && files.listed != nil) else { return [] }
@@ -26,11 +26,11 @@ extension Observation {
     /// `lastRuns`. Hosts compare these lists to find out whether one of them lacks a unit.
     ///
     /// - Parameter lastRuns: When each persistent timer last fired.
-    package func memberLines(lastRuns: [String: UInt64] = [:]) -> [UnitReport.Line] {
-        let loaded = self.set.leader.expected.filter { self.set[$0].load == "loaded" }
+    package func memberLines(lastRuns: [UnitName: UInt64] = [:]) -> [UnitReport.Line] {
+        let loaded = self.set.leader.expected.filter { self.set[$0].load == .loaded }
         // A unit that only groups others does no work. If nothing else is left, the target stands for
         // the empty job, because a host without a list is left out of the comparison.
-        var members = loaded.filter { !$0.isTarget && !self.set[$0].isPlaceholder }
+        var members = loaded.filter { self.set.role(of: $0) != .group }
         if members.isEmpty, !loaded.isEmpty { members = [self.set.leader.target] }
         return members.union(lastRuns.keys).sorted().map {
             .init($0, is: .member(lastRun: lastRuns[$0]))
@@ -53,10 +53,10 @@ extension Observation {
 
     /// Whether only daemons want the unit, as unbound wants `unbound-resolvconf`.
     /// Nobody has attached such a unit to the job, so a condition that skips it is no cause for alarm.
-    private func isHelper(_ unit: String, _ side: Side) -> Bool {
+    private func isHelper(_ unit: UnitName, _ side: Side) -> Bool {
         let expected = set[side].expected
         let daemons = expected.filter {
-            $0.isService && $0.floatingAddress == nil && !self.set[$0].isOneshot
+            $0.role == .service && !self.set[$0].isOneshot
         }
         let parents = expected.filter { self.set[$0].needs.contains(unit) }
         return !set[side].members.contains(unit)
@@ -68,47 +68,50 @@ extension Observation {
             }
     }
 
-    private func isMasked(_ unit: String) -> Bool {
+    private func isMasked(_ unit: UnitName) -> Bool {
         // A masked service keeps working. A masked socket or path stays active, but starts nothing.
-        self.set[unit].load == "masked" && (self[unit].isDown || unit.isSocketOrPath)
+        self.set[unit].load == .masked && (self[unit].isDown || unit.isSocketOrPath)
     }
 
-    private func statement(on unit: String, _ side: Side) -> UnitReport.Statement {
+    private func statement(on unit: UnitName, _ side: Side) -> UnitReport.Statement {
         let state = self[unit]
         let facts = set[unit]
         guard files.gates[side] != nil else { return statement(behindClosedGate: unit, side) }
         if isMasked(unit), set[side].members.contains(unit) { return .masked }
-        guard set[side].expected.contains(unit), facts.load != "masked" else {
-            if hasFailedRun(unit, side) { return .finding(.failedRun, detail: state.result) }
+        guard set[side].expected.contains(unit), facts.load != .masked else {
+            if hasFailedRun(unit, side) {
+                return .finding(.failedRun, detail: state.result.description)
+            }
             return state.isDown ? .idle : .running
         }
-        if state.job == "stop" {
+        if state.job == .stop {
             let cause = files.gates[side].flatMap { note(on: unit, side, $0).cause }
             return cause.map { statement(on: unit, awaiting: $0, side) } ?? .stoppedByHand
         }
         if state.awaitsRestart {
             // A worker that exits after each batch still counts as running during `RestartSec=`,
             // just as a timer does between its runs.
-            if isRestartRoutine(unit), state.job.isEmpty { return .running }
+            if isRestartRoutine(unit), state.job == nil { return .running }
 
             return hasJustFailed(unit)
                 ? .failed(state: "restarting", reason: wordForFailure(of: unit)) : .starting
         }
         if state.isFrozen, !state.isDown { return .frozen }
         func failed(_ reason: String) -> UnitReport.Statement {
-            .failed(state: state.active, reason: reason)
+            .failed(state: state.active.description, reason: reason)
         }
-        if state.active == "deactivating" {
+        if state.active == .deactivating {
             // There is no stop job, so the unit is either exiting by itself or being restarted.
-            return state.job.isEmpty && state.result != "success" ? failed(state.result) : .starting
+            return state.job == nil && state.result != .success
+                ? failed(state.result.description) : .starting
         }
         guard let downReason = downReason(of: unit, side) else {
             if isScriptWithoutProcess(unit) { return .runningWithoutProcess }
-            let isAtWork = !state.isDown && (state.active != "activating" || facts.isTask)
+            let isAtWork = !state.isDown && (state.active != .activating || facts.isTask)
             return isAtWork ? .running : .starting
         }
         return switch downReason {
-        case _ where facts.load != "loaded": failed(facts.load)
+        case _ where facts.load != .loaded: failed(facts.load.description)
         case .notStarted: .notStarted(state: state.active)
         case .noProcess: failed("no-process")
         case .notListening: .notListening
@@ -122,40 +125,40 @@ extension Observation {
         }
     }
 
-    private func statement(on unit: String, awaiting dependency: String, _ side: Side)
+    private func statement(on unit: UnitName, awaiting dependency: UnitName, _ side: Side)
         -> UnitReport.Statement
     {
         let other = self[dependency]
-        if other.job == "stop" || isStoppedOnPurpose(dependency, side) {
+        if other.job == .stop || isStoppedOnPurpose(dependency, side) {
             return .stoppedWith(dependency)
         }
-        guard (other.isDown && other.job.isEmpty) || hasJustFailed(dependency) else {
+        guard (other.isDown && other.job == nil) || hasJustFailed(dependency) else {
             return .starting
         }
-        return .failed(state: self[unit].active, reason: UnitReport.dependencyFailure)
+        return .failed(state: self[unit].active.description, reason: UnitReport.dependencyFailure)
     }
 
     /// Whether the unit waits for `RestartSec=` after a failure. Once its start is queued, it only
     /// waits for other units, which may start slowly.
-    private func hasJustFailed(_ unit: String) -> Bool {
-        self[unit].awaitsRestart && self[unit].job.isEmpty && !isRestartRoutine(unit)
+    private func hasJustFailed(_ unit: UnitName) -> Bool {
+        self[unit].awaitsRestart && self[unit].job == nil && !isRestartRoutine(unit)
     }
 
     /// Whether a timer's service has failed in a run that began after the gate opened.
-    private func hasFailedRun(_ unit: String, _ side: Side) -> Bool {
-        self[unit].active == "failed" && self.set[unit].triggeredBy.contains(where: \.isTimer)
+    private func hasFailedRun(_ unit: UnitName, _ side: Side) -> Bool {
+        self[unit].active == .failed && self.set[unit].triggeredBy.contains(where: \.isTimer)
             && self[unit].triedAt >= files.gates[side]?.since ?? .max
     }
 
-    private func wordForFailure(of unit: String) -> String {
+    private func wordForFailure(of unit: UnitName) -> String {
         let state = self[unit]
         if let refusal = state.refusal { return refusal.rawValue }
-        guard unit.isService else { return state.active == "failed" ? "start-failed" : "gone" }
-        guard state.result == "success" else { return state.result }
+        guard unit.isService else { return state.active == .failed ? "start-failed" : "gone" }
+        guard state.result == .success else { return state.result.description }
         return state.mainExit == .signal ? "signal" : "exited"
     }
 
-    private func statement(behindClosedGate unit: String, _ side: Side) -> UnitReport.Statement {
+    private func statement(behindClosedGate unit: UnitName, _ side: Side) -> UnitReport.Statement {
         let state = self[unit]
         let isAwaited =
             side == .leader
@@ -170,7 +173,7 @@ extension Observation {
             ? .idle : .finding(.undemoted, detail: "")
     }
 
-    private func remnant(of unit: String) -> UnitReport.Remnant {
+    private func remnant(of unit: UnitName) -> UnitReport.Remnant {
         let state = self[unit]
         if state.awaitsStop { return .awaitsOtherUnit }
         if !state.isDown { return unit.isMount ? .mount : .state(state.active) }

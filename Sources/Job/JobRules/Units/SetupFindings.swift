@@ -53,17 +53,17 @@ extension UnitSet {
     /// Checks how the unit was added to the target. A `Wants=` in the target's own files is best,
     /// because it survives whatever a package does to the unit's symlinks. Such a unit may also
     /// stay enabled for boot, because Debian does not restart a disabled unit in an upgrade.
-    private func findings(onMember unit: String, of target: String) -> [UnitReport.Line] {
+    private func findings(onMember unit: UnitName, of target: UnitName) -> [UnitReport.Line] {
         let facts = self[unit]
         if self[target].declared.contains(unit) || facts.isScript { return [] }
-        guard facts.declared.contains(target) else { return [.init(.linkOnly, unit, target)] }
+        guard facts.declared.contains(target) else { return [.init(.linkOnly, unit, target.text)] }
         return facts.bootTarget.map { [.init(.alsoEnabled, unit, "\($0) \(target)")] } ?? []
     }
 
-    private func limits(of unit: String) -> [UnitReport.Line] {
+    private func limits(of unit: UnitName) -> [UnitReport.Line] {
         let facts = self[unit]
         var lines = facts.needs.sorted().filter(isOutside).map {
-            UnitReport.Line(.outside, $0, unit)
+            UnitReport.Line(.outside, $0, unit.text)
         }
         if follower.units.contains(unit) { lines.append(.init(.bothTargets, unit)) }
         if let escape = facts.escape { lines.append(.init(.escapes, unit, escape)) }
@@ -82,22 +82,21 @@ extension UnitSet {
     /// The services that can start before the mount, or after it has failed. electd only warns
     /// about them: it cannot know which of them keep data there, and adding a guessed `After=`
     /// could block the mount forever.
-    private func services(of group: Group, without mount: String) -> [String] {
+    private func services(of group: Group, without mount: UnitName) -> [UnitName] {
         let earlier = search(from: [mount]) { self[$0].after }.units
         let dependent = search(from: [mount]) { unit in
             group.units.filter { self[$0].after.contains(unit) && self[$0].requires.contains(unit) }
         }
         return group.units.filter { unit in
-            unit.isService && unit.floatingAddress == nil && self[unit].hasFile
-                && !self[unit].isPlaceholder && !earlier.contains(unit)
+            role(of: unit) == .service && self[unit].hasFile && !earlier.contains(unit)
                 && !dependent.units.contains(unit)
         }
     }
 
     /// Whether this dependency of the job deserves a warning because electd does not manage it, so
     /// that it can run on several hosts although the administrator may not expect that.
-    private func isOutside(_ unit: String) -> Bool {
-        guard leader.parents[unit] == nil, !unit.hasPrefix("systemd-") else { return false }
+    private func isOutside(_ unit: UnitName) -> Bool {
+        guard leader.parents[unit] == nil, !unit.text.hasPrefix("systemd-") else { return false }
         if unit.isMount { return !Self.systemMounts.contains(unit.stem) }
         let facts = self[unit]
         let isDaemon =

@@ -8,7 +8,7 @@ package struct StartObstacles {
     /// The units that the job is ordered after, and that have been starting ever since
     /// electd-switch started, which means that the host is still booting. Later starts do not
     /// count, or each run of a periodic unit would make the host unready.
-    private var booting: [String]?
+    private var booting: [UnitName]?
     private var blockedSince: Instant?
     /// During a shutdown of the host, when the leader units were first seen to have stopped.
     private var stoppedAt: Instant?
@@ -22,7 +22,7 @@ package struct StartObstacles {
         // If the job has already been started, the pending starts may be its own dependencies
         // rather than part of the boot.
         let candidates = booting ?? (seen.files.listed == nil ? seen.set.predecessors : [])
-        booting = candidates.filter { seen[$0].job == "start" }
+        booting = candidates.filter { seen[$0].job == .start }
         let leftover = Self.leftover(seen)
         blockedSince = leftover == nil ? nil : blockedSince ?? now
 
@@ -44,7 +44,7 @@ package struct StartObstacles {
     /// A unit that is still running from this host's time as a follower, or from an earlier
     /// leadership, and so keeps the gate closed. Mounts are ignored, because a busy mount does not
     /// prevent the job from starting.
-    private static func leftover(_ seen: Observation) -> String? {
+    private static func leftover(_ seen: Observation) -> UnitName? {
         guard seen.files.gates[.leader] == nil else { return nil }
         var units = seen.lease == nil ? [] : seen.all(.follower).dropFirst()
         if seen.files.listed != nil, seen.lease == nil || seen.hasNewEpoch {
@@ -57,10 +57,10 @@ package struct StartObstacles {
 extension UnitSet {
     /// The units outside the job that it is ordered after, so that their pending starts would delay
     /// it. electd's own units are left out, because they may themselves be waiting for a leader.
-    package var predecessors: [String] {
+    package var predecessors: [UnitName] {
         let expected = leader.expected.sorted()
         let started = search(from: expected) { self[$0].needs.filter(self[$0].after.contains) }
         return Set((expected + started.units).flatMap { self[$0].after })
-            .subtracting(leader.units).filter { !$0.hasPrefix("electd") }.sorted()
+            .subtracting(leader.units).filter { !$0.text.hasPrefix("electd") }.sorted()
     }
 }

@@ -23,7 +23,7 @@ package struct Supervisor {
     package enum Action: Equatable {
         /// Writes the file `units`, which lists the leader units that may be running. Nil removes
         /// the file, which lets a hand-over proceed.
-        case list([String]?)
+        case list([UnitName]?)
         case setEnvironment(Side, String)
         /// Writes the file `opening`, the first step in opening the leader's gate.
         case prepare(epoch: UInt64)
@@ -31,31 +31,31 @@ package struct Supervisor {
         case open(Side)
         /// Closes the gate. For the leader, this removes `opening` first.
         case close(Side)
-        case start(String)
+        case start(UnitName)
         /// Starts a unit, but not the units that it wants.
-        case startAlone(String)
+        case startAlone(UnitName)
         /// Stops the unit and starts it again, unless it is down.
-        case restart(String)
-        case note([String: UnitNote])
+        case restart(UnitName)
+        case note([UnitName: UnitNote])
         /// Stops a unit. With `alone`, systemd ignores its ordering, and does not stop the units
         /// that depend on it.
-        case stop(String, alone: Bool)
+        case stop(UnitName, alone: Bool)
         /// Thaws a frozen unit before it is stopped or killed. systemd 257 cannot stop a frozen
         /// unit, and cannot thaw it once its processes are dead.
-        case thaw(String)
-        case terminate(String)
-        case kill([String])
+        case thaw(UnitName)
+        case terminate(UnitName)
+        case kill([UnitName])
         /// Kills the units of `Fence=`, and writes the file `fenced` once their processes are gone.
         case fence
         /// Writes the marker of a promotion, or removes it for nil.
-        case mark(String, Marker?)
+        case mark(UnitName, Marker?)
         /// Tells electd that the demotion of these units has failed.
-        case object([String])
+        case object([UnitName])
         /// Removes the file `undemoted` and the guard's verdict. If the units of `Fence=` were
         /// killed, it also removes the markers and the file `fenced`.
         case clearDemotion
         /// Records the units that were running before an upgrade, and are therefore left alone.
-        case inherit([String])
+        case inherit([UnitName])
         /// Gives up the hold on the leadership.
         case letGo
         case log(String)
@@ -65,26 +65,26 @@ package struct Supervisor {
 
     private enum Attempt: Hashable {
         case start(Side)
-        case stop(String)
+        case stop(UnitName)
         case kill(Side)
     }
 
     private let holdLimit: Span
     private var actions: [Action] = []
     private var attempts: [Attempt: Instant] = [:]
-    private var terminatedAt: [String: Instant] = [:]
+    private var terminatedAt: [UnitName: Instant] = [:]
     /// Since when each unit has been waiting for electd-switch to restart it.
-    private var deadSince: [String: Instant] = [:]
+    private var deadSince: [UnitName: Instant] = [:]
     private var stoppingSince: Instant?
     private var endingSince: Instant?
     private var leadingSince: Instant?
     /// The units that were running when the gate closed. They start again if the hand-over is
     /// aborted.
-    private var ranBefore: [String] = []
+    private var ranBefore: [UnitName] = []
     /// An administrator had stopped these units, so they do not start if the hand-over is aborted.
-    private var stoppedBefore: (epoch: UInt64, notes: [String: UnitNote])?
-    private var knownStrays: [String] = []
-    private var knownMembers: [Side: Set<String>] = [:]
+    private var stoppedBefore: (epoch: UInt64, notes: [UnitName: UnitNote])?
+    private var knownStrays: [UnitName] = []
+    private var knownMembers: [Side: Set<UnitName>] = [:]
     /// Whether the caller must poll, because the last step is waiting for something that systemd
     /// does not signal, such as the exit of leftover processes.
     package private(set) var isPolling = false
@@ -195,7 +195,7 @@ package struct Supervisor {
 
     /// Whether a new leader should stop waiting for this follower unit. A busy mount cannot be
     /// killed, and must not keep the job from starting.
-    private func isGivenUp(_ unit: String, at now: Instant) -> Bool {
+    private func isGivenUp(_ unit: UnitName, at now: Instant) -> Bool {
         unit.isMount && now >= (leadingSince ?? now) + JobTimeout.shortStop
     }
 
@@ -237,7 +237,7 @@ package struct Supervisor {
         let mustFence =
             !seen.files.promoted.isEmpty && !seen.files.isFenced && !seen.set.fence.isEmpty
         if seen.isShuttingDown,
-            left.contains(where: { $0.isService && seen[$0].active == "deactivating" })
+            left.contains(where: { $0.isService && seen[$0].active == .deactivating })
         {
             // While the host shuts down, keep resetting the timer for `HoldLimit=`, so that a
             // stopping service gets its whole `TimeoutStopSec=`.
@@ -383,8 +383,8 @@ package struct Supervisor {
         }
         let notes = seen.dueNotes
         if notes != seen.files.notes { actions.append(.note(notes)) }
-        var due = [String]()
-        var waiting = [String: Instant]()
+        var due = [UnitName]()
+        var waiting = [UnitName: Instant]()
         for unit in seen.all(side) {
             guard let delay = seen.delayBeforeStart(of: unit, side) else { continue }
             let since = deadSince[unit] ?? now
@@ -395,7 +395,7 @@ package struct Supervisor {
         guard !due.isEmpty, !seen.isShuttingDown, isDue(.start(side), at: now) else { return }
         for unit in due {
             deadSince[unit] = nil
-            guard seen[unit].active == "active" else {
+            guard seen[unit].active == .active else {
                 // If a dependency took the target down, start only the target. The units that
                 // stopped with it are restarted individually, and those stopped by hand must stay
                 // down.
@@ -410,7 +410,7 @@ package struct Supervisor {
 
     /// Asks systemd to stop these units, and ends the processes that it leaves behind.
     private mutating func stop(
-        _ units: [String],
+        _ units: [UnitName],
         _ side: Side,
         _ seen: Observation,
         at now: Instant
@@ -421,20 +421,20 @@ package struct Supervisor {
         let alone = seen.isShuttingDown || !seen.set[side].vital.isEmpty
         for unit in units {
             let state = seen[unit]
-            if seen.isCurrent, state.isDown, state.job.isEmpty, state.runs {
+            if seen.isCurrent, state.isDown, state.job == nil, state.runs {
                 isPolling = true
                 if state.hasProcesses { endLeftovers(of: unit, at: now) }
                 continue
             }
             let waits =
-                alone ? seen.set[unit].before.contains(where: units.contains) : state.job == "stop"
+                alone ? seen.set[unit].before.contains(where: units.contains) : state.job == .stop
             guard !waits, isDue(.stop(unit), at: now) else { continue }
             if state.isFrozen { actions.append(.thaw(unit)) }
             actions.append(.stop(unit, alone: alone))
         }
     }
 
-    private mutating func endLeftovers(of unit: String, at now: Instant) {
+    private mutating func endLeftovers(of unit: UnitName, at now: Instant) {
         if let last = terminatedAt[unit], now < last + JobTimeout.shortStop { return }
         actions.append(terminatedAt[unit] == nil ? .terminate(unit) : .kill([unit]))
         terminatedAt[unit] = now

@@ -7,7 +7,7 @@ package import ElectTypes
 package enum Side: String, CaseIterable {
     case leader, follower
 
-    package var target: String { "electd-\(rawValue).target" }
+    package var target: UnitName { "electd-\(rawValue).target" }
     package var gate: SwitchFile { self == .leader ? .permitted : .following }
     package var environment: SwitchFile {
         self == .leader ? .leaderEnvironment : .followerEnvironment
@@ -21,23 +21,23 @@ package struct UnitFacts: Equatable {
     /// What the timer's own `Persistent=` asks for.
     package enum MissedRuns { case skipped, madeUp }
 
-    package var load = "loaded"
+    package var load = LoadState.loaded
     /// The units that stop with this one, or that it triggers.
-    package var dependents: [String] = []
+    package var dependents: [UnitName] = []
     /// The units whose stop also stops this one, for example through `PartOf=`. Both directions are
     /// needed, because systemd unloads an unused unit, which then disappears from the `dependents`
     /// of other units.
-    package var dependsOn: [String] = []
+    package var dependsOn: [UnitName] = []
     /// The units that this one pulls in, for example through `Wants=`, and those that pull it in.
-    package var needs: [String] = []
-    package var neededBy: [String] = []
+    package var needs: [UnitName] = []
+    package var neededBy: [UnitName] = []
     /// `Requires=`, `Requisite=` and `BindsTo=`.
-    package var requires: [String] = []
+    package var requires: [UnitName] = []
     /// `BindsTo=`
-    package var boundTo: [String] = []
-    package var triggeredBy: [String] = []
-    package var before: [String] = []
-    package var after: [String] = []
+    package var boundTo: [UnitName] = []
+    package var triggeredBy: [UnitName] = []
+    package var before: [UnitName] = []
+    package var after: [UnitName] = []
     /// The file names of its drop-ins.
     package var dropIns: [String] = []
     /// The paths of `ConditionPathExists=`.
@@ -50,7 +50,7 @@ package struct UnitFacts: Equatable {
     package var isScript = false
     package var remainsAfterExit = false
     /// `Restart=`; nil if no file sets it.
-    package var restart: String?
+    package var restart: RestartPolicy?
     /// False if only electd's generator has set `Restart=`.
     package var hasOwnRestart = false
     package var restartDelay = Span.zero
@@ -72,7 +72,7 @@ package struct UnitFacts: Equatable {
     package var hasPIDFile = false
     /// The units named by `Wants=`, `WantedBy=` and similar settings in this unit's own files, as
     /// opposed to dependencies that exist only as symlinks.
-    package var declared: [String] = []
+    package var declared: [UnitName] = []
 
     /// `Environment=`, and the paths of `EnvironmentFile=`.
     package var variables: [String] = []
@@ -80,7 +80,7 @@ package struct UnitFacts: Equatable {
 
     package init() {}
 
-    var restartsAfterSuccess: Bool { restart == "always" || restart == "on-success" }
+    var restartsAfterSuccess: Bool { restart == .always || restart == .onSuccess }
 
     /// Whether the unit is a task: a oneshot service that becomes inactive when its work is done.
     package var isTask: Bool { isOneshot && !remainsAfterExit }
@@ -90,54 +90,15 @@ package struct UnitFacts: Equatable {
     package var isPromotion: Bool { isOneshot && remainsAfterExit && hasStopCommand }
 
     /// The system target, such as `multi-user.target`, that starts the unit at boot, if any.
-    package var bootTarget: String? { neededBy.first { VitalUnits.targets.contains($0) } }
+    package var bootTarget: UnitName? { neededBy.first { VitalUnits.targets.contains($0) } }
 }
 
-/// The parts of a unit's name, as in `postgresql@15-main.service`.
 extension String {
-    package var isService: Bool { hasSuffix(".service") }
-    package var isMount: Bool { hasSuffix(".mount") }
-    package var isSocket: Bool { hasSuffix(".socket") }
-    /// Whether the unit starts a service on demand.
-    var isSocketOrPath: Bool { isSocket || hasSuffix(".path") }
-    package var isTimer: Bool { hasSuffix(".timer") }
-    package var isTarget: Bool { hasSuffix(".target") }
-    package var isTemplate: Bool { instance == "" }
-
-    /// Whether this is the scope of a container. The scope of Podman's monitor, conmon, is not one.
-    package var isContainerScope: Bool {
-        hasSuffix(".scope") && !hasPrefix("libpod-conmon-")
-            && ["libpod-", "docker-", "nerdctl-"].contains(where: hasPrefix)
-    }
-
     /// The last component of a path.
     package var fileName: String { split(separator: "/").last.map(String.init) ?? "" }
 
-    /// `postgresql@15-main`
+    /// A file name without its extension.
     package var stem: String {
         String(self[..<(utf8.lastIndex(of: UInt8(ascii: ".")) ?? endIndex)])
-    }
-
-    /// `15-main`; nil without an `@`.
-    package var instance: String? { instanceRange.map { String(self[$0]) } }
-
-    /// `postgresql@.service`; the name itself without an `@`.
-    package var template: String { with(instance: "") }
-
-    package func with(instance: String) -> String {
-        instanceRange.map { "\(self[..<$0.lowerBound])\(instance)\(self[$0.upperBound...])" }
-            ?? self
-    }
-
-    /// The address of `electd-address@10.0.0.100-24.service`.
-    package var floatingAddress: String? {
-        hasPrefix("electd-address@") ? instance.map { String($0.prefix { $0 != "-" }) } : nil
-    }
-
-    private var instanceRange: Range<Index>? {
-        guard let index = utf8.firstIndex(of: UInt8(ascii: "@")),
-            let dot = utf8.lastIndex(of: UInt8(ascii: ".")), index < dot
-        else { return nil }
-        return utf8.index(after: index)..<dot
     }
 }

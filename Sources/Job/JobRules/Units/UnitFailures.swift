@@ -16,10 +16,10 @@ package import ElectTypes
 package struct UnitFailures {
     private let moveAfter: Span
     private var gate: OpenGate?
-    private var restarts: [String: UInt64] = [:]
+    private var restarts: [UnitName: UInt64] = [:]
     /// The current series of failures: the unit that failed last, when the series began, and when
     /// it is forgotten unless another failure follows.
-    private var series: (unit: String, since: Instant, until: Instant)?
+    private var series: (unit: UnitName, since: Instant, until: Instant)?
     /// Why this host is unready, and until when. It is kept after it expires, to detect a relapse.
     private var verdict: (reason: String, length: Span, until: Instant)?
     /// When the failing unit last came back up, and how many short runs it has had in a row.
@@ -36,7 +36,7 @@ package struct UnitFailures {
     private var runsAgain = false
 
     private struct Attempt: Equatable {
-        let unit: String
+        let unit: UnitName
         let triedAt: UInt64
         let restarts: UInt64
     }
@@ -116,7 +116,7 @@ package struct UnitFailures {
             let isStopped = seen.states.contains { $0.unit == unit && $0.kind == .missing }
             if isStopped || until <= now {
                 series = nil
-            } else if seen[unit].isStarting || seen[unit].job == "start" {
+            } else if seen[unit].isStarting || seen[unit].job == .start {
                 // Keep the series open, because this start may still time out.
                 let later = now + memory
                 series?.until = later
@@ -149,7 +149,7 @@ package struct UnitFailures {
         let isShort = now - (runs.since ?? now) < JobTimeout.steadyRun
         if hasFailed {
             if runs.since != nil { runs = (nil, isShort ? runs.short + 1 : 0) }
-        } else if let unit = series?.unit, seen[unit].active == "active" || seen.set[unit].isTask {
+        } else if let unit = series?.unit, seen[unit].active == .active || seen.set[unit].isTask {
             // A task is `activating` for as long as it runs.
             runs.since = runs.since ?? now
         }

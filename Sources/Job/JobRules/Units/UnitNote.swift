@@ -4,6 +4,8 @@
 // just like stopped ones, as inactive with the result `success`. electd therefore assumes a failure
 // unless there is evidence that the unit was meant to stop.
 
+package import ElectTypes
+
 /// Facts about a unit that systemd forgets. They are kept in the file `notes`, so that they survive
 /// a restart of electd-switch.
 package struct UnitNote: Equatable {
@@ -48,7 +50,7 @@ package struct UnitNote: Equatable {
     package var isDaemon = false
     package var end: End?
     /// The dependency whose stop or failure has stopped this unit.
-    package var cause: String?
+    package var cause: UnitName?
     package var listeners: Listeners?
 
     package init(gate: UInt64) { self.gate = gate }
@@ -67,8 +69,8 @@ extension Observation {
     private static let propagation: UInt64 = 1_000_000
 
     /// The notes that should be stored, given the current states of the units.
-    var dueNotes: [String: UnitNote] {
-        var notes: [String: UnitNote] = [:]
+    var dueNotes: [UnitName: UnitNote] {
+        var notes: [UnitName: UnitNote] = [:]
         for (side, gate) in files.gates {
             for unit in set[side].observed {
                 let due = note(on: unit, side, gate)
@@ -78,20 +80,20 @@ extension Observation {
         return notes
     }
 
-    func note(on unit: String, _ side: Side, _ gate: OpenGate) -> UnitNote {
+    func note(on unit: UnitName, _ side: Side, _ gate: OpenGate) -> UnitNote {
         let state = self[unit]
         var note = UnitNote(gate: gate.since)
         if let old = files.notes[unit], old.gate == gate.since { note = old }
-        if let end = note.end, end.start != state.triedAt, state.job != "start" {
+        if let end = note.end, end.start != state.triedAt, state.job != .start {
             note.end = nil
             note.cause = nil
         }
         // Record the cause while the stop job is still queued. The job may have to wait for other
         // units, and by then the dependency that caused it may be running again.
-        if state.job == "stop" { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
-        guard state.job.isEmpty else { return note }
-        if state.active == "active" { note.hasRun = true }
-        if state.sub == "running", set[unit].isForking { note.isDaemon = true }
+        if state.job == .stop { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
+        guard state.job == nil else { return note }
+        if state.active == .active { note.hasRun = true }
+        if state.sub == .running, set[unit].isForking { note.isDaemon = true }
         note.listeners = listeners(of: unit, after: note.listeners)
 
         if isScriptWithoutProcess(unit) {
@@ -116,10 +118,11 @@ extension Observation {
         return note
     }
 
-    private func listeners(of unit: String, after old: UnitNote.Listeners?) -> UnitNote.Listeners? {
+    private func listeners(of unit: UnitName, after old: UnitNote.Listeners?) -> UnitNote.Listeners?
+    {
         let start = self[unit].triedAt
         let wanted = self[unit].listenAddresses
-        guard self[unit].active == "active" else { return nil }
+        guard self[unit].active == .active else { return nil }
         if let old, old.start == start {
             return .init(start: start, addresses: old.addresses.intersection(wanted))
         }
@@ -128,27 +131,27 @@ extension Observation {
 
     /// Whether a forking service is active without any process. A service with an explicit
     /// `Restart=no` is exempt, because that is the only way to declare that its processes may exit.
-    func isScriptWithoutProcess(_ unit: String) -> Bool {
-        set[unit].isForking && set[unit].restart != "no" && self[unit].sub == "exited"
+    func isScriptWithoutProcess(_ unit: UnitName) -> Bool {
+        set[unit].isForking && set[unit].restart != .no && self[unit].sub == .exited
             && !self[unit].hasProcesses
     }
 
     /// Whether systemd meant to restart the unit, which is down, and has not. That happens if a
     /// dependency fails, or if a stop job replaces the restart.
-    func isRestartAbandoned(_ unit: String) -> Bool {
+    func isRestartAbandoned(_ unit: UnitName) -> Bool {
         let state = self[unit]
-        return unit.isService && state.active == "inactive" && !state.isRestartPrevented
-            && (state.result != "success" || set[unit].restartsAfterSuccess)
+        return unit.isService && state.active == .inactive && !state.isRestartPrevented
+            && (state.result != .success || set[unit].restartsAfterSuccess)
     }
 
-    private func kindOfEnd(of unit: String, _ side: Side, _ note: UnitNote) -> UnitNote.End.Kind {
+    private func kindOfEnd(of unit: UnitName, _ side: Side, _ note: UnitNote) -> UnitNote.End.Kind {
         let state = self[unit]
         let ownEnd: UnitNote.End.Kind = note.end == nil && hasFinished(unit) ? .stopped : .failed
         if hasCausedOwnStop(unit, side) { return ownEnd }
         if isTargetStopped(side), !set[side].dependencies.contains(unit) { return .stopped }
         if let refusal = state.refusal {
             // A condition may be meant to skip the unit on this host, but it does not excuse a crash.
-            let hasCrashed = note.hasRun && !["success", "exec-condition"].contains(state.result)
+            let hasCrashed = note.hasRun && ![.success, .execCondition].contains(state.result)
             return refusal == .condition && !hasCrashed ? .stopped : .failed
         }
         if state.jobs.wasStopped { return .stopped }
@@ -161,20 +164,20 @@ extension Observation {
 
     /// Whether the unit has finished its work normally, and its `Restart=` does not ask for a
     /// restart.
-    private func hasFinished(_ unit: String) -> Bool {
+    private func hasFinished(_ unit: UnitName) -> Bool {
         let state = self[unit]
         // With RemainAfterElapse=no, a timer ends after its last run.
-        guard unit.isService else { return unit.isTimer && state.active == "inactive" }
-        if set[unit].isTask, state.result == "success" { return true }
+        guard unit.isService else { return unit.isTimer && state.active == .inactive }
+        if set[unit].isTask, state.result == .success { return true }
         return state.mainExit == .clean && !isRestartAbandoned(unit)
     }
 
     private func isTargetStopped(_ side: Side) -> Bool {
-        self[set[side].target].job == "stop" || self[set[side].target].jobs.wasStopped
+        self[set[side].target].job == .stop || self[set[side].target].jobs.wasStopped
     }
 
     /// Whether an administrator has stopped the target while the unit was waiting for its dependency.
-    private func isStoppedWithTarget(_ unit: String, _ side: Side) -> Bool {
+    private func isStoppedWithTarget(_ unit: UnitName, _ side: Side) -> Bool {
         let target = set[side].target
         return self[unit].downAt < self[target].downAt && isTargetStopped(side)
             && files.notes[target]?.cause == nil
@@ -183,10 +186,10 @@ extension Observation {
 
     /// Whether this unit ended by itself and took down another one, which has `BindsTo=` on it, and
     /// whose stop has come back to this unit. That stop cancels the restart, and looks deliberate.
-    private func hasCausedOwnStop(_ unit: String, _ side: Side) -> Bool {
+    private func hasCausedOwnStop(_ unit: UnitName, _ side: Side) -> Bool {
         let state = self[unit]
         let target = set[side].target
-        guard state.active != "active", !state.jobs.wasStoppedWhileDown else { return false }
+        guard state.active != .active, !state.jobs.wasStoppedWhileDown else { return false }
         let isJobStopped = isTargetStopped(side) && self[target].jobs.earlierStops.isEmpty
         // For the target, the order is proof enough: when an administrator stops it, it goes down first.
         let others =
@@ -195,7 +198,7 @@ extension Observation {
         return ([target] + others).contains { name in
             let other = self[name]
             let hasFollowed =
-                other.job == "stop" || (other.jobs.wasStopped && state.leftAt < other.leftAt)
+                other.job == .stop || (other.jobs.wasStopped && state.leftAt < other.leftAt)
             return set[name].boundTo.contains(unit) && hasFollowed
                 && !other.jobs.earlierStops.contains(unit) && !other.jobs.wasStoppedWhileDown
         }
@@ -203,7 +206,7 @@ extension Observation {
 
     /// The dependency from which systemd has passed a stop on to this unit; nil if the stop was
     /// meant for the unit itself or for its target.
-    private func cause(ofStopOf unit: String, _ side: Side) -> String? {
+    private func cause(ofStopOf unit: UnitName, _ side: Side) -> UnitName? {
         let state = self[unit]
         guard state.refusal == nil, !hasCausedOwnStop(unit, side) else { return nil }
         let chain = search(from: [unit]) { set[$0].dependsOn }.units
@@ -212,14 +215,14 @@ extension Observation {
         let ended = ([unit] + chain).flatMap { set[$0].boundTo }.first { name in
             let other = self[name]
             if hasCausedOwnStop(name, side) { return true }
-            guard name != unit, set[side].observed.contains(name), other.job != "stop",
-                !other.jobs.wasStopped, state.job == "stop" || state.triedAt < state.leftAt
+            guard name != unit, set[side].observed.contains(name), other.job != .stop,
+                !other.jobs.wasStopped, state.job == .stop || state.triedAt < state.leftAt
             else { return false }
             let isJustBack =
                 state.triedAt < min(state.leftAt, other.leftAt)
                 && state.leftAt < other.leftAt + Self.propagation
             let wasDown = other.leftAt < state.leftAt && state.leftAt < other.triedAt
-            return other.active != "active" || isJustBack || wasDown
+            return other.active != .active || isJustBack || wasDown
         }
         // Never blame a oneshot task or a skipped unit. Its start job can look like a stop job, and
         // this unit would wait forever for it to become active.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import ElectTypes
 
 /// Works out which units run only on the leader, and which only on followers. Each group starts
 /// with the units that its target pulls in, called its members. It also includes, recursively,
@@ -10,44 +10,44 @@ import ElectTypes
 ///                           ──▶ backup.timer ──▶ backup.service
 package struct UnitSet {
     package struct Group {
-        package var target = ""
+        package var target: UnitName = ""
         /// All units of the group except the target. A template stands for all its instances.
-        package var units: [String] = []
+        package var units: [UnitName] = []
         /// The units that the target pulls in directly.
-        package var members: Set<String> = []
+        package var members: Set<UnitName> = []
         /// The units that should start with the target: the members, and the units of the group
         /// that they pull in. A service that only a timer starts is not among them.
-        package var expected: Set<String> = []
+        package var expected: Set<UnitName> = []
         /// The other units that can take an expected one down, directly or through others.
-        package var dependencies: Set<String> = []
+        package var dependencies: Set<UnitName> = []
         /// The target, the expected units and their dependencies. electd-switch records how each of
         /// these ends, in a `UnitNote`.
-        package var observed: Set<String> = []
+        package var observed: Set<UnitName> = []
         /// The units that would belong to the group, but that the host itself needs (`VitalUnits`).
         /// They are left out of `units`. So are the units through which they were reached, except
         /// for members that are not templates.
-        package var vital: [String] = []
-        package var parents: [String: String] = [:]
+        package var vital: [UnitName] = []
+        package var parents: [UnitName: UnitName] = [:]
 
         /// How the unit was reached, as in `electd-leader.target > a.timer > a.service`.
-        package func chain(to unit: String) -> String {
+        package func chain(to unit: UnitName) -> String {
             let parent = parents[unit] ?? parents[unit.template]
-            return parent.map { "\(chain(to: $0)) > \(unit)" } ?? unit
+            return parent.map { "\(chain(to: $0)) > \(unit)" } ?? unit.text
         }
     }
 
     package private(set) var leader = Group()
     package private(set) var follower = Group()
     /// The units of `Fence=` that may be killed.
-    package private(set) var fence: [String] = []
+    package private(set) var fence: [UnitName] = []
     package private(set) var fenceFaults: [UnitReport.Line] = []
-    package let facts: [String: UnitFacts]
+    package let facts: [UnitName: UnitFacts]
     private let vital: VitalUnits
 
     package init(
-        _ facts: [String: UnitFacts],
-        target: String = Side.leader.target,
-        fence: [String] = []
+        _ facts: [UnitName: UnitFacts],
+        target: UnitName = Side.leader.target,
+        fence: [UnitName] = []
     ) {
         self.facts = facts
         vital = VitalUnits(daemon: facts[VitalUnits.daemon] ?? UnitFacts())
@@ -72,12 +72,14 @@ package struct UnitSet {
     }
 
     package subscript(side: Side) -> Group { side == .leader ? leader : follower }
-    package subscript(unit: String) -> UnitFacts {
+    package subscript(unit: UnitName) -> UnitFacts {
         facts[unit] ?? facts[unit.template] ?? UnitFacts()
     }
 
+    func role(of unit: UnitName) -> UnitRole { self[unit].isPlaceholder ? .group : unit.role }
+
     /// The units whose facts are still needed to complete the set.
-    package var unread: [String] {
+    package var unread: [UnitName] {
         let reached = Side.allCases.flatMap { side in
             let group = self[side]
             // Read the templates too, because if one belongs to the group, a single gate drop-in
@@ -90,34 +92,34 @@ package struct UnitSet {
         return Set(reached + [VitalUnits.daemon]).filter { facts[$0] == nil }.sorted()
     }
 
-    func isVital(_ unit: String) -> Bool { vital.contains(unit, self[unit], isChosen: true) }
+    func isVital(_ unit: UnitName) -> Bool { vital.contains(unit, self[unit], isChosen: true) }
 
     /// Whether a unit that has left the leader's group may keep running when this host stops
     /// leading, for example because it is now enabled for boot. A unit that was only disabled or
     /// deleted here may not, because the next leader may still start it.
-    func isReleased(_ unit: String) -> Bool {
+    func isReleased(_ unit: UnitName) -> Bool {
         isVital(unit) || leader.parents[unit] != nil
-            || (self[unit].load == "loaded" && self[unit].bootTarget != nil)
+            || (self[unit].load == .loaded && self[unit].bootTarget != nil)
     }
 
-    private func fault(ofFence unit: String) -> String? {
-        if self[unit].load != "loaded" { return "is \(self[unit].load)" }
+    private func fault(ofFence unit: UnitName) -> String? {
+        if self[unit].load != .loaded { return "is \(self[unit].load)" }
         if isVital(unit) { return "is needed by this host" }
         return self[unit].isOneshot ? "has no process of its own" : nil
     }
 
-    private func group(of target: String, _ dependents: [String: [String]]) -> Group {
+    private func group(of target: UnitName, _ dependents: [UnitName: [UnitName]]) -> Group {
         let wanted = self[target].needs + facts.filter { $1.neededBy.contains(target) }.keys
         // System targets are never members: `Wants=network-online.target` is only there for
         // ordering.
         let members = Set(wanted).subtracting(VitalUnits.targets)
         let targets = [target] + Side.allCases.map(\.target)
-        func isVital(_ unit: String) -> Bool {
+        func isVital(_ unit: UnitName) -> Bool {
             vital.contains(unit, self[unit], isChosen: members.contains(unit))
         }
-        func next(_ unit: String) -> [String] {
+        func next(_ unit: UnitName) -> [UnitName] {
             let all = (dependents[unit] ?? []) + (unit == target ? members : [])
-            return all.filter { !targets.contains($0) && !$0.hasSuffix(".device") }
+            return all.filter { !targets.contains($0) && $0.kind != .device }
         }
 
         let reached = search(from: [target]) { isVital($0) ? [] : next($0) }
@@ -146,20 +148,20 @@ package struct UnitSet {
     }
 
     /// Almost every service depends on these, and only a shutdown stops them.
-    private static func isAlwaysThere(_ unit: String) -> Bool {
-        unit.hasSuffix(".slice") || VitalUnits.targets.contains(unit)
+    private static func isAlwaysThere(_ unit: UnitName) -> Bool {
+        unit.kind == .slice || VitalUnits.targets.contains(unit)
             || [DropIn.gateTarget, "-.mount"].contains(unit)
     }
 }
 
 /// A breadth-first search. The result does not contain the roots.
 package func search(
-    from roots: [String],
-    next: (String) -> [String]
-) -> (units: [String], parents: [String: String]) {
+    from roots: [UnitName],
+    next: (UnitName) -> [UnitName]
+) -> (units: [UnitName], parents: [UnitName: UnitName]) {
     var queue = roots
     var seen = Set(roots)
-    var parents = [String: String]()
+    var parents = [UnitName: UnitName]()
     var index = 0
     while index < queue.count {
         for unit in next(queue[index]).sorted() where seen.insert(unit).inserted {

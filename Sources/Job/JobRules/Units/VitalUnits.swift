@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package import ElectTypes
+
 /// The units that boot, login, the network or electd need. electd never gates, stops or kills them.
 package struct VitalUnits {
-    package static let daemon = "electd.service"
+    package static let daemon: UnitName = "electd.service"
 
     package static let targets = Set(
         [
@@ -10,10 +12,10 @@ package struct VitalUnits {
             "local-fs-pre", "multi-user", "network", "network-online", "network-pre", "nss-lookup",
             "nss-user-lookup", "paths", "poweroff", "reboot", "remote-fs", "remote-fs-pre",
             "rescue", "shutdown", "sockets", "swap", "sysinit", "time-sync", "timers",
-        ].map { "\($0).target" }
+        ].map { UnitName("\($0).target") }
     )
 
-    private static let units: Set = [
+    private static let units: Set<UnitName> = [
         "-.mount", "-.slice", "system.slice", "user.slice", "init.scope", "user@.service",
     ]
 
@@ -35,10 +37,10 @@ package struct VitalUnits {
     ]
 
     private static let early = ["sysinit", "network-pre", "network", "network-online"].map {
-        "\($0).target"
+        UnitName("\($0).target")
     }
 
-    private let neededByDaemon: Set<String>
+    private let neededByDaemon: Set<UnitName>
 
     package init(daemon: UnitFacts) { neededByDaemon = Set(daemon.after + daemon.needs) }
 
@@ -47,13 +49,11 @@ package struct VitalUnits {
     /// - Parameter isChosen: Whether the administrator has named this unit explicitly. A tunnel or
     ///   a routing daemon can be made part of the job that way, but never through a mere
     ///   dependency, because stopping it could cut the host off.
-    package func contains(_ unit: String, _ facts: UnitFacts, isChosen: Bool) -> Bool {
-        let name =
-            unit.isService || unit.isSocket
-            ? String(unit.stem.prefix { $0 != "@" }) : ""
+    package func contains(_ unit: UnitName, _ facts: UnitFacts, isChosen: Bool) -> Bool {
+        let name = unit.isService || unit.isSocket ? unit.prefix : ""
         let isBootMount = unit.isMount && facts.dependents.contains(where: Self.targets.contains)
-        let isSession = unit.hasPrefix("session-") && unit.hasSuffix(".scope")
-        if Self.targets.contains(unit) || Self.names.contains(name) || isBootMount || isSession
+        if Self.targets.contains(unit) || Self.names.contains(name) || isBootMount
+            || unit.isLoginSession
             || Self.units.contains(unit.template) || neededByDaemon.contains(unit)
             || facts.before.contains(Self.daemon)
         {

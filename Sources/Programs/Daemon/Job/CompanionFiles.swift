@@ -72,9 +72,9 @@ struct CompanionFiles: ~Copyable {
     private mutating func readUnits(at now: Instant) {
         var new = files
         new.updateUnits(
-            listed: text(of: .units).map { [String](text: $0) },
+            listed: text(of: .units).map { [UnitName](text: $0) },
             isGateOpen: has(.permitted),
-            undemoted: text(of: .undemoted).map { [String](text: $0) },
+            undemoted: text(of: .undemoted).map { [UnitName](text: $0) },
             version: { version(of: $0.file) },
             at: now
         )

@@ -10,7 +10,7 @@ import Linux
 /// Presents one line of the report of electd-switch as a finding.
 struct ReportedUnit: Finding {
     private let kind: UnitReport.Kind
-    private let unit: String
+    private let unit: UnitName
     private let detail: String
     private let statement: UnitReport.Statement
 
@@ -124,11 +124,11 @@ struct ReportedUnit: Finding {
         case .inherited: "run 'systemctl stop \(unit)', or remove that dependency"
         case .undemoted:
             "demote the service by hand, run 'rm \(SwitchFile.undo.path())/\(unit).*', and set Fence="
-        case .vital where unit.hasSuffix(".mount"):
+        case .vital where unit.isMount:
             "if only the leader needs it, add noauto in /etc/fstab and run 'systemctl daemon-reload'"
         case .vital:
             "remove one of these dependencies; to take the unit out of the target, run "
-                + "'rm /etc/systemd/system/\(words.first ?? "").wants/\(words.dropFirst(2).first ?? unit)' "
+                + "'rm /etc/systemd/system/\(words.first ?? "").wants/\(words.dropFirst(2).first ?? unit.text)' "
                 + "and 'systemctl daemon-reload'"
         case .link:
             "if only one host needs it, \(addition(to: words.first)); otherwise remove one of these dependencies"
@@ -146,7 +146,7 @@ struct ReportedUnit: Finding {
             "run 'systemctl edit' for each, and add RequiresMountsFor= with the mount point to [Unit]; "
                 + "a service that provides the disk gets Before=\(unit) instead"
         case .outside:
-            "if only the leader needs it, \(addition(to: Side.leader.target))"
+            "if only the leader needs it, \(addition(to: Side.leader.target.text))"
         case .repeats:
             "make the job safe to repeat; see Timers in electd-switch(8) and SCHEDULED JOBS in "
                 + "electd-limits(7)"
@@ -287,7 +287,7 @@ struct UnitSnapshot {
             let companion = show("ActiveState", of: "electd-switch.service")?.first
         else { return nil }
         let report = UnitReport(runtime: runtime)
-        let running = report.all(.running).map(\.unit)
+        let running = report.all(.running).map(\.unit.text)
 
         let units = Set(members + running).sorted()
         var snapshot = UnitSnapshot(

@@ -9,7 +9,7 @@ import Linux
 /// first `systemctl enable --now` starts one on the wrong host. It applies the rules of `UnitSet` to
 /// files. The companion applies them to what systemd has loaded, and adds the missing gates.
 struct Generator {
-    private(set) var dropIns: [String: [DropIn]] = [:]
+    private(set) var dropIns: [UnitName: [DropIn]] = [:]
     /// Whether a member of the leader's target is enabled.
     let hasJob: Bool
 
@@ -20,11 +20,11 @@ struct Generator {
             with: files.quadlets.union(set[set.leader.target].needs)
         )
         // During an upgrade the old companion still runs, and would stop a member that is new to it.
-        let oldMembers = contents(of: root + SwitchFile.upgraded.path())?.words
+        let oldMembers = contents(of: root + SwitchFile.upgraded.path()).map([UnitName].init(text:))
         for side in Side.allCases {
             for unit in set[side].units { dropIns[unit, default: []].append(.gate(side, of: unit)) }
             let members = set[side].members.sorted()
-            let addresses = members.filter { $0.floatingAddress != nil && !$0.isTemplate }
+            let addresses = members.filter { $0.virtualIP != nil && !$0.isTemplate }
             let early = Self.units(before: addresses, files.facts)
             for unit in members where oldMembers?.contains(unit) ?? true {
                 var text = "[Unit]\nPartOf=\(side.target)\nStartLimitIntervalSec=0\n"
@@ -52,14 +52,14 @@ struct Generator {
         }
         // Isolation ignores mounts, devices and slices anyway.
         for unit in needed.units
-        where [".service", ".socket", ".target", ".timer", ".path"].contains(where: unit.hasSuffix)
-        {
+        where [.service, .socket, .target, .timer, .path].contains(unit.kind) {
             dropIns[unit] = [.needed(unit)]
         }
     }
 
     /// The addresses, and the units that systemd starts before them, such as a routing daemon.
-    private static func units(before addresses: [String], _ facts: [String: UnitFacts]) -> [String]
+    private static func units(before addresses: [UnitName], _ facts: [UnitName: UnitFacts])
+        -> [UnitName]
     {
         guard !addresses.isEmpty else { return [] }
         var earlier = facts.mapValues(\.after)

@@ -13,19 +13,19 @@ struct UnitFiles {
         "/lib/systemd/system",
     ]
     private static let quadletDirectories = ["/run", "/etc", "/usr/share"]
-    private static let types = [
-        ".service", ".socket", ".target", ".timer", ".path", ".mount", ".automount", ".swap",
+    private static let kinds: [UnitName.Kind?] = [
+        .service, .socket, .target, .timer, .path, .mount, .automount, .swap,
     ]
 
-    private(set) var texts: [String: UnitText] = [:]
-    private(set) var facts: [String: UnitFacts] = [:]
+    private(set) var texts: [UnitName: UnitText] = [:]
+    private(set) var facts: [UnitName: UnitFacts] = [:]
     /// Their `[Install]` counts without `systemctl enable`.
-    private(set) var quadlets: Set<String> = []
+    private(set) var quadlets: Set<UnitName> = []
     /// The services that systemd makes from SysV scripts.
-    private(set) var scripts: Set<String> = []
+    private(set) var scripts: Set<UnitName> = []
     /// The paths of each file or directory name, the one that counts first.
     private var paths: [String: [String]] = [:]
-    private var aliases: [String: String] = [:]
+    private var aliases: [UnitName: UnitName] = [:]
 
     init(root: String) {
         var seen: Set<String> = []
@@ -35,22 +35,25 @@ struct UnitFiles {
                 paths[name, default: []].append("\(directory)/\(name)")
             }
         }
-        for (name, paths) in paths where Self.isUnit(name) {
-            let real = SymbolicLink.resolve(paths[0]).fileName
-            if real != name, real != name.template, self.paths[real] != nil { aliases[name] = real }
+        for (name, paths) in paths {
+            let unit = UnitName(name)
+            guard Self.isUnit(unit) else { continue }
+            let real = UnitName(SymbolicLink.resolve(paths[0]).fileName)
+            if real != unit, real != unit.template, self.paths[real.text] != nil {
+                aliases[unit] = real
+            }
         }
         scripts = Set(
             entries(of: "\(root)/etc/init.d").map {
                 "\($0.hasSuffix(".sh") ? $0.stem : $0).service"
             }
-        ).subtracting(
-            paths.keys
-        )
+        ).filter { paths[$0.text] == nil }
         for directory in Self.quadletDirectories {
             find(quadletsIn: "\(root)\(directory)/containers/systemd")
         }
         readQuadlets()
-        var queue = paths.keys.map { Self.isUnit($0) ? $0 : $0.stem } + texts.keys
+        var queue =
+            paths.keys.map { UnitName(Self.isUnit(UnitName($0)) ? $0 : $0.stem) } + texts.keys
         while let unit = queue.popLast() {
             guard facts[unit] == nil, aliases[unit] == nil, Self.isUnit(unit) else { continue }
             let text = texts[unit] ?? UnitText(files: files(of: unit))
@@ -68,34 +71,34 @@ struct UnitFiles {
     }
 
     /// Whether an instance has a file or a drop-in of its own, and so may differ from the template.
-    static func hasSpecialInstance(of template: String) -> Bool {
+    static func hasSpecialInstance(of template: UnitName) -> Bool {
         unitDirectories.contains { directory in
             entries(of: directory).contains { name in
-                let unit = name.hasSuffix(".d") ? name.stem : name
+                let unit = UnitName(name.hasSuffix(".d") ? name.stem : name)
                 guard unit != template, unit.template == template else { return false }
-                return unit == name
+                return unit.text == name
                     || entries(of: "\(directory)/\(name)").contains { !$0.hasPrefix("zz-electd") }
             }
         }
     }
 
-    private static func isUnit(_ name: String) -> Bool {
-        name.utf8.count < 256 && types.contains(where: name.hasSuffix)
+    private static func isUnit(_ name: UnitName) -> Bool {
+        name.text.utf8.count < 256 && kinds.contains(name.kind)
     }
 
     /// The names whose drop-ins apply to a unit, the most specific first; see systemd.unit(5).
-    private func dropInNames(of unit: String) -> [String] {
-        let type = unit.dropFirst(unit.stem.count + 1)
-        let stem = unit.stem.prefix { $0 != "@" }
+    private func dropInNames(of unit: UnitName) -> [String] {
+        let type = unit.text.dropFirst(unit.stem.count + 1)
+        let stem = unit.prefix
         let prefixes = stem.indices.reversed().filter { stem[$0] == "-" }.map {
             "\(stem[...$0]).\(type)"
         }
         let others = aliases.filter { $0.value == unit }.keys.sorted()
-        return [unit, unit.template] + others + prefixes + [String(type)]
+        return ([unit, unit.template] + others).map(\.text) + prefixes + [String(type)]
     }
 
     /// The file of a unit or of its template, then its drop-ins in the order of their names.
-    private func files(of unit: String) -> [String] {
+    private func files(of unit: UnitName) -> [String] {
         var dropIns: [String: String] = [:]
         for directory in dropInNames(of: unit).flatMap({ paths["\($0).d"] ?? [] }) {
             for name in entries(of: directory)
@@ -103,28 +106,28 @@ struct UnitFiles {
                 dropIns[name] = "\(directory)/\(name)"
             }
         }
-        return (paths[unit] ?? paths[unit.template] ?? []).prefix(1)
+        return (paths[unit.text] ?? paths[unit.template.text] ?? []).prefix(1)
             + dropIns.sorted { $0.key < $1.key }.map(\.value)
     }
 
-    private func facts(of unit: String, _ text: UnitText) -> UnitFacts {
-        func names(_ keys: [String], links: [String] = []) -> [String] {
+    private func facts(of unit: UnitName, _ text: UnitText) -> UnitFacts {
+        func names(_ keys: [String], links: [String] = []) -> [UnitName] {
             let linked = links.flatMap { paths["\(unit).\($0)"] ?? [] }.flatMap { entries(of: $0) }
             return (keys.flatMap(text.words) + linked).compactMap { word in
+                let name = UnitName(word)
                 guard word.contains(where: { $0 == "%" || $0 == "/" }) else {
-                    return aliases[word] ?? word
+                    return aliases[name] ?? name
                 }
                 // Other specifiers are left to the companion.
-                return word.instance == "%i" ? unit.instance.map(word.with) : nil
+                return name.instance == "%i" ? unit.instance.map(name.with) : nil
             }
         }
         var facts = UnitFacts()
         facts.dependents = names(["PropagatesStopTo"])
-        if unit.hasSuffix(".automount") { facts.dependents.append("\(unit.stem).mount") }
-        if [".timer", ".path", ".socket"].contains(where: unit.hasSuffix), !files(of: unit).isEmpty
-        {
+        if unit.kind == .automount { facts.dependents.append("\(unit.stem).mount") }
+        if unit.role == .trigger, !files(of: unit).isEmpty {
             let isNamed = text["Unit"] != nil || text["Service"] != nil
-            let stem = text.isTrue("Accept") ? "\(unit.stem.prefix { $0 != "@" })@" : unit.stem
+            let stem = text.isTrue("Accept") ? "\(unit.prefix)@" : unit.stem
             facts.dependents +=
                 isNamed ? names(["Unit", "Service"]).suffix(1) : ["\(stem).service"]
         }
@@ -152,8 +155,9 @@ struct UnitFiles {
         for name in paths.keys
         where [".container", ".kube", ".pod"].contains(where: name.hasSuffix) {
             let standard = name.hasSuffix(".pod") ? "\(name.stem)-pod" : name.stem
-            let unit = "\(UnitText(files: files(of: name))["ServiceName"] ?? standard).service"
-            texts[unit] = UnitText(files: files(of: name) + files(of: unit))
+            let sources = files(of: UnitName(name))
+            let unit: UnitName = "\(UnitText(files: sources)["ServiceName"] ?? standard).service"
+            texts[unit] = UnitText(files: sources + files(of: unit))
             quadlets.insert(unit)
         }
     }
@@ -168,7 +172,7 @@ struct UnitFiles {
             let unit = Self.mountUnit(of: fields[1].replacing("\\040", with: " "))
             let key = "x-systemd.requires="
             let required = options.filter { $0.hasPrefix(key) }.map {
-                String($0.dropFirst(key.count))
+                UnitName(String($0.dropFirst(key.count)))
             }
             facts[unit, default: UnitFacts()].needs += required
             if options.contains(where: { option in optional.contains { option.hasPrefix($0) } }) {
@@ -180,7 +184,7 @@ struct UnitFiles {
     }
 
     /// As `systemd-escape --path --suffix=mount`.
-    private static func mountUnit(of path: String) -> String {
+    private static func mountUnit(of path: String) -> UnitName {
         let parts = path.split(separator: "/").map { part in
             part.utf8.map { byte in
                 let letter = Character(Unicode.Scalar(byte))

@@ -12,43 +12,44 @@ struct ControlGroups {
         "/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd",
     ]
 
-    private var groups: [(unit: String, path: String)] = []
+    private var groups: [(unit: UnitName, path: String)] = []
 
     /// A template stands for all its instances.
     ///
     /// - Parameter containers: Their scopes count as groups of the units that have started them.
-    init(of units: [String], containers: Containers = Containers(), below roots: [String] = roots) {
+    init(of units: [UnitName], containers: Containers = Containers(), below roots: [String] = roots)
+    {
         let names = Set(units)
         groups = Self.all(below: units.isEmpty ? [] : roots)
             .map { (unit: containers.owners[$0.unit] ?? $0.unit, path: $0.path) }
             .filter { names.contains($0.unit) || names.contains($0.unit.template) }
     }
 
-    static var scopes: Set<String> {
-        Set(all(below: roots).map(\.unit).filter { $0.hasSuffix(".scope") })
+    static var scopes: Set<UnitName> {
+        Set(all(below: roots).map(\.unit).filter { $0.kind == .scope })
     }
 
-    private static func all(below roots: [String]) -> [(unit: String, path: String)] {
+    private static func all(below roots: [String]) -> [(unit: UnitName, path: String)] {
         var slices = roots
-        var found = [(unit: String, path: String)]()
+        var found = [(unit: UnitName, path: String)]()
         while let slice = slices.popLast() {
             for name in entries(of: slice, onlyDirectories: true) {
                 // systemd escapes names that look like files of the kernel: `_memory.service`.
-                let unit = name.hasPrefix("_") ? String(name.dropFirst()) : name
+                let unit = UnitName(name.hasPrefix("_") ? String(name.dropFirst()) : name)
                 found.append((unit, "\(slice)/\(name)"))
                 // Search only in slices, because a container may have units with the same names.
-                if name.hasSuffix(".slice") { slices.append("\(slice)/\(name)") }
+                if unit.kind == .slice { slices.append("\(slice)/\(name)") }
             }
         }
         return found
     }
 
-    var frozen: [String] {
+    var frozen: [UnitName] {
         groups.filter { contents(of: "\($0.path)/cgroup.freeze") == "1\n" }.map(\.unit)
     }
 
     /// The unit of each process.
-    var owners: [pid_t: String] {
+    var owners: [pid_t: UnitName] {
         let pairs = groups.flatMap { group in processes(below: group.path).map { ($0, group.unit) }
         }
         return Dictionary(pairs) { first, _ in first }
@@ -61,7 +62,7 @@ struct ControlGroups {
     }
 
     /// The units that have processes.
-    var populated: Set<String> { Set(groups.filter { isPopulated($0.path) }.map(\.unit)) }
+    var populated: Set<UnitName> { Set(groups.filter { isPopulated($0.path) }.map(\.unit)) }
 
     var processes: [pid_t] { groups.flatMap { processes(below: $0.path) } }
 
@@ -75,8 +76,8 @@ struct ControlGroups {
 
     /// Returns the units that had processes.
     @discardableResult
-    func kill() -> [String] {
-        var killed: Set<String> = []
+    func kill() -> [UnitName] {
+        var killed: Set<UnitName> = []
         for (unit, path) in groups where isPopulated(path) {
             // Killing umount(8) would keep the file system mounted, and writable.
             if unit.isMount, case let all = processes(below: path),
@@ -120,9 +121,9 @@ struct ControlGroups {
 }
 
 /// The addresses that these units have added and that are still on an interface.
-func floatingAddresses(of units: [String]) -> [(unit: String, entry: InterfaceAddress)] {
-    units.flatMap { unit -> [(unit: String, entry: InterfaceAddress)] in
-        guard let text = unit.floatingAddress,
+func floatingAddresses(of units: [UnitName]) -> [(unit: UnitName, entry: InterfaceAddress)] {
+    units.flatMap { unit -> [(unit: UnitName, entry: InterfaceAddress)] in
+        guard let text = unit.virtualIP,
             let address = SocketAddress(numericHost: text, port: 0)
         else { return [] }
         return ((try? InterfaceAddress.all()) ?? [])

@@ -13,13 +13,13 @@ import Linux
 /// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script.
 struct EscapeWatch {
     private struct Origin {
-        var unit: String
+        var unit: UnitName
         var isProved: Bool
     }
 
     private(set) var lines: [UnitReport.Line] = []
     /// The scopes that were examined already; nil for those that are harmless.
-    private var scopes: [String: Origin?] = [:]
+    private var scopes: [UnitName: Origin?] = [:]
 
     private var pollAt = Instant.zero
 
@@ -35,7 +35,7 @@ struct EscapeWatch {
     /// Returns the containers that must end with their units.
     ///
     /// - Parameter newScopes: each with the units that were starting when it appeared.
-    mutating func update(_ seen: Observation, newScopes: [String: Set<String>], at now: Instant)
+    mutating func update(_ seen: Observation, newScopes: [UnitName: Set<UnitName>], at now: Instant)
         -> Containers
     {
         var containers = seen.files.containers
@@ -68,22 +68,22 @@ struct EscapeWatch {
         return containers
     }
 
-    private func findings(_ owners: [pid_t: String]) -> [String: String] {
-        var findings: [String: String] = [:]
+    private func findings(_ owners: [pid_t: UnitName]) -> [UnitName: String] {
+        var findings: [UnitName: String] = [:]
         for process in owners.keys.sorted().filter(Self.isEngine).prefix(Self.engineClients) {
             if let unit = owners[process], let way = Self.container(startedBy: process) {
                 findings[unit] = way
             }
         }
         for case (let scope, let origin?) in scopes.sorted(by: { $0.key < $1.key }) {
-            let place = scope.hasPrefix("session-") ? "a login session" : scope
+            let place = scope.isLoginSession ? "a login session" : scope.text
             findings[origin.unit] =
                 origin.isProved ? place : "\(place), which began during its start"
         }
         return findings
     }
 
-    private static func origin(of scope: String, owners: [pid_t: String], suspect: String?)
+    private static func origin(of scope: UnitName, owners: [pid_t: UnitName], suspect: UnitName?)
         -> Origin?
     {
         let suspected =

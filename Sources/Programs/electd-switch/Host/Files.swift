@@ -49,7 +49,7 @@ extension StopRequest {
 }
 
 extension DropIn {
-    func write(for unit: String, in directory: String) throws(SystemError) {
+    func write(for unit: UnitName, in directory: String) throws(SystemError) {
         let path = "\(directory)/\(unit).d"
         if unsafe mkdir(path, 0o755) == 0 { _ = unsafe chmod(path, 0o755) }
         try Directory.open(path).replace(name, with: Array(text.utf8), mode: 0o644, durable: false)

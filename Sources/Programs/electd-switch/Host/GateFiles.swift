@@ -21,14 +21,14 @@ struct GateFiles {
 
     /// The units that have any gate, without the generator's templates. systemd may not have loaded
     /// them.
-    var units: [String] {
+    var units: [UnitName] {
         let names = Side.allCases.map { DropIn.gate($0, of: "").name }
         return directories.flatMap { units(with: Self.name, in: $0) }
             + names.flatMap { units(with: $0, in: generated) }.filter { !$0.isTemplate }
     }
 
     /// Writes these gates and removes all others. Returns whether a file has changed.
-    func update(to gates: [String: String]) -> Bool {
+    func update(to gates: [UnitName: String]) -> Bool {
         var hasChanged = false
         for directory in directories {
             for unit in units(with: Self.name, in: directory) where gates[unit] == nil {
@@ -55,7 +55,7 @@ struct GateFiles {
 
     /// Makes all gates outlast the package, and names their units.
     func keep(_ set: UnitSet) {
-        var gates = set.missingGates.filter { $0.key.floatingAddress == nil }
+        var gates = set.missingGates.filter { $0.key.virtualIP == nil }
         for unit in units(with: Self.name, in: directories[0]) {
             gates[unit] = contents(of: "\(directories[0])/\(unit).d/\(Self.name)")
         }
@@ -74,8 +74,8 @@ struct GateFiles {
         }
     }
 
-    private func units(with file: String, in directory: String) -> [String] {
+    private func units(with file: String, in directory: String) -> [UnitName] {
         entries(of: directory).filter { unsafe access("\(directory)/\($0)/\(file)", F_OK) == 0 }
-            .map(\.stem)
+            .map { UnitName($0.stem) }
     }
 }

@@ -14,7 +14,7 @@ struct HostReadiness: ~Copyable {
     private var links: InterfaceChanges?
     /// The last known interface of each address unit. A network manager may remove the addresses of
     /// an interface that has lost its carrier.
-    private var interfaces: [String: String] = [:]
+    private var interfaces: [UnitName: String] = [:]
     private var searchAt = Instant.zero
     private let moveAfter: Span
     private var obstacles = StartObstacles()
@@ -32,7 +32,7 @@ struct HostReadiness: ~Copyable {
     var descriptor: Int32? { mutating get { links?.descriptor.rawValue } }
 
     mutating func update(_ seen: Observation, isSystemdSilent: Bool, at now: Instant) {
-        let addresses = seen.set.leader.members.filter { $0.floatingAddress != nil }.sorted()
+        let addresses = seen.set.leader.members.filter { $0.virtualIP != nil }.sorted()
         let link = linkFailure(of: addresses, seen.set, at: now)
         let unit = failures.step(seen, at: now)
         let own = systemd.failure(isSilent: isSystemdSilent, at: now)
@@ -46,7 +46,7 @@ struct HostReadiness: ~Copyable {
         reporter.state(statements)
     }
 
-    private mutating func linkFailure(of units: [String], _ set: UnitSet, at now: Instant)
+    private mutating func linkFailure(of units: [UnitName], _ set: UnitSet, at now: Instant)
         -> String?
     {
         if units.isEmpty {
@@ -72,14 +72,14 @@ struct HostReadiness: ~Copyable {
     }
 
     /// The interface that the unit would use.
-    private static func interface(of unit: String, _ facts: UnitFacts) -> String? {
+    private static func interface(of unit: UnitName, _ facts: UnitFacts) -> String? {
         // As in systemd.exec(5), the files override Environment=.
         let files = facts.variableFiles.compactMap { contents(of: $0) }
         let lines = (facts.variables + files).flatMap { $0.split(separator: "\n") }
             .map { $0.filter { !" \t\"'".contains($0) } }
         let named = lines.last { $0.hasPrefix("INTERFACE=") }?.dropFirst("INTERFACE=".count)
         if let named, !named.isEmpty { return String(named) }
-        guard let address = SocketAddress(numericHost: unit.floatingAddress ?? "", port: 0) else {
+        guard let address = SocketAddress(numericHost: unit.virtualIP ?? "", port: 0) else {
             return nil
         }
         return (try? InterfaceAddress.all())?.first { $0.isInNetwork(of: address) }?.interface

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 import Glibc
 import JobRules
 import Systemd
@@ -26,12 +27,13 @@ extension LastStart {
         id = value("InvocationID").list.map { String(0x100 + $0.number, radix: 16).dropFirst() }
             .joined()
         hasBegun = value("ExecMainStartTimestampMonotonic").number != 0
-        isComplete = value("SubState").text == "exited"
-        isOver = UnitState(active: value("ActiveState").text).isDown
+        isComplete = SubState(value("SubState").text) == .exited
+        isOver = ActiveState(value("ActiveState").text).isDown
         // systemd skips the rest of a list after a failure, so the last command counts. `Result` can
         // be `success` after an interrupted start or reload, for which no stop command runs.
         let last = ["ExecStop", "ExecStopPost"].compactMap { value($0).list.last }
         isUndone =
-            id.isEmpty || (last.allSatisfy(hasSucceeded) && value("Result").text != "timeout")
+            id.isEmpty
+            || (last.allSatisfy(hasSucceeded) && UnitResult(value("Result").text) != .timeout)
     }
 }

@@ -22,7 +22,7 @@ struct ScriptWatch {
 
     /// The scripts whose main process is unknown.
     private(set) var lines: [UnitReport.Line] = []
-    private var daemons: [String: Daemon] = [:]
+    private var daemons: [UnitName: Daemon] = [:]
     private var pollAt = Instant.zero
 
     /// A daemon must be missing in two polls, so that a successor has time to write the file.
@@ -31,23 +31,23 @@ struct ScriptWatch {
     private static let successorTimeout = Span.seconds(60)
 
     /// Returns the units whose daemon has died.
-    mutating func update(_ seen: Observation, at now: Instant) -> [String] {
+    mutating func update(_ seen: Observation, at now: Instant) -> [UnitName] {
         // With the administrator's `GuessMainPID=`, systemd restarts the script beside the orphans, which
         // may keep the new daemon from binding its port.
-        var dead = daemons.keys.filter { seen[$0].awaitsRestart && seen[$0].result != "success" }
+        var dead = daemons.keys.filter { seen[$0].awaitsRestart && seen[$0].result != .success }
             .sorted()
         // A daemon is remembered during a reload, because its orphans would prevent another guess. With
         // `GuessMainPID=`, a unit whose daemon has exited cleanly is `exited`.
         daemons = daemons.filter { unit, _ in
-            ["running", "exited"].contains(seen[unit].sub) || seen[unit].active == "reloading"
+            [.running, .exited].contains(seen[unit].sub) || seen[unit].active == .reloading
         }
         let scripts = seen.set.leader.expected.filter { unit in
             let facts = seen.set[unit]
             let state = seen[unit]
             let mayHaveDaemon =
-                state.sub == "running" || (state.sub == "exited" && daemons[unit] != nil)
-            return facts.isScript && !facts.hasPIDFile && facts.restart != "no" && mayHaveDaemon
-                && state.job.isEmpty
+                state.sub == .running || (state.sub == .exited && daemons[unit] != nil)
+            return facts.isScript && !facts.hasPIDFile && facts.restart != .no && mayHaveDaemon
+                && state.job == nil
         }
         lines.removeAll { !scripts.contains($0.unit) }
         let isDue = pollAt <= now
@@ -57,7 +57,7 @@ struct ScriptWatch {
         guard isDue || isNew else { return dead }
         pollAt = now + Self.pollInterval
 
-        var replaced: Set<String> = []
+        var replaced: Set<UnitName> = []
         for unit in scripts {
             let groups = ControlGroups(of: [unit])
             guard let daemon = daemons[unit] else {

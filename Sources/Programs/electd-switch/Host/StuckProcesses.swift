@@ -14,7 +14,7 @@ struct StuckProcesses {
 
     mutating func update(_ seen: Observation, at now: Instant) {
         let ending = seen.all(.leader).filter {
-            seen[$0].active == "deactivating" || seen[$0].isDown && seen[$0].hasProcesses
+            seen[$0].active == .deactivating || seen[$0].isDown && seen[$0].hasProcesses
         }
         if ending.isEmpty {
             lines = []

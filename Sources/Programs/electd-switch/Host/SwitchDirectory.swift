@@ -21,7 +21,7 @@ struct SwitchDirectory: ~Copyable {
     }
 
     var report: UnitReport? { read(.report) }
-    var fenceUnits: [String] { read(.fence) ?? [] }
+    var fenceUnits: [UnitName] { read(.fence) ?? [] }
 
     var containers: Containers { read(.containers) ?? Containers() }
 
@@ -48,11 +48,12 @@ struct SwitchDirectory: ~Copyable {
         return state
     }
 
-    private var markers: [String: Marker] {
-        var markers: [String: Marker] = [:]
-        for name in entries(of: undo.path) where Marker.fileNames(of: name.stem).contains(name) {
+    private var markers: [UnitName: Marker] {
+        var markers: [UnitName: Marker] = [:]
+        for name in entries(of: undo.path)
+        where Marker.fileNames(of: UnitName(name.stem)).contains(name) {
             if let text = contents(of: "\(undo.path)/\(name)") {
-                markers[name.stem] = Marker(text: text)
+                markers[UnitName(name.stem)] = Marker(text: text)
             }
         }
         return markers
@@ -78,7 +79,7 @@ struct SwitchDirectory: ~Copyable {
         try remove(side.gate)
     }
 
-    func mark(_ unit: String, _ marker: Marker?) throws(SystemError) {
+    func mark(_ unit: UnitName, _ marker: Marker?) throws(SystemError) {
         var names = Marker.fileNames(of: unit)
         if let marker {
             try undo.replace(

@@ -10,7 +10,7 @@ struct TimerStamps {
     let runtime: String
 
     /// The last runs that other hosts must know, in microseconds of the wall clock.
-    func lastRuns(_ set: UnitSet) -> [String: UInt64] {
+    func lastRuns(_ set: UnitSet) -> [UnitName: UInt64] {
         timers(of: set, .madeUp).reduce(into: [:]) { $0[$1] = stamp(of: $1).time }
     }
 
@@ -22,7 +22,8 @@ struct TimerStamps {
         let known = TimerRuns(text: text).times
         for timer in timers {
             // systemd ignores a stamp that lies in the future.
-            guard let time = known[timer], stamp(of: timer).time ?? 0 < time, time <= StampFile.now
+            guard let time = known[timer.text], stamp(of: timer).time ?? 0 < time,
+                time <= StampFile.now
             else {
                 continue
             }
@@ -43,11 +44,11 @@ struct TimerStamps {
         }
     }
 
-    private func timers(of set: UnitSet, _ rule: UnitFacts.MissedRuns) -> [String] {
+    private func timers(of set: UnitSet, _ rule: UnitFacts.MissedRuns) -> [UnitName] {
         set.leader.expected.filter { set[$0].missedRuns == rule }
     }
 
-    private func stamp(of timer: String) -> StampFile {
+    private func stamp(of timer: UnitName) -> StampFile {
         StampFile("/var/lib/systemd/timers/stamp-\(timer)")
     }
 }

@@ -24,33 +24,33 @@ extension UnitFacts {
     )
 
     /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
-    init(of unit: String, _ values: [String: BusValue]) {
+    init(of unit: UnitName, _ values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
-        func names(_ properties: [String]) -> [String] { properties.flatMap { value($0).texts } }
+        func names(_ properties: [String]) -> [UnitName] { properties.flatMap { value($0).units } }
         func commands(_ name: String) -> [[String]] { value(name).list.map { $0[1].texts } }
 
         self.init()
-        load = value("LoadState").text
+        load = LoadState(value("LoadState").text)
         dependents = names(Self.stops + ["Triggers"])
         if value("Accept").number == 1 {
             // Each connection is a new instance.
-            let template = "\(unit.stem.prefix { $0 != "@" })@.service"
+            let template: UnitName = "\(unit.prefix)@.service"
             dependents = dependents.filter { $0.template != template } + [template]
         }
         dependsOn = names(Self.stopsWith)
         needs = names(Self.starts)
         neededBy = names(Self.startedBy)
         requires = names(["Requires", "Requisite", "BindsTo"])
-        boundTo = value("BindsTo").texts
-        triggeredBy = value("TriggeredBy").texts
-        before = value("Before").texts
-        after = value("After").texts
+        boundTo = value("BindsTo").units
+        triggeredBy = value("TriggeredBy").units
+        before = value("Before").units
+        after = value("After").units
         dropIns = value("DropInPaths").texts.map(\.fileName)
         conditions = value("Conditions").list
             .filter { $0[0].text == "ConditionPathExists" && $0[1].number + $0[2].number == 0 }
             .map { $0[3].text }
         hasFile =
-            load == "loaded" && value("FragmentPath").text != "" && value("Transient").number == 0
+            load == .loaded && value("FragmentPath").text != "" && value("Transient").number == 0
         isOneshot = value("Type").text == "oneshot"
         isForking = value("Type").text == "forking"
         isScript = value("SourcePath").text.contains("/init.d/")
@@ -58,11 +58,12 @@ extension UnitFacts {
         // Restart=no, which is no choice of the administrator.
         let files = (isScript ? [] : [value("FragmentPath").text]) + value("DropInPaths").texts
         let own = UnitText(files: files.filter { !DropIn.isGenerated($0.fileName) })
-        restart = values["Restart"].flatMap { $0.text == "no" ? own["Restart"] : $0.text }
+        restart = values["Restart"].map { RestartPolicy($0.text) }
+        if restart == .no { restart = own["Restart"].map { RestartPolicy($0) } }
         hasOwnRestart = own["Restart"] != nil
         stopsWhenUnneeded = value("StopWhenUnneeded").number == 1
         hasPIDFile = value("PIDFile").text != ""
-        declared = (Self.starts + Self.startedBy).flatMap(own.words)
+        declared = (Self.starts + Self.startedBy).flatMap(own.words).map { UnitName($0) }
         restartDelay = .microseconds(value("RestartUSec").number)
         remainsAfterExit = value("RemainAfterExit").number == 1
         hasStopCommand = !(commands("ExecStop") + commands("ExecStopPost")).isEmpty

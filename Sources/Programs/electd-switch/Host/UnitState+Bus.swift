@@ -32,26 +32,26 @@ extension UnitState.Details {
             if value("ConditionResult").number == 0 { refusal = .condition }
         }
         restarts = value("NRestarts").number
-        result = values["Result"]?.text ?? result
-        if result == "exec-condition" { refusal = .condition }
+        result = values["Result"].map { UnitResult($0.text) } ?? result
+        if result == .execCondition { refusal = .condition }
         let exitedAt = time("ExecMainExit")
         let wasActive = time("Condition") < leftAt
         if exitedAt > time("Condition") {
             let isClean =
-                result == "success" || (result == "exit-code" && status.number == 0 && wasActive)
+                result == .success || (result == .exitCode && status.number == 0 && wasActive)
             mainExit = code != CLD_EXITED ? .signal : isClean ? .clean : .failure
             let runTime = Span.microseconds(exitedAt - min(exitedAt, time("ExecMainStart")))
             hasCompletedRun =
-                result == "success" && mainExit == .clean && runTime >= JobTimeout.steadyRun
+                result == .success && mainExit == .clean && runTime >= JobTimeout.steadyRun
         }
-        if ["watchdog", "oom-kill", "start-limit-hit"].contains(result) {
+        if [.watchdog, .oomKill, .startLimitHit].contains(result) {
             hasEndedItself = true
         } else if wasActive {
             hasEndedItself = time("ActiveEnter") < exitedAt && exitedAt <= leftAt
         } else {
             // A stop job interrupts a start with SIGTERM.
             hasEndedItself =
-                result != "success" && !(mainExit == .signal && status.number == SIGTERM)
+                result != .success && !(mainExit == .signal && status.number == SIGTERM)
         }
         isRestartPrevented =
             code != 0

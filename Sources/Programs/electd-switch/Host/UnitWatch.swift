@@ -21,7 +21,7 @@ struct UnitWatch: ~Copyable {
     private static let probeInterval = Span.seconds(5)
 
     private(set) var set: UnitSet
-    private(set) var states: [String: UnitState] = [:]
+    private(set) var states: [UnitName: UnitState] = [:]
     /// Counts the changes of `set`.
     private(set) var generation = 0
     /// Why the last `update` could not reach systemd.
@@ -30,26 +30,27 @@ struct UnitWatch: ~Copyable {
     /// When the present connection began; see `Observation.listensSince`.
     private(set) var listensSince: UInt64 = 0
 
-    private let configuredFence: [String]
+    private let configuredFence: [UnitName]
     private var bus: UnitBus?
-    private var facts: [String: UnitFacts] = [:]
-    private var realNames: [String: String] = [:]
-    private var watched: Set<String> = []
+    private var facts: [UnitName: UnitFacts] = [:]
+    private var realNames: [UnitName: UnitName] = [:]
+    private var watched: Set<UnitName> = []
     /// Units outside the set that got a job. systemd may have loaded them only now.
-    private var newcomers: Set<String> = []
+    private var newcomers: Set<UnitName> = []
     /// The units outside the set that can stop the job or delay its start.
-    private var neighbours: Set<String> = []
+    private var neighbours: Set<UnitName> = []
     /// The units that are starting, by their events.
-    private var starting: Set<String> = []
+    private var starting: Set<UnitName> = []
     private var activeScopes = ControlGroups.scopes
-    private var newScopes: [String: Set<String>] = [:]
-    private var reloads: [String: Int] = [:]
+    private var newScopes: [UnitName: Set<UnitName>] = [:]
+    private var reloads: [UnitName: Int] = [:]
     private var log = JobLog()
     /// See `UnitState.hasCompletedRun`. The next start erases the result, so events count too.
-    private var completed: Set<String> = []
+    private var completed: Set<UnitName> = []
     /// Each with the state in which it was read, because a state can arrive before its event.
-    private var details: [String: (stage: [String], details: UnitState.Details)] = [:]
-    private var lastStarts: [String: (sub: String, start: LastStart)] = [:]
+    private var details: [UnitName: (sub: SubState, job: QueuedJob?, details: UnitState.Details)] =
+        [:]
+    private var lastStarts: [UnitName: (sub: SubState, start: LastStart)] = [:]
     private var containers = Containers()
     private var gates: [Side: OpenGate] = [:]
     private var isSetStale = true
@@ -61,7 +62,7 @@ struct UnitWatch: ~Copyable {
     /// Feeds the watchdog between the calls of a slow turn.
     private let notifier = Notifier()
 
-    init(target: String, fence: [String]) {
+    init(target: UnitName, fence: [UnitName]) {
         self.set = UnitSet([:], target: target)
         configuredFence = fence
     }
@@ -75,30 +76,30 @@ struct UnitWatch: ~Copyable {
     var hasWork: Bool { isSetStale || areStatesStale || !newcomers.isEmpty }
 
     /// The scopes that have begun since the last call, each with the units that were starting then.
-    mutating func takeNewScopes() -> [String: Set<String>] {
+    mutating func takeNewScopes() -> [UnitName: Set<UnitName>] {
         defer { newScopes = [:] }
         return newScopes
     }
 
     // The supervisor repeats a request that has no effect, so errors need no handling here.
 
-    mutating func start(_ unit: String, alone: Bool = false) {
+    mutating func start(_ unit: UnitName, alone: Bool = false) {
         try? bus?.start(unit, alone: alone)
         areStatesStale = true
         readAt = .now()
     }
 
-    mutating func restart(_ unit: String) {
+    mutating func restart(_ unit: UnitName) {
         try? bus?.restart(unit)
         areStatesStale = true
     }
 
-    mutating func stop(_ unit: String, alone: Bool) {
+    mutating func stop(_ unit: UnitName, alone: Bool) {
         try? bus?.stop(unit, alone: alone)
         areStatesStale = true
     }
 
-    mutating func thaw(_ unit: String) { try? bus?.thaw(unit) }
+    mutating func thaw(_ unit: UnitName) { try? bus?.thaw(unit) }
 
     mutating func reload() {
         try? bus?.reload()
@@ -186,19 +187,19 @@ struct UnitWatch: ~Copyable {
                 switch event {
                 case .reload: forget()
                 case .changed(let unit, let state, let job):
-                    if unit.hasSuffix(".scope") { recordScope(unit, state: state) }
+                    if unit.kind == .scope { recordScope(unit, state: state) }
                     // After `systemctl enable --now`, a unit starts before it is known to be watched.
-                    if state == "activating" {
+                    if state == .activating {
                         starting.insert(unit)
                     } else if state != nil {
                         starting.remove(unit)
                     }
                     guard recordChange(of: unit), let state else { continue }
-                    if state == "reloading" { reloads[unit, default: 0] += 1 }
+                    if state == .reloading { reloads[unit, default: 0] += 1 }
                     log.observeState(
                         of: unit,
-                        isDown: UnitState(active: state).isDown,
-                        isReloading: state == "reloading",
+                        isDown: state.isDown,
+                        isReloading: state == .reloading,
                         job: job
                     )
                 case .exited(let unit, let isClean, let runTime):
@@ -222,9 +223,9 @@ struct UnitWatch: ~Copyable {
         }
     }
 
-    private mutating func recordScope(_ scope: String, state: String?) {
+    private mutating func recordScope(_ scope: UnitName, state: ActiveState?) {
         guard let state else { return }
-        if state != "active" {
+        if state != .active {
             activeScopes.remove(scope)
         } else if activeScopes.insert(scope).inserted {
             newScopes[scope] = starting
@@ -232,7 +233,7 @@ struct UnitWatch: ~Copyable {
     }
 
     /// Returns whether the unit is watched.
-    private mutating func recordChange(of unit: String) -> Bool {
+    private mutating func recordChange(of unit: UnitName) -> Bool {
         // Until the set is known, any unit may belong to it.
         guard
             generation == 0 || watched.contains(unit) || watched.contains(unit.template)
@@ -278,7 +279,7 @@ struct UnitWatch: ~Copyable {
         }
     }
 
-    private mutating func readFacts(of unit: String) throws(BusError) {
+    private mutating func readFacts(of unit: UnitName) throws(BusError) {
         // systemd describes only instances.
         let name = unit.isTemplate ? unit.with(instance: "electd") : unit
         var values: [String: BusValue] = ["LoadState": .text("not-found")]
@@ -287,7 +288,7 @@ struct UnitWatch: ~Copyable {
         } catch {
             guard error.isBadName else { throw error }
         }
-        let real = unit.isTemplate ? unit : values["Id"]?.text ?? unit
+        let real = unit.isTemplate ? unit : values["Id"]?.unit ?? unit
         // An alias has no relations of its own.
         facts[unit] = UnitFacts()
         facts[real] = UnitFacts(of: real, values)
@@ -298,7 +299,7 @@ struct UnitWatch: ~Copyable {
 
     private mutating func readNewcomers() throws(BusError) -> Bool {
         // A shutdown gives every unit a job, and starts none of ours.
-        if states[Observation.shutdown]?.job == "start" { newcomers = [] }
+        if states[Observation.shutdown]?.job == .start { newcomers = [] }
         while let unit = newcomers.first {
             guard hasTime() else { return false }
             if facts[unit] == nil {
@@ -317,10 +318,7 @@ struct UnitWatch: ~Copyable {
     }
 
     private mutating func readStates() throws(BusError) {
-        let patterns = watched.union(neighbours).map {
-            $0.isTemplate ? $0.with(instance: "*") : $0
-        }
-        let units = try bus?.units(matching: patterns) ?? []
+        let units = try bus?.list(Array(watched.union(neighbours))) ?? []
         states = [:]
         areStatesStale = false
         for unit in units {
@@ -333,7 +331,7 @@ struct UnitWatch: ~Copyable {
     private mutating func readEvidence() {
         let own = watched.union(Set(states.keys).subtracting(neighbours)).sorted()
         let quiet = own.filter { unit in
-            states[unit].map { $0.isDown || $0.sub == "exited" } ?? true
+            states[unit].map { $0.isDown || $0.sub == .exited } ?? true
         }
         let groups = ControlGroups(of: own, containers: containers)
         let populated = groups.populated.filter { states[$0] == nil || quiet.contains($0) }
@@ -363,12 +361,12 @@ struct UnitWatch: ~Copyable {
 
     private mutating func readDetails() throws(BusError) -> Bool {
         for side in gates.keys {
-            let failed = set[side].units.filter { states[$0]?.active == "failed" }
+            let failed = set[side].units.filter { states[$0]?.active == .failed }
             for unit in set[side].observed.union(failed) {
                 guard let state = states[unit] else { continue }
-                if details[unit]?.stage != [state.sub, state.job] {
+                if details[unit]?.sub != state.sub || details[unit]?.job != state.job {
                     guard hasTime() else { return false }
-                    details[unit] = ([state.sub, state.job], try readDetails(of: unit, state))
+                    details[unit] = (state.sub, state.job, try readDetails(of: unit, state))
                 }
                 states[unit]?.details = details[unit]?.details ?? .init()
             }
@@ -377,13 +375,13 @@ struct UnitWatch: ~Copyable {
     }
 
     /// Reading all properties is slow, and must not delay the start of the job.
-    private mutating func readDetails(of unit: String, _ state: UnitState) throws(BusError)
+    private mutating func readDetails(of unit: UnitName, _ state: UnitState) throws(BusError)
         -> UnitState.Details
     {
         let hasEnded =
-            (state.isDown && state.job != "start") || state.awaitsRestart
-            || state.active == "deactivating"
-        if hasEnded || (state.sub == "exited" && set[unit].isForking) {
+            (state.isDown && state.job != .start) || state.awaitsRestart
+            || state.active == .deactivating
+        if hasEnded || (state.sub == .exited && set[unit].isForking) {
             return .init(try bus?.values(UnitState.Details.properties, of: unit) ?? [:])
         }
         var details = UnitState.Details()
@@ -394,7 +392,7 @@ struct UnitWatch: ~Copyable {
             details.triedAt = try bus?.value("InactiveExitTimestampMonotonic", of: unit).number ?? 0
             details.leftAt = try bus?.value("ActiveExitTimestampMonotonic", of: unit).number ?? 0
         }
-        if unit.isSocket, state.active == "active", watched.contains(unit) {
+        if unit.isSocket, state.active == .active, watched.contains(unit) {
             // In the other order, a restart between the calls would pair old addresses with the new start.
             details.triedAt = try bus?.value("InactiveExitTimestampMonotonic", of: unit).number ?? 0
             let listed = try bus?.value("Listen", in: "Socket", of: unit).list ?? []

@@ -5,21 +5,21 @@ import JobRules
 
 /// The configuration of the job. `Installation` says which parts of it each host has.
 struct JobSetup {
-    static let service = "job.service"
-    static let mount = "data.mount"
-    static let promotion = "promote.service"
+    static let service: UnitName = "job.service"
+    static let mount: UnitName = "data.mount"
+    static let promotion: UnitName = "promote.service"
     /// A timer starts it at any time, and it leaves processes behind.
-    static let timed = "timed.service"
-    static let follower = "follow.service"
+    static let timed: UnitName = "timed.service"
+    static let follower: UnitName = "follow.service"
     static let check = ReadySettings.Condition(kind: .command, value: "check")
     static let secondCheck = ReadySettings.Condition(kind: .command, value: "ping")
     static let program = ReadySettings.Condition(kind: .program, value: "app")
     static let sidecar = ReadySettings.Condition(kind: .program, value: "sidecar")
-    static let address = "electd-address@192.0.2.1-24.service"
-    static let timer = "timed.timer"
+    static let address: UnitName = "electd-address@192.0.2.1-24.service"
+    static let timer: UnitName = "timed.timer"
 
     /// It runs on every host, with `Restart=on-failure`, and the service may depend on it.
-    static let dependency = "db.service"
+    static let dependency: UnitName = "db.service"
 
     /// The definition of the job's main service.
     struct Service {
@@ -42,7 +42,7 @@ struct JobSetup {
 
         var kind = Kind.daemon
         /// Nil if no file has `Restart=`, as for an instance.
-        var restart: String?
+        var restart: RestartPolicy?
         var relation: Relation?
 
         var facts: UnitFacts {
@@ -59,7 +59,7 @@ struct JobSetup {
     }
 
     /// The members of the leader's target. Without any, the job is a command of `electctl run`.
-    var members: [String] = []
+    var members: [UnitName] = []
     var set = UnitSet([:])
     /// The set of a host that lacks the job.
     var setWithoutJob = UnitSet([:])
@@ -106,7 +106,7 @@ struct JobSetup {
         members = [Self.service] + [Self.mount, Self.promotion].filter { _ in dice.one(in: 2) }
         if has(.differentUnits) { members.append(Self.address) }
         moveAfter = .seconds(dice.one(in: 4) ? 0 : 3)
-        let daemons = ["always", "on-failure", "no", nil].map { Service(restart: $0) }
+        let daemons = [.always, .onFailure, .no, nil].map { Service(restart: $0) }
         definition = dice.choose(daemons + [Service(kind: .script)]) ?? definition
         let hasFollower = dice.one(in: 2)
         let hasFence = dice.one(in: 2)
@@ -116,7 +116,7 @@ struct JobSetup {
 
     private mutating func define(hasFollower: Bool, hasFence: Bool) {
         parts = [.daemon, .companion, .guardian, .systemd]
-        var facts: [String: UnitFacts] = [:]
+        var facts: [UnitName: UnitFacts] = [:]
         facts[Side.leader.target, default: .init()].needs = members
         facts[Side.follower.target, default: .init()].needs = hasFollower ? [Self.follower] : []
         facts[Self.service] = definition.facts

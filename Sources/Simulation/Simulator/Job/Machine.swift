@@ -86,14 +86,14 @@ final class Machine {
     // systemd and the kernel.
     var units = [JobSetup.dependency: UnitState.running]
     /// The number of each unit's queued job, and the last number that was given out.
-    var jobs: [String: UInt64] = [:]
+    var jobs: [UnitName: UInt64] = [:]
     var lastJob: UInt64 = 0
     /// How many more starts of the dependency fail.
     var dependencyFailures = 0
     /// Whether the queued start of the service has tried to start the dependency.
     var hasPulledDependency = false
-    var dueAt: [String: Moment] = [:]
-    var environments: [String: String] = [:]
+    var dueAt: [UnitName: Moment] = [:]
+    var environments: [UnitName: String] = [:]
     var starts = 0
     /// When the persistent timer last fired here, in microseconds.
     var timerFiredAt: UInt64 = 0
@@ -116,7 +116,7 @@ final class Machine {
         set { turns[part.rawValue] = newValue }
     }
 
-    subscript(unit: String) -> UnitState {
+    subscript(unit: UnitName) -> UnitState {
         get { units[unit] ?? UnitState() }
         set { units[unit] = newValue }
     }

@@ -2,11 +2,12 @@
 
 // How systemd passes starts, stops and restarts between the service and its dependency.
 
+import ElectTypes
 import JobRules
 
 extension UnitState {
     static var running: UnitState {
-        var state = UnitState(active: "active", sub: "running")
+        var state = UnitState(active: .active, sub: .running)
         state.hasProcesses = true
         return state
     }
@@ -14,10 +15,10 @@ extension UnitState {
 
 extension World {
     /// Called when the dependency has got a job, or is restarted automatically.
-    mutating func passOn(_ job: String, on host: Int) {
+    mutating func passOn(_ job: QueuedJob, on host: Int) {
         let service = hosts[host].machine[JobSetup.service]
         guard setup.definition.relation?.passesStopsOn == true,
-            job == "stop" || (job == "restart" && service.sub == "running" && service.job != "stop")
+            job == .stop || (job == .restart && service.sub == .running && service.job != .stop)
         else { return }
         request(job, of: JobSetup.service, on: host)
     }
@@ -28,21 +29,21 @@ extension World {
         let machine = hosts[host].machine
         let service = JobSetup.service
         if relation.startsDependency, !machine.hasPulledDependency {
-            request("start", of: JobSetup.dependency, on: host)
+            request(.start, of: JobSetup.dependency, on: host)
         }
         let dependency = machine[JobSetup.dependency]
-        machine.hasPulledDependency = !dependency.job.isEmpty
-        if dependency.job.isEmpty, dependency.active == "active" || !relation.needsDependency {
+        machine.hasPulledDependency = dependency.job != nil
+        if dependency.job == nil, dependency.active == .active || !relation.needsDependency {
             return true
         }
         if !machine[service].isDown {
-            machine[service].active = "inactive"
-            machine[service].sub = "dead"
+            machine[service].active = .inactive
+            machine[service].sub = .dead
         }
-        if machine[service].job != "start" { machine.queue("start", for: service) }
-        if dependency.job.isEmpty {
-            machine[service].job = ""
-            machine.endJob(of: service, result: "dependency")
+        if machine[service].job != .start { machine.queue(.start, for: service) }
+        if dependency.job == nil {
+            machine[service].job = nil
+            machine.endJob(of: service, result: .dependency)
         } else {
             machine.dueAt[service] = now + Self.second / 20
         }

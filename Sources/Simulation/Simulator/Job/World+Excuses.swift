@@ -46,7 +46,7 @@ extension World {
         let hasMount = machine.files.listed?.contains(JobSetup.mount) == true
         if machine.defect == .silentSystemd { return hasMount || isPromoted ? .noDemotion : nil }
         let lacksCompanion = machine.defect != nil && machine[.companion].isDead
-        if lacksCompanion, isPromoted, machine[JobSetup.promotion].active == "failed" {
+        if lacksCompanion, isPromoted, machine[JobSetup.promotion].active == .failed {
             return .noDemotion
         }
         // Another leader would be a second primary, and this one may not run the job again.
@@ -83,13 +83,14 @@ extension World {
         case .noAbleHost where leader.map { hasJob($0) && !hasService($0) } == true: return true
         case .noAbleHost: return state.kind != .running && state.kind != .starting
         case .notInstalled: return state.kind == .absent
-        case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount
+        case .busyMount: return state.kind == .stopping && state.unit == JobSetup.mount.text
         case .noDemotion: return isUnknown
         case .strictDemotion:
-            return state.unit == JobSetup.promotion && state.reason == JobState.cannotEnd
-        case .cleanExit: return state.kind == .stopped && state.unit == JobSetup.service
+            return state.unit == JobSetup.promotion.text && state.reason == JobState.cannotEnd
+        case .cleanExit: return state.kind == .stopped && state.unit == JobSetup.service.text
         case .missedStop: return state.kind == .stopped
-        case .noMove: return isUnknown || (state.kind == .failed && state.unit == JobSetup.service)
+        case .noMove:
+            return isUnknown || (state.kind == .failed && state.unit == JobSetup.service.text)
         }
     }
 }

@@ -44,14 +44,14 @@ extension World {
         let promotion = JobSetup.promotion
         switch faultDice.below(6) {
         case 0: kill([JobSetup.service], on: host, by: faultDice.choose(Death.allCases) ?? .crash)
-        case 1 where machine[promotion].active == "active" && machine[promotion].job.isEmpty:
-            request("restart", of: promotion, on: host)
+        case 1 where machine[promotion].active == .active && machine[promotion].job == nil:
+            request(.restart, of: promotion, on: host)
         // A reload erases the result of a demotion.
         case 2 where machine[promotion].lastStart.hasBegun:
             machine[promotion].lastStart.isUndone = false
         case 3: stopByHand(on: host)
         case 4 where setup.definition.relation != nil:
-            guard let job = faultDice.choose(["start", "stop", nil]) ?? nil else {
+            guard let job = faultDice.choose([QueuedJob.start, .stop, nil]) ?? nil else {
                 return crashDependency(on: host, failingStarts: faultDice.below(3))
             }
             request(job, of: JobSetup.dependency, on: host)
@@ -60,7 +60,7 @@ extension World {
             let units = setup.set.leader.units + setup.set.follower.units
             guard let unit = faultDice.choose(units) else { return }
             if unit == JobSetup.service { machine.isStoppedByHand = false }
-            request("start", of: unit, on: host)
+            request(.start, of: unit, on: host)
         }
     }
 

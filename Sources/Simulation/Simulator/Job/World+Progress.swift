@@ -69,7 +69,7 @@ extension World {
             machine[part].absentUntil = min(machine[part].absentUntil, now - 1)
         }
         machine.dependencyFailures = 0
-        if setup.definition.relation != nil { request("start", of: JobSetup.dependency, on: host) }
+        if setup.definition.relation != nil { request(.start, of: JobSetup.dependency, on: host) }
         startByHand(on: host)
         wakeParts(of: host)
     }
@@ -129,7 +129,7 @@ extension World {
         let machine = hosts[host].machine
         guard setup.usesUnits else { return machine.isCommandRunning && machine.exitAt == nil }
         return machine.files.gates[.leader] != nil && machine[JobSetup.service].hasProcesses
-            && unitSet(of: host).leader.members.allSatisfy { machine[$0].active == "active" }
+            && unitSet(of: host).leader.members.allSatisfy { machine[$0].active == .active }
     }
 
     mutating func watchJob() {

@@ -2,6 +2,7 @@
 
 // An administrator stops the service, and the checks on what the companion may start.
 
+import ElectTypes
 import JobRules
 
 extension World {
@@ -12,13 +13,13 @@ extension World {
         guard isJobUp(host), systemdAnswers(host), !machine[.companion].isDead,
             machine.companionRest.isEmpty, machine.seen.isCurrent,
             machine.seen.files.gates == machine.files.gates,
-            units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].job.isEmpty }),
-            machine[Side.leader.target].active == "active"
+            units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].job == nil }),
+            machine[Side.leader.target].active == .active
         else { return }
         trace.record(now, host, 50, 0, "an administrator stops the service")
         machine.isStoppedByHand = true
         machine.awaitsStartByHand = true
-        request("stop", of: JobSetup.service, on: host)
+        request(.stop, of: JobSetup.service, on: host)
     }
 
     mutating func startByHand(on host: Int) {
@@ -28,13 +29,13 @@ extension World {
         }
         machine.isStoppedByHand = false
         machine.awaitsStartByHand = false
-        machine.queue("start", for: JobSetup.service)
+        machine.queue(.start, for: JobSetup.service)
         machine.dueAt[JobSetup.service] = machine.dueAt[JobSetup.service] ?? now
         schedule(.systemd, on: host)
     }
 
     /// Called when the companion starts a unit.
-    mutating func stopIsRespected(_ host: Int, against unit: String) {
+    mutating func stopIsRespected(_ host: Int, against unit: UnitName) {
         let machine = hosts[host].machine
         guard machine.isStoppedByHand, [Side.leader.target, JobSetup.service].contains(unit) else {
             return

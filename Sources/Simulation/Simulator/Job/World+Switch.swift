@@ -130,13 +130,13 @@ extension World {
         case .note(let notes): machine.files.notes = notes
         case .start(let unit):
             stopIsRespected(host, against: unit)
-            request("start", of: unit, on: host)
+            request(.start, of: unit, on: host)
         case .startAlone(let unit):
-            request("start", of: unit, on: host, alone: true)
+            request(.start, of: unit, on: host, alone: true)
             // The administrator's start had to wait for the gate.
             if calmSince != nil { startByHand(on: host) }
-        case .restart(let unit): request("restart", of: unit, on: host)
-        case .stop(let unit, _): request("stop", of: unit, on: host)
+        case .restart(let unit): request(.restart, of: unit, on: host)
+        case .stop(let unit, _): request(.stop, of: unit, on: host)
         case .terminate(let unit): if jobDice.one(in: 2) { kill([unit], on: host) }
         case .kill(let units): kill(units, on: host)
         case .fence: fence(machine)
@@ -202,7 +202,7 @@ extension World {
             if stop(units, on: host) { return machine.guardRules.recordStop() }
             // It may have stalled after it checked the gate. It does not also die before it ends.
             guard machine.files.gates[.leader] != nil, jobDice.one(in: 2) else { return }
-            for unit in units { request("stop", of: unit, on: host) }
+            for unit in units { request(.stop, of: unit, on: host) }
             while !machine.guardRest.isEmpty { perform(machine.guardRest.removeFirst(), on: host) }
         case .stopForCompanion(let sparesPromotion):
             if sparesPromotion, systemdAnswers(host), machine[JobSetup.promotion].isStarting {
@@ -216,7 +216,7 @@ extension World {
     private mutating func stopForCompanion(_ host: Int) {
         let machine = hosts[host].machine
         let units = machine.files.listed ?? []
-        var states: [String: UnitState]?
+        var states: [UnitName: UnitState]?
         if stop(units, on: host) {
             // The guard does not look for processes that a unit has left.
             states = units.reduce(into: [:]) {
@@ -236,11 +236,11 @@ extension World {
         }
     }
 
-    private mutating func stop(_ units: [String], on host: Int) -> Bool {
+    private mutating func stop(_ units: [UnitName], on host: Int) -> Bool {
         guard systemdAnswers(host), hosts[host].machine.files.gates[.leader] == nil else {
             return false
         }
-        for unit in units { request("stop", of: unit, on: host) }
+        for unit in units { request(.stop, of: unit, on: host) }
         return true
     }
 }

@@ -9,8 +9,13 @@
 import Election
 import JobRules
 
+extension SubState {
+    /// The model's own state for a unit whose processes have died before systemd has noticed.
+    fileprivate static let killed = other("killed")
+}
+
 extension Machine {
-    func queue(_ job: String, for unit: String) {
+    func queue(_ job: QueuedJob, for unit: UnitName) {
         if self[unit].job != job || jobs[unit] == nil {
             lastJob += 1
             jobs[unit] = lastJob
@@ -19,20 +24,20 @@ extension Machine {
         announce(unit)
     }
 
-    func endJob(of unit: String, result: String) {
+    func endJob(of unit: UnitName, result: QueuedJobResult) {
         guard let job = jobs.removeValue(forKey: unit) else { return }
         jobLog.recordEnd(of: job, for: unit, result: result)
     }
 
     /// Gives a new electd-switch what systemd can still tell it about earlier jobs.
     func beginJobLog() {
-        let stops = jobs.filter { self[$0.key].job == "stop" }.map { (id: $1, unit: $0) }
+        let stops = jobs.filter { self[$0.key].job == .stop }.map { (id: $1, unit: $0) }
         jobLog = JobLog()
         jobLog.recordConnection(stops: stops.sorted { $0.id < $1.id })
-        if self[JobSetup.dependency].job == "stop" { runWithMissedStop = nil }
+        if self[JobSetup.dependency].job == .stop { runWithMissedStop = nil }
     }
 
-    fileprivate func announce(_ unit: String) {
+    fileprivate func announce(_ unit: UnitName) {
         jobLog.observeState(of: unit, isDown: self[unit].isDown, job: jobs[unit] ?? 0)
     }
 }
@@ -51,15 +56,15 @@ extension World {
     func systemdAnswers(_ host: Int) -> Bool { hosts[host].machine[.systemd].absentUntil <= now }
 
     /// A silent systemd reads the request later, or loses it with the connection.
-    mutating func request(_ job: String, of unit: String, on host: Int, alone: Bool = false) {
+    mutating func request(_ job: QueuedJob, of unit: UnitName, on host: Int, alone: Bool = false) {
         guard systemdAnswers(host) || jobDice.one(in: 2) else { return }
         let machine = hosts[host].machine
         let installed = unitSet(of: host).leader.units
         for one in [unit] + (alone ? [] : setup.set[unit].needs)
         where (hasJob(host) && installed.contains(one)) || !setup.set.leader.units.contains(one) {
             let state = machine[one]
-            if state.job.isEmpty,
-                job == "start" ? state.active == "active" : state.isDown
+            if state.job == nil,
+                job == .start ? state.active == .active : state.isDown
             {
                 continue
             }
@@ -67,11 +72,11 @@ extension World {
             if one == JobSetup.dependency {
                 passOn(job, on: host)
                 let service = machine[JobSetup.service]
-                if job == "stop", service.job == "stop", machine.supervisor == nil {
+                if job == .stop, service.job == .stop, machine.supervisor == nil {
                     machine.runWithMissedStop = service.triedAt
                 }
             }
-            let isBusy = state.active == "deactivating" || (job == "start" && !state.isDown)
+            let isBusy = state.active == .deactivating || (job == .start && !state.isDown)
             if !isBusy || machine.dueAt[one] == nil {
                 machine.dueAt[one] = now + duration(on: host)
             }
@@ -80,7 +85,7 @@ extension World {
     }
 
     /// The kernel does this at once, and systemd notices it later.
-    mutating func kill(_ units: [String], on host: Int, by death: Death = .crash) {
+    mutating func kill(_ units: [UnitName], on host: Int, by death: Death = .crash) {
         let machine = hosts[host].machine
         for unit in units where machine[unit].hasProcesses {
             machine[unit].hasProcesses = false
@@ -88,9 +93,9 @@ extension World {
             guard !machine[unit].isDown else { continue }
             trace.record(now, host, 55, 0, "\(unit) has lost its processes")
             let isSuccess = death == .cleanExit || (death == .signal && !setup.set[unit].isOneshot)
-            machine[unit].result = isSuccess ? "success" : "signal"
+            machine[unit].result = isSuccess ? .success : .signal
             machine[unit].mainExit = death == .cleanExit ? .clean : .signal
-            machine[unit].sub = "killed"
+            machine[unit].sub = .killed
             machine.dueAt[unit] = now
             schedule(.systemd, on: host)
         }
@@ -103,78 +108,84 @@ extension World {
             let before = machine[unit]
             advance(unit, on: host)
             let state = machine[unit]
-            if before.active == "active", state.active != "active" {
+            if before.active == .active, state.active != .active {
                 machine[unit].leftAt = UInt64(now)
             }
             if !before.isDown, state.isDown { machine[unit].downAt = UInt64(now) }
             machine.announce(unit)
-            if state.job.isEmpty {
+            if state.job == nil {
                 machine.endJob(
                     of: unit,
-                    result: before.job == "stop" || !state.isDown ? "done" : "failed"
+                    result: before.job == .stop || !state.isDown ? .done : .failed
                 )
             }
-            machine[unit].lastStart.isComplete = state.sub == "exited"
+            machine[unit].lastStart.isComplete = state.sub == .exited
             machine[unit].lastStart.isOver = state.isDown
-            trace.record(now, host, 54, 0, "\(unit) is \(state.active) \(state.sub) \(state.job)")
-            if machine.dueAt[unit] == nil, !state.job.isEmpty { machine.dueAt[unit] = now + 1 }
+            trace.record(
+                now,
+                host,
+                54,
+                0,
+                "\(unit) is \(state.active) \(state.sub) \(state.job?.rawValue ?? "")"
+            )
+            if machine.dueAt[unit] == nil, state.job != nil { machine.dueAt[unit] = now + 1 }
             schedule(.companion, on: host)
         }
         if let next = machine.dueAt.values.min() { schedule(.systemd, on: host, at: next) }
     }
 
-    private mutating func advance(_ unit: String, on host: Int) {
+    private mutating func advance(_ unit: UnitName, on host: Int) {
         let machine = hosts[host].machine
         let state = machine[unit]
-        if state.sub == "killed" {
+        if state.sub == .killed {
             endUnasked(unit, on: host)
-        } else if state.active == "deactivating" {
+        } else if state.active == .deactivating {
             finishStop(of: unit, on: host)
-        } else if state.job == "stop" || state.job == "restart",
-            state.active == "active" || state.sub == "running"
+        } else if state.job == .stop || state.job == .restart,
+            state.active == .active || state.sub == .running
         {
-            machine[unit].active = "deactivating"
-            machine[unit].sub = "stop"
+            machine[unit].active = .deactivating
+            machine[unit].sub = .other("stop")
             if unit == JobSetup.service { machine.runsOnlyStop = !state.hasProcesses }
             machine[unit].hasProcesses = unit.isService
             machine.dueAt[unit] = now + duration(on: host)
-        } else if state.job == "stop" {
+        } else if state.job == .stop {
             // No stop command runs for an interrupted start.
             if !state.isDown {
-                machine[unit].active = "inactive"
+                machine[unit].active = .inactive
                 machine[unit].hasProcesses = false
             }
-            machine[unit].sub = "dead"
-            machine[unit].job = ""
-        } else if state.awaitsRestart || (state.isDown && !state.job.isEmpty) {
+            machine[unit].sub = .dead
+            machine[unit].job = nil
+        } else if state.awaitsRestart || (state.isDown && state.job != nil) {
             if unit != JobSetup.service || isDependencyMet(on: host) { begin(unit, on: host) }
-        } else if state.active == "activating" {
+        } else if state.active == .activating {
             finishStart(of: unit, on: host)
         } else {
-            machine[unit].job = ""
+            machine[unit].job = nil
         }
     }
 
-    private mutating func begin(_ unit: String, on host: Int) {
+    private mutating func begin(_ unit: UnitName, on host: Int) {
         let machine = hosts[host].machine
         let side: Side =
             unit == JobSetup.follower || unit == Side.follower.target ? .follower : .leader
         let isRestart = machine[unit].awaitsRestart
         machine[unit].triedAt = UInt64(now)
-        machine[unit].sub = "dead"
-        machine[unit].job = ""
+        machine[unit].sub = .dead
+        machine[unit].job = nil
         guard machine.files.gates[side] != nil || unit == JobSetup.dependency else {
-            if isRestart { machine[unit].active = "failed" }
+            if isRestart { machine[unit].active = .failed }
             return
         }
         if isRestart { machine[unit].restarts += 1 }
-        if isRestart, unit == JobSetup.dependency { passOn("restart", on: host) }
+        if isRestart, unit == JobSetup.dependency { passOn(.restart, on: host) }
         machine[unit].mainExit = nil
         machine[unit].hasEndedItself = false
-        machine[unit].active = "activating"
-        machine[unit].job = "start"
+        machine[unit].active = .activating
+        machine[unit].job = .start
         machine[unit].hasProcesses = unit.isService
-        machine[unit].result = "success"
+        machine[unit].result = .success
         machine.environments[unit] = machine.files.environments[side]
         machine.dueAt[unit] = now + duration(on: host)
         if unit == JobSetup.promotion {
@@ -194,68 +205,68 @@ extension World {
         if side == .leader, unit != JobSetup.dependency, runsJob(host) { jobStarts(host) }
     }
 
-    private mutating func finishStart(of unit: String, on host: Int) {
+    private mutating func finishStart(of unit: UnitName, on host: Int) {
         let machine = hosts[host].machine
-        machine[unit].job = ""
+        machine[unit].job = nil
         let isBroken = unit == JobSetup.dependency && machine.dependencyFailures > 0
         if isBroken { machine.dependencyFailures -= 1 }
         if isBroken || (unit == JobSetup.service && machine.defect == .failingService)
             || fails(unit, on: host)
         {
             machine[unit].hasProcesses = false
-            machine[unit].result = "exit-code"
+            machine[unit].result = .exitCode
             return endUnasked(unit, on: host)
         }
-        machine[unit].active = setup.set[unit].isTask ? "activating" : "active"
-        machine[unit].sub = "running"
+        machine[unit].active = setup.set[unit].isTask ? .activating : .active
+        machine[unit].sub = .running
         machine[unit].hadProcesses = unit == JobSetup.service
         if unit == JobSetup.promotion {
-            machine[unit].sub = "exited"
+            machine[unit].sub = .exited
             machine[unit].hasProcesses = false
         }
     }
 
-    private mutating func finishStop(of unit: String, on host: Int) {
+    private mutating func finishStop(of unit: UnitName, on host: Int) {
         let machine = hosts[host].machine
         let fails = (unit.isMount && machine.defect == .busyMount) || fails(unit, on: host)
-        machine[unit].active = fails ? (unit.isMount ? "active" : "failed") : "inactive"
-        machine[unit].sub = "dead"
+        machine[unit].active = fails ? (unit.isMount ? .active : .failed) : .inactive
+        machine[unit].sub = .dead
         machine[unit].hasProcesses = unit == JobSetup.timed
-        machine[unit].job = machine[unit].job == "stop" ? "" : "start"
+        machine[unit].job = machine[unit].job == .stop ? nil : .start
         machine[unit].mainExit = .clean
-        if fails { machine[unit].result = "exit-code" }
+        if fails { machine[unit].result = .exitCode }
         if unit == JobSetup.promotion, !fails {
             machine.isPrimary = false
             machine[unit].lastStart.isUndone = true
         }
     }
 
-    private mutating func endUnasked(_ unit: String, on host: Int) {
+    private mutating func endUnasked(_ unit: UnitName, on host: Int) {
         let machine = hosts[host].machine
         let state = machine[unit]
-        let wasStopping = state.job == "stop" || state.active == "deactivating"
-        if unit == JobSetup.service, setup.definition.kind == .script, state.active == "active" {
-            machine[unit].sub = "exited"
-            machine[unit].result = "success"
+        let wasStopping = state.job == .stop || state.active == .deactivating
+        if unit == JobSetup.service, setup.definition.kind == .script, state.active == .active {
+            machine[unit].sub = .exited
+            machine[unit].result = .success
             return
         }
-        machine[unit].active = state.result == "success" ? "inactive" : "failed"
-        machine[unit].sub = "dead"
-        if state.active == "activating", !wasStopping { machine[unit].job = "" }
+        machine[unit].active = state.result == .success ? .inactive : .failed
+        machine[unit].sub = .dead
+        if state.active == .activating, !wasStopping { machine[unit].job = nil }
         machine[unit].hasEndedItself = !wasStopping
         guard !wasStopping else { return }
         if unit == JobSetup.dependency, setup.definition.relation == .bindsTo,
             !machine[JobSetup.service].isDown
         {
-            passOn("stop", on: host)
+            passOn(.stop, on: host)
         }
-        let rule = unit == JobSetup.dependency ? "on-failure" : setup.set[unit].restart
-        if rule == "always" || (rule == "on-failure" && state.result != "success") {
-            machine[unit].active = "activating"
-            machine[unit].sub = "auto-restart"
+        let rule = unit == JobSetup.dependency ? .onFailure : setup.set[unit].restart
+        if rule == .always || (rule == .onFailure && state.result != .success) {
+            machine[unit].active = .activating
+            machine[unit].sub = .autoRestart
             machine.dueAt[unit] = now + Self.second
         } else if unit == JobSetup.service {
-            machine.isLeftDown = rule == "no" || state.mainExit == .clean
+            machine.isLeftDown = rule == .no || state.mainExit == .clean
         }
     }
 
@@ -267,7 +278,7 @@ extension World {
         return jobDice.pickLog(Self.second / 10...Self.unitTimeout)
     }
 
-    private mutating func fails(_ unit: String, on host: Int) -> Bool {
+    private mutating func fails(_ unit: UnitName, on host: Int) -> Bool {
         calmSince == nil && plan.has(.unit) && !unit.isTarget && jobDice.one(in: 8)
             && strikes(.unit, on: host, "a command of \(unit) fails")
     }

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The name of a systemd unit, such as `postgresql@15-main.service`; see systemd.unit(5). Any text
+/// is accepted, because only systemd can decide whether a name is valid.
+package struct UnitName: Hashable, Sendable {
+    /// The type of a unit, which is the suffix of its name.
+    package enum Kind: String, Sendable {
+        case service, socket, target, device, mount, automount, swap, timer, path, slice, scope
+    }
+
+    package let text: String
+    /// Nil if the suffix is missing or unknown.
+    package let kind: Kind?
+
+    package init(_ text: String) {
+        self.text = text
+        kind = text.utf8.lastIndex(of: UInt8(ascii: ".")).flatMap {
+            Kind(rawValue: String(text[text.utf8.index(after: $0)...]))
+        }
+    }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(text) }
+    package static func == (a: Self, b: Self) -> Bool { a.text == b.text }
+
+    package var isService: Bool { kind == .service }
+    package var isMount: Bool { kind == .mount }
+    package var isSocket: Bool { kind == .socket }
+    package var isTimer: Bool { kind == .timer }
+    package var isTarget: Bool { kind == .target }
+    /// Whether the unit starts a service on demand.
+    package var isSocketOrPath: Bool { kind == .socket || kind == .path }
+    package var isTemplate: Bool { instance == "" }
+
+    /// Whether this is the scope of a container. The scope of Podman's monitor, conmon, is not one.
+    package var isContainerScope: Bool {
+        kind == .scope && !text.hasPrefix("libpod-conmon-")
+            && ["libpod-", "docker-", "nerdctl-"].contains(where: text.hasPrefix)
+    }
+
+    package var isLoginSession: Bool { kind == .scope && text.hasPrefix("session-") }
+
+    /// The name without its suffix, such as `postgresql@15-main`.
+    package var stem: String {
+        String(text[..<(text.utf8.lastIndex(of: UInt8(ascii: ".")) ?? text.endIndex)])
+    }
+
+    /// The name without its instance and suffix, such as `postgresql`.
+    package var prefix: String { String(stem.prefix { $0 != "@" }) }
+
+    /// The part after the `@`, such as `15-main`; nil without an `@`.
+    package var instance: String? { instanceRange.map { String(text[$0]) } }
+
+    /// The template of an instance, such as `postgresql@.service`. Any other unit is its own template.
+    package var template: UnitName { with(instance: "") }
+
+    package func with(instance: String) -> UnitName {
+        guard let range = instanceRange else { return self }
+        return "\(text[..<range.lowerBound])\(instance)\(text[range.upperBound...])"
+    }
+
+    /// The address of a unit such as `electd-address@10.0.0.100-24.service`.
+    package var virtualIP: String? {
+        text.hasPrefix("electd-address@") ? instance.map { String($0.prefix { $0 != "-" }) } : nil
+    }
+
+    private var instanceRange: Range<String.Index>? {
+        guard let sign = text.utf8.firstIndex(of: UInt8(ascii: "@")),
+            let dot = text.utf8.lastIndex(of: UInt8(ascii: ".")), sign < dot
+        else { return nil }
+        return text.utf8.index(after: sign)..<dot
+    }
+}
+
+extension UnitName: Comparable, CustomStringConvertible, ExpressibleByStringInterpolation {
+    package init(stringLiteral text: String) { self.init(text) }
+
+    package var description: String { text }
+
+    package static func < (a: Self, b: Self) -> Bool { a.text < b.text }
+}
+
+extension Sequence<UnitName> {
+    package func joined(separator: String) -> String { map(\.text).joined(separator: separator) }
+}
