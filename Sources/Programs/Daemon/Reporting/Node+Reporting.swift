@@ -133,7 +133,7 @@ extension Node {
         for notice in network.dueNotices(at: now) { warn(notice) }
         if let due = reporter.successorDue, due <= now {
             reporter.successorDue = nil
-            log(Event.unsure.priority, Event.unsure.message(on: me), Event.unsure.fields)
+            log(Event.unsure.priority, Event.unsure.sentence(on: me), Event.unsure.fields)
         }
         if let notice = joinNotice(at: now) { warn(notice) }
         if lifetime.isRestarting, replica.mayRestart(at: now) { lifetime.end(with: .success) }
@@ -161,7 +161,7 @@ extension Node {
             reporter.successorDue = .now() + max(lease, .seconds(2))
             log(.info, "\(me.name) waits for the next leader", event.fields)
         } else {
-            log(event.priority, event.message(on: me) + change, event.fields)
+            log(event.priority, event.sentence(on: me) + change, event.fields)
         }
         emit(kind: event.kind, cause: event.cause, text: event.description + change)
         switch event {

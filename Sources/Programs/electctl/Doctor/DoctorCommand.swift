@@ -327,7 +327,7 @@ struct DoctorReport: JSONWritable {
         writer.object { writer in
             writer.field("word", finding.code)
             writer.field("fault", finding.isFault)
-            writer.field("message", finding.message)
+            writer.field("sentence", finding.message)
             writer.field("step", finding.remedy)
         }
     }
