@@ -26,8 +26,10 @@ class ManualPage < Asciidoctor::Converter.for('manpage')
   end
 
   # A terminal has no links. So the name of a page or a command is bold, and that of a section italic.
+  # A guide is named by the path where it is installed.
   def convert_inline_anchor(node)
     return super unless node.type == :xref
+    return in_font('I', "/usr/share/doc/electd/#{node.text}") if node.text&.start_with?('docs/')
 
     _, name, section = *super.match(/\A(.*?)(\(\d\))?\z/m)
     "#{in_font(name.match?(/\A[a-z]/) ? 'B' : 'I', name)}#{section}"

@@ -21,7 +21,7 @@ for program in electd electctl electsim; do
 done
 [ ! -x HTTP/.build/release/electd-http ] || strip -o "$stage/electd-http" HTTP/.build/release/electd-http
 
-cp -R LICENSE README.md CHANGELOG.md UPGRADING.md Packaging/install.sh Packaging/services.sh Packaging/systemd \
+cp -R LICENSE README.md CHANGELOG.md UPGRADING.md docs Packaging/install.sh Packaging/services.sh Packaging/systemd \
     Packaging/dev Packaging/monitoring HTTP/electd-http.service "$stage"
 cp Sources/API/Control/io.electd.varlink "$stage/dev"
 sed -i "s/@VERSION@/$(Packaging/version.sh)/" "$stage/dev/electd.pc"

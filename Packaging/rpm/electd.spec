@@ -62,6 +62,7 @@ fi
 %dir /usr/lib/electd
 %dir /usr/libexec/electd
 %dir /usr/share/doc/electd
+%dir /usr/share/doc/electd/docs
 %dir /usr/share/doc/electd/examples
 
 %files -n electsim -f electsim.files

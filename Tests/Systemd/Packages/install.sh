@@ -21,6 +21,9 @@ for source in man/*.adoc; do
     page=$(basename "$source" .adoc)
     [ "$page" = electd-http.8 ] || [ -s "$root/usr/share/man/man${page##*.}/$page" ] || fail "$page is missing"
 done
+for guide in UPGRADING.md docs/*; do
+    [ -s "$root/usr/share/doc/electd/$guide" ] || fail "$guide is missing"
+done
 
 rm "$root/usr/bin/electsim"
 make --silent install DESTDIR="$root" >/dev/null
