@@ -204,7 +204,7 @@ long-run: root deb $(VENV)/ready ## random faults on three machines with systemd
 	@Packaging/need.sh iproute2 mmdebstrap systemd-container
 	$(PYTHON) Tests/Systemd/long_run.py
 
-turnover: $(DAEMON) $(VENV)/ready ## passing hosts join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
+turnover: $(DAEMON) $(VENV)/ready ## ephemeral members join, stop, crash and return, until none of the first is left; MINUTES=10 SEED=
 	@ELECTD_PROGRAMS=$(CURDIR)/.build/release $(PYTHON) Tests/Root/turnover.py $(or $(MINUTES),10) $(SEED)
 
 steady: $(DAEMON) $(VENV)/ready ## hand-overs, requests and restarts: memory and descriptors must not grow; MINUTES=60

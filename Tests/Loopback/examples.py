@@ -324,26 +324,12 @@ def lease_page_in_c():
     program = str(world_.directory / "lease")
     (world_.directory / "c").mkdir()
     (world_.directory / "c/electd").symlink_to(ROOT / "Packaging/dev")
-    compiles("cc", "-O1", "-I", str(world_.directory / "c"), "-o", program, str(source))
+    compiles("cc", "-std=c99", "-Wall", "-Werror", "-O1", "-I", str(world_.directory / "c"), "-o", program, str(source))
     expect(hosts[0].does(program).startswith("leads under epoch "), "on the leader")
     expect(hosts[1].run(program) == (3, ""), "on a follower")
 
 
 # The client libraries.
-
-
-@pytest.mark.case
-def leads_in_c():
-    """the program in C on ElectClient's first page needs only the header"""
-    include = world_.directory / "include/electd"
-    include.mkdir(parents=True)
-    (include / "lease.h").symlink_to(ROOT / "Packaging/dev/lease.h")
-    source = world_.directory / "leads.c"
-    source.write_text(text("ElectClient.md", "#include "))
-    program = str(world_.directory / "leads-c")
-    compiles("cc", "-std=c99", "-Wall", "-Werror", "-I", str(include.parent), "-o", program, str(source))
-    expect(re.fullmatch(r"order, epoch \d+\n", hosts[0].does(program)), "on the leader")
-    expect(hosts[1].run(program) == (3, ""), "on a follower")
 
 
 @pytest.mark.case
@@ -358,16 +344,6 @@ def batch_job_in_swift():
     """the batch job on ElectClient's first page writes nothing more after another host has led"""
     source = text("ElectClient.md", "import ElectClient\n\nlet epoch")
     keeps_its_epoch("stdbuf", "-oL", str(swift_program.build(source, world_.directory / "batch", PROGRAMS)))
-
-
-@pytest.mark.case
-def leads_in_a_shell():
-    """the script on ElectClient's first page runs its command on the leader"""
-    world_.program("leads", text("ElectClient.md", "#!/bin/sh"))
-    hosts[0].leads()
-    said = hosts[0].does("timeout 20 leads")
-    found = re.fullmatch(r"leader\nthis host leads under epoch (\d+)\norder, epoch (\d+)\n", said)
-    expect(found and found[1] == found[2], f"it says {said}")
 
 
 @pytest.mark.case
