@@ -78,7 +78,7 @@ extension World {
         guard !commands.leavers.contains(node) else { return }
         guard let last = history.chosen.last(where: { $0.state.member(node) != nil }),
             let next = history.chosen(last.slot + 1)?.state, next.cause == .removed,
-            next.askedBy.isEmpty
+            next.initiator == .proposer
         else { return }
         violate("hostsGetIn", "\(node) was forgotten in slot \(next.slot), and exits")
     }

@@ -117,7 +117,7 @@ extension World {
         guard let id = new.state.lastRequest, let record = commands[id] else { return }
         // A repetition that follows at once leaves the number unchanged, but names its asker.
         let isNew = new.state.cause == .transfer || new.state.pause?.since == new.slot
-        let isRepeat = isNew && new.state.askedBy == record.asker.name
+        let isRepeat = isNew && new.state.initiator == .member(record.asker.name)
         guard id != old.state.lastRequest || isRepeat else { return }
         commandsTakeEffectOnce(record, in: new.slot)
         commands[id]?.carriedOutIn = new.slot

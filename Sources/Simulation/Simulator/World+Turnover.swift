@@ -110,7 +110,7 @@ extension World {
     /// Gives a member as many labels as the decree has room for.
     private mutating func fill(_ state: ClusterState, by member: Member, on leader: Int) {
         var next = state
-        next.askedBy = hosts[leader].node.name
+        next.initiator = .member(hosts[leader].node.name)
         next.lastRequest = RequestID(0)
         var left = plan.limits.room - next.encoded.count - faultDice.below(4)
         var labels: [Label] = []

@@ -72,7 +72,7 @@ public enum Sample {
         state.leader = db2
         state.members[0].isUp = false
         state.cause = .transfer
-        state.askedBy = "db2"
+        state.initiator = .member("db2")
         state.lastRequest = RequestID(0x7E57)
         return Decree(state, digest: ToyDigest.self)
     }()

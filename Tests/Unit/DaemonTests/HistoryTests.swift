@@ -62,7 +62,7 @@ struct HistoryTests {
         var state = Samples.decree(slot: slot).state
         state.epoch = epoch
         state.cause = cause
-        state.reason = reason
+        if let reason { state.initiator = .policy(reason: reason) }
         return Decree(state, digest: SHA256Digest.self)
     }
 

@@ -12,7 +12,7 @@ import Testing
         var state = ThreeVoters.decree().state
         state.members[0].labels = [Label(key: "url", value: "a=b")]
         state.members[1].addresses = ["n2:7377", "[::1]:7377"]
-        state.askedBy = "n3"
+        state.initiator = .member("n3")
         state.lastRequest = RequestID(77)
         let decree = Decree(state, digest: ToyDigest.self)
         let back = try Decree(decoding: decree.bytes, digest: ToyDigest.self)

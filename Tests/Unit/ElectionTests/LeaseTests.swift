@@ -216,7 +216,7 @@ struct LeaseTests {
     func contradiction() {
         var fixture = VoterFixture(.voter)
         var state = fixture.decree.state
-        state.askedBy = "somebody"
+        state.initiator = .member("somebody")
         let effects = fixture.receive(.decided(Decree(state, digest: ToyDigest.self)), slot: 5)
         #expect(effects.records.isEmpty)
         let events = effects.events.map(\.description)

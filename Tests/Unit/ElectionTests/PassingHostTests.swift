@@ -207,7 +207,7 @@ extension Stage {
                     == 2
             )
             stage.run("advance 130ms")
-            #expect(stage.member("n3")?.isUp == false && stage.newest?.askedBy == "n3")
+            #expect(stage.member("n3")?.isUp == false && stage.newest?.initiator == .member("n3"))
             stage.run("start n3", "advance 400ms")
             #expect(stage.member("n3")?.isUp == true)
         }

@@ -17,7 +17,7 @@ import Testing
         stage.run("ask n1 set n3 priority=200", "ask n1 set preempt-after=500ms", "advance 2s")
         #expect(stage.leader == "n3" && stage.newest?.reason == "priority")
         stage.run("ask n1 transfer n2", "advance 100ms")
-        #expect(stage.newest?.askedBy == "n1" && stage.newest?.reason == nil)
+        #expect(stage.newest?.initiator == .member("n1") && stage.newest?.reason == nil)
     }
 
     @Test("a leader that may not release its voters still tells them why it gives up")
@@ -28,7 +28,7 @@ import Testing
             giveUp(stage)
             stage.run("advance 3s")
             let change = stage.decrees.values.filter { $0.epoch == 2 }.min { $0.slot < $1.slot }
-            return change.map { "\($0.state.cause)\($0.state.askedBy)" } ?? "no change"
+            return change.map { "\($0.state.cause)\($0.state.initiatorText)" } ?? "no change"
         }
         let abdicated = "transfer(abdicated: electd-switch could not end the units)"
         #expect(cause { $0.step($0["n1"], .asked(.job(.stepDown("why")))) } == abdicated)
@@ -57,8 +57,8 @@ import Testing
     func long() throws {
         stage.run("founded n1 n2 n3")
         var state = try #require(stage.newest)
-        state.reason = "unready: \n" + String(repeating: "é", count: 200)
-        #expect(state.askedBy.utf8.count == 63 && state.askedBy.hasSuffix("??...)"))
+        state.initiator = .policy(reason: "unready: \n" + String(repeating: "é", count: 200))
+        #expect(state.initiatorText.utf8.count == 63 && state.initiatorText.hasSuffix("??...)"))
         #expect(try ClusterState.decode(state.encoded).0 == state)
     }
 }

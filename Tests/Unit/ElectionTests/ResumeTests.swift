@@ -21,7 +21,7 @@ import Testing
         pause()
         stage.run("crash n1", "advance \(delay)", "ask n3 resume", "advance 600ms")
         #expect(stage.leader == "n3" && stage.tells("n3 done: slot=3"))
-        #expect(stage.newest?.pause == nil && stage.decrees[3]?.state.askedBy == "n3")
+        #expect(stage.newest?.pause == nil && stage.decrees[3]?.state.initiator == .member("n3"))
     }
 
     @Test(

@@ -48,7 +48,7 @@ struct RootDecreeTests {
         #expect(!state.members[1].isUp && state.members[0].isUp)
         #expect(state.objection == nil)
         #expect(state.slot == 8 && state.previous == decided.id)
-        #expect(state.cause == .recovered && state.askedBy == "n1")
+        #expect(state.cause == .recovered && state.initiator == .member("n1"))
     }
 
     @Test("a survivor that could not lead may lead the new cluster")

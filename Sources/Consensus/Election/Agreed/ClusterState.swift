@@ -104,10 +104,8 @@ public struct ClusterState: Hashable, Sendable {
     /// In the order in which they joined. No name and no key occurs twice (R2, identity).
     public var members: [Member]
     public var cause: Cause
-    /// The member on which the change was asked for; empty if the leader made it by itself. With
-    /// the cause `down`, it is the first of the members that have stopped cleanly. See also
-    /// `reason`.
-    public var askedBy: String
+    /// `initiator` as it is stored. Any text is kept, so that a decree keeps its bytes.
+    var initiatorText = ""
     /// The last command that was carried out.
     public var lastRequest: RequestID?
     public var announced: [Announcement] = []
@@ -123,7 +121,6 @@ public struct ClusterState: Hashable, Sendable {
         settings: Settings,
         members: [Member],
         cause: Cause,
-        askedBy: String = "",
         lastRequest: RequestID? = nil
     ) {
         self.cluster = cluster
@@ -135,26 +132,17 @@ public struct ClusterState: Hashable, Sendable {
         self.settings = settings
         self.members = members
         self.cause = cause
-        self.askedBy = askedBy
         self.lastRequest = lastRequest
     }
 
+    public var initiator: Initiator {
+        get { Initiator(text: initiatorText) }
+        set { initiatorText = newValue.text }
+    }
+
     /// Why the leader has handed over without a command, such as `priority`.
-    ///
-    /// The reason is stored in `askedBy`, in parentheses, which cannot occur in a host name. It has
-    /// no field or cause of its own, because a successor that runs an older release would not
-    /// understand the decree, and so could not lead (R11, Accept).
     public var reason: String? {
-        get { askedBy.hasPrefix("(") ? String(askedBy.dropFirst().dropLast()) : nil }
-        set {
-            guard let newValue else { return askedBy = "" }
-            let plain = newValue.unicodeScalars.map {
-                (" "..."~").contains($0) ? Character($0) : "?"
-            }
-            let room = NodeID.nameLimit - 2
-            askedBy =
-                "(\(plain.count > room ? String(plain[..<(room - 3)]) + "..." : String(plain)))"
-        }
+        if case .policy(let reason) = initiator { reason } else { nil }
     }
 
     /// The members that vote, including witnesses. They choose the decree of the next slot.

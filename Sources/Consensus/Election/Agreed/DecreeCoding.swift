@@ -142,7 +142,7 @@ extension ClusterState {
         writer.put(Tag.settings) { settings.encode(into: &$0) }
         for member in members { writer.put(Tag.member) { member.encode(into: &$0) } }
         writer.put(Tag.cause, cause.rawValue)
-        if !askedBy.isEmpty { writer.put(Tag.askedBy, askedBy) }
+        if !initiatorText.isEmpty { writer.put(Tag.askedBy, initiatorText) }
         if let lastRequest { writer.put(Tag.lastRequest, lastRequest.number) }
         for entry in announced { writer.put(Tag.announced) { entry.encode(into: &$0) } }
         if let pause { writer.put(Tag.pause) { pause.encode(into: &$0) } }
@@ -186,7 +186,7 @@ extension ClusterState {
                 } else {
                     understood = false
                 }
-            case Tag.askedBy: state.askedBy = try field.text(atMost: NodeID.nameLimit)
+            case Tag.askedBy: state.initiatorText = try field.text(atMost: NodeID.nameLimit)
             case Tag.lastRequest: state.lastRequest = RequestID(try field.number())
             case Tag.announced:
                 guard state.announced.count < announcedLimit else {

@@ -91,7 +91,7 @@ extension Record {
             return other
         }
         state.cause = .recovered
-        state.askedBy = node.name
+        state.initiator = .member(node.name)
         state.lastRequest = nil
         state.pause = nil
         return state

@@ -130,7 +130,7 @@ extension Replica {
         state.leader = move.successor
         state.epoch += 1
         state.cause = .transfer
-        state.reason = move.reason
+        state.initiator = .policy(reason: move.reason)
         return true
     }
 }

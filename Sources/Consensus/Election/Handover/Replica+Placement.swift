@@ -40,7 +40,7 @@ extension Replica {
         if state.epoch != job.memory.epoch {
             var origin = JobMemory.Origin.failover
             if state.cause == .transfer {
-                let isCommand = !state.askedBy.isEmpty && state.reason == nil
+                let isCommand = state.initiator.memberName != nil
                 origin = isCommand ? .transfer : .init(reason: state.reason)
             }
             job.memory.begin(

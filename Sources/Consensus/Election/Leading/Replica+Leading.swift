@@ -89,7 +89,7 @@ extension Replica {
         case .unfit: state.cause = .unhealthy
         case .steppedDown:
             state.cause = .transfer
-            state.reason = "abdicated: electd-switch could not end the units"
+            state.initiator = .policy(reason: "abdicated: electd-switch could not end the units")
         }
         state.leader = me
         state.epoch += 1
@@ -108,7 +108,7 @@ extension Replica {
         state.slot = decree.slot + 1
         state.previous = decree.id
         state.settings = lengthened(state.settings)
-        state.askedBy = ""
+        state.initiator = .proposer
         return state
     }
 

@@ -78,7 +78,7 @@ extension Replica {
         for index in changed where !state.members[index].isUp { state.members[index].isUp = true }
         for index in stopped.isEmpty ? fallen : stopped { state.members[index].isUp = false }
         state.cause = fallen.isEmpty ? .up : .down
-        state.askedBy = stopped.first.map { state.members[$0].id.name } ?? ""
+        state.initiator = stopped.first.map { .member(state.members[$0].id.name) } ?? .proposer
         return true
     }
 
@@ -96,7 +96,7 @@ extension Replica {
             withPeer(member.id) { peer in
                 if member.isUp {
                     peer.heartbeatHistory.rose(at: now)
-                } else if decree.state.askedBy.isEmpty {
+                } else if decree.state.initiator == .proposer {
                     peer.heartbeatHistory.fell(backoff, at: now)
                 }
             }

@@ -481,7 +481,7 @@ struct ChangeRules {
                 new.announced.removeAll { $0.name == name }
             }
             new.members.append(member)
-            new.askedBy = names.first ?? name
+            new.initiator = .member(names.first ?? name)
             guard fits(new) else { continue }
             state = new
             names.append(name)

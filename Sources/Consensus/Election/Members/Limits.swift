@@ -29,7 +29,7 @@ extension ClusterState {
     fileprivate var load: Int {
         var state = self
         state.leader = .nobody
-        state.askedBy = ""
+        state.initiator = .proposer
         state.lastRequest = nil
         state.cluster = nil
         state.settings = Settings()

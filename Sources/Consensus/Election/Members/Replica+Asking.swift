@@ -191,7 +191,7 @@ extension Replica {
         let ticket = Ticket(ballot: ballot, sentAt: .zero)
         commands.all[index].send(.resume, to: me, epoch: state.epoch, with: ticket)
         retransmitOldest()
-        if state.reason == nil { state.askedBy = me.name }
+        if state.reason == nil { state.initiator = .member(me.name) }
         state.pause = nil
         state.lastRequest = commands.all[index].ask.id
     }

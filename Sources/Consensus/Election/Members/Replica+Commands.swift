@@ -113,7 +113,7 @@ extension Replica {
                 }
                 state.cause = order.isStop ? .stop : state.cause
                 if order.ask.command == .remove(name: order.from.name) { state.cause = .left }
-                state.askedBy = order.from.name
+                state.initiator = .member(order.from.name)
                 state.lastRequest = order.id
                 guard
                     let decree = Decree(ifAny: state, within: Decree.changeLimit, digest: Hash.self)

@@ -36,7 +36,7 @@ struct Joiner: Hashable, Sendable {
         state.members[index].learnedAddress = nil
         if !state.members[index].wantsVote { state.members[index].asked = nil }
         state.cause = .replaced
-        state.askedBy = member.id.name
+        state.initiator = .member(member.id.name)
         // Only the host itself says whether it stays.
         let keys = member.labels.map(\.key) + [ForgetAfter.label]
         var labels = member.labels + old.filter { !keys.contains($0.key) }
@@ -267,7 +267,7 @@ extension Replica {
         }
         var next = state
         next.members.append(join.newMember)
-        next.askedBy = name
+        next.initiator = .member(name)
         guard own.limits.hasRoom(for: next, after: state) else {
             return "the decree would be too long with \(name) in it; use fewer labels and addresses"
         }

@@ -140,7 +140,7 @@ extension Replica {
         // A founder may have missed even the first decree.
         let entry = learner.decided.map { $0.state.member(me) } ?? own.member
         guard decree.state.member(me) == nil, entry?.isPassing ?? false else { return false }
-        let isCommanded = decree.slot == learner.slot + 1 && !decree.state.askedBy.isEmpty
+        let isCommanded = decree.slot == learner.slot + 1 && decree.state.initiator != .proposer
         return !isCommanded || publishing.announced.standing == .unsure
     }
 }

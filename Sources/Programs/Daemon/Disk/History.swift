@@ -95,7 +95,7 @@ struct History: ~Copyable {
             leader: decree.leader.name,
             change: DecreeChange.text(from: last, to: decree.state),
             cause: decree.state.cause.description,
-            askedBy: decree.state.reason == nil ? decree.state.askedBy : ""
+            askedBy: decree.state.initiator.memberName ?? ""
         )
         entry.reason = decree.state.reason
         if let newest, newest.epoch != decree.epoch {
@@ -202,13 +202,14 @@ struct DecreeChange {
         }
         for member in new.members {
             if let was = old.member(named: member.id.name) {
-                compare(was, member, hasStopped: new.cause == .down && !new.askedBy.isEmpty)
+                compare(was, member, hasStopped: new.cause == .down && new.initiator != .proposer)
             } else {
                 parts.append("\(member.id) joined as \(member.role)")
             }
         }
         for member in old.members where new.member(named: member.id.name) == nil {
-            let isForgotten = new.cause == .removed && new.askedBy.isEmpty && member.isPassing
+            let isForgotten =
+                new.cause == .removed && new.initiator == .proposer && member.isPassing
             parts.append("\(member.id) \(isForgotten ? "forgotten" : "removed")")
         }
         compare(old.settings, new.settings)

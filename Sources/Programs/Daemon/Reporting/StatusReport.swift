@@ -158,7 +158,10 @@ struct StatusReport {
         guard answer.standing != .unsure, let decree = answer.decree else { return nil }
         let verb = answer.standing == .leader ? "this host leads" : "\(decree.leader) leads"
         let state = decree.state
-        let why = state.cause.explained(askedBy: state.askedBy, reason: state.reason)
+        let why = state.cause.explained(
+            askedBy: state.initiator.memberName ?? "",
+            reason: state.reason
+        )
         return (
             state.cause.description,
             "\(verb) under epoch \(decree.epoch); decree \(decree.slot): \(why)"

@@ -78,7 +78,7 @@ extension World {
         else { return }
         installation.epoch = state.epoch
         installation.isNamed =
-            state.cause == .transfer && !state.askedBy.isEmpty && state.reason == nil
+            state.cause == .transfer && state.initiator.memberName != nil
         if installation.isNamed { jobWatch.progress.wasComplete = false }
     }
 
