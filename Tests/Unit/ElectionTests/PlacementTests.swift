@@ -146,6 +146,17 @@ import Testing
         #expect(stage.leader == "n3")
     }
 
+    @Test("a transfer that gives up is refused, and not left in doubt", arguments: ["n1", "n2"])
+    func abandoned(host: String) {
+        let ask = Ask(id: RequestID(77), command: .transfer(to: "n3"), force: false)
+        stage.step(stage[host], .asked(.command(ask, retriesIfPostponed: true)))
+        stage.run("advance 250ms")
+        stage.step(stage[host], .asked(.abandon(ask.id)))
+        #expect(stage.tells("\(host) request 77: refused: n3 has just recovered"))
+        stage.run("ready n3", "advance 1s")
+        #expect(stage.leader == "n1")
+    }
+
     @Test("a transfer that cannot wait says why")
     func refused() {
         stage.run("ask n1 transfer n3", "advance 1s")

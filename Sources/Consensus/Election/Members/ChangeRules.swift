@@ -15,10 +15,14 @@ struct Refused: Error, Hashable {
     let sentence: String
     /// Whether the command may succeed in a moment.
     var isTemporary = false
+    /// Whether that may take up to a minute. The leader then answers at once and lets the asking
+    /// host retry, so that a caller who gives up knows that nothing has changed.
+    var takesLong = false
 
-    init(_ sentence: String, isTemporary: Bool = false) {
+    init(_ sentence: String, isTemporary: Bool = false, takesLong: Bool = false) {
         self.sentence = sentence
         self.isTemporary = isTemporary
+        self.takesLong = takesLong
     }
 }
 
@@ -149,7 +153,8 @@ struct ChangeRules {
             if placement[successor].isRecovering {
                 throw Refused(
                     "\(successor) has just recovered from a failure; try again in a minute",
-                    isTemporary: true
+                    isTemporary: true,
+                    takesLong: true
                 )
             }
             // The next reports may show that a restarted program is back.

@@ -121,7 +121,7 @@ extension Replica {
                 queue.begin(order)
                 return decree
             } catch {
-                if error.isTemporary, now < order.deadline {
+                if error.isTemporary, !error.takesLong, now < order.deadline {
                     queue.putBack(order)
                     return nil
                 }
