@@ -49,10 +49,12 @@ package struct HostReport: Hashable, Sendable {
     /// Whether a unit does work of its own, or starts some. Addresses and mounts only support a job.
     var hasService: Bool {
         units.contains { unit in
-            !unit.name.hasPrefix("electd-address@")
+            !unit.isAddress
                 && ![".mount", ".automount", ".target"].contains { unit.name.hasSuffix($0) }
         }
     }
+
+    var hasAddress: Bool { units.contains(where: \.isAddress) }
 
     var hasOnlyAddressesOrMounts: Bool { !units.isEmpty && !hasService }
 
@@ -61,4 +63,8 @@ package struct HostReport: Hashable, Sendable {
         !other.units.isEmpty && other.units.allSatisfy(units.contains)
             && wanted.contains { units.contains($0) && !other.units.contains($0) }
     }
+}
+
+extension Inventory.Item {
+    fileprivate var isAddress: Bool { name.hasPrefix("electd-address@") }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import ElectTypes
+package import ElectTypes
 package import Paxos
 
 /// What a host remembers about the job under earlier leaders.
@@ -17,6 +17,7 @@ package struct JobMemory: Hashable, Sendable {
         case transfer
         case priority
         case unreadyLeader
+        case lostUnit
     }
 
     private struct LostUnit: Hashable, Sendable {
@@ -38,6 +39,8 @@ package struct JobMemory: Hashable, Sendable {
     private var unheard: [NodeID] = []
     /// If false, as after a boot, any unit in a host's first report may have been part of the job.
     private var knowsFormerJob = false
+    /// When the job last moved for a lost unit, if only unready leaders have moved it since.
+    package private(set) var returnedAt: Instant?
 
     package init() {}
 
@@ -52,7 +55,8 @@ package struct JobMemory: Hashable, Sendable {
         leader: NodeID,
         origin: Origin,
         keepsJob: Bool = false,
-        in placement: Placement
+        in placement: Placement,
+        at now: Instant
     ) {
         addLost(leaderUnits, of: self.leader)
         knowsFormerJob = keepsJob || !leaderUnits.isEmpty
@@ -62,6 +66,7 @@ package struct JobMemory: Hashable, Sendable {
             lost = []
             knowsFormerJob = true
         }
+        if origin != .unreadyLeader { returnedAt = origin == .lostUnit ? now : nil }
         self.epoch = epoch
         self.leader = leader
         self.origin = origin
@@ -104,6 +109,7 @@ extension JobMemory.Origin {
         switch reason?.prefix(while: { $0 != ":" }) {
         case nil, "priority": self = .priority
         case "unready": self = .unreadyLeader
+        case "lost unit": self = .lostUnit
         default: self = .failover
         }
     }

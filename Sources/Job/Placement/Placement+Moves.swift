@@ -18,6 +18,8 @@ package struct LeaderReport: Sendable {
     package var stateAge = Span.zero
     /// For how long it has held its lease.
     package var ledFor = Span.zero
+    /// The time since `JobMemory.returnedAt`.
+    package var returnedAgo: Span?
     /// Whether it has had to abort a move in this epoch, because the job did not stop.
     package var hasAborted = false
     package var lease = Span.zero
@@ -41,6 +43,8 @@ extension Placement {
     package static var installationGrace: Span { .seconds(10) }
     /// How long a host must have been ready before a job that runs in part is interrupted for it.
     private static var completionDelay: Span { .seconds(2) }
+    /// How often such a job is interrupted for a host that fails whenever it leads.
+    private static var fruitlessReturnInterval: Span { .seconds(600) }
 
     /// Returns nil if this leader should stay. The rules are the rows of the table in electd(7).
     ///
@@ -100,9 +104,15 @@ extension Placement {
         guard let state = leader.job.state?.kind, state != .stopped, state != .unknown else {
             return nil
         }
-        return hosts.first {
-            $0.restores(leader.memory.lostUnits, missingOn: self[me])
-                && isSteady($0, for: Self.completionDelay, leader)
+        let hasFailedReturn =
+            leader.memory.origin == .unreadyLeader
+            && leader.returnedAgo.map { $0 < Self.fruitlessReturnInterval } == true
+        return hosts.first { host in
+            // Without its service or its virtual IP, the job has no clients to protect.
+            let servesClients = self[me].hasService && (self[me].hasAddress || !host.hasAddress)
+            return host.restores(leader.memory.lostUnits, missingOn: self[me])
+                && isSteady(host, for: Self.completionDelay, leader)
+                && !(hasFailedReturn && servesClients)
         }
     }
 

@@ -56,7 +56,13 @@ struct Cluster {
         if let formerLeader { history.insert((formerLeader, .failover), at: 0) }
         for (host, origin) in history {
             let epoch = report.memory.epoch + 1
-            report.memory.begin(epoch: epoch, leader: Self.nodes[host], origin: origin, in: view)
+            report.memory.begin(
+                epoch: epoch,
+                leader: Self.nodes[host],
+                origin: origin,
+                in: view,
+                at: .zero
+            )
             report.memory.update(view)
         }
         report.job.unreadyReason = hosts[leader].health == .ready ? nil : ""

@@ -29,6 +29,29 @@ import Testing
         #expect(stage.leader == "n1" && stage.newest?.reason == "lost unit")
     }
 
+    @Test("a job that serves clients does not keep returning to a host that fails when it leads")
+    func fruitlessReturn() {
+        stage.run("install n1 app.service report.timer", "ask n1 set lease=60s heartbeat=6s")
+        for _ in 1...3 { stage.run("advance 20s", "unready n1", "advance 20s", "ready n1") }
+        stage.run("advance 400s")
+        #expect(stage.leader == "n2" && stage.newest?.epoch == 4)
+        stage.run("advance 200s")
+        #expect(stage.leader == "n1")
+    }
+
+    @Test(
+        "the job returns each time for its virtual IP, and after maintenance",
+        arguments: [
+            ("electd-address@a.service", "unready n1", "ready n1"),
+            ("report.timer", "stop n1", "start n1"),
+        ]
+    )
+    func returnsAgain(unit: String, event: String, repair: String) {
+        stage.run("install n1 app.service \(unit)", "advance 200ms")
+        for _ in 1...2 { stage.run(event, "advance 1s", repair, "advance 4s") }
+        #expect(stage.leader == "n1" && stage.newest?.epoch == 5)
+    }
+
     @Test("it also returns if the complete host is the last to boot")
     func boot() {
         stage.run("crash n1", "crash n2", "start n2", "advance 3s", "start n1", "advance 3s")

@@ -48,7 +48,8 @@ extension Replica {
                 leader: state.leader,
                 origin: origin,
                 keepsJob: keepsJob,
-                in: placement
+                in: placement,
+                at: lastStep
             )
         }
         job.memory.update(placement)
@@ -64,6 +65,7 @@ extension Replica {
         report.memory = job.memory
         report.stateAge = now - (job.local.state?.since ?? now)
         report.ledFor = now - maintenance.since
+        report.returnedAgo = job.memory.returnedAt.map { now - $0 }
         report.hasAborted = maintenance.handoverRetryAt != nil
         report.lease = settings.lease
         report.preemptAfter = settings.preemptAfter
