@@ -85,7 +85,7 @@ def an_address_hides_no_missing_service():
 
 @pytest.mark.case
 def a_lost_address_returns():
-    """after a failover to a host without the address, the job goes back to the complete host"""
+    """after a failover to a host without the address, and a restart there, the job returns to the complete host"""
     with attended() as (cluster, complete):
         standbys = cluster.others(complete)
         install(complete, ADDRESS, "app.service")
@@ -95,7 +95,10 @@ def a_lost_address_returns():
         epoch = complete.page().epoch
         complete.send(signal.SIGTERM)
         complete.ended()
-        cluster.agreed(standbys, above=epoch)
+        standby = cluster.agreed(standbys, above=epoch)
+        standby.send(signal.SIGUSR1)
+        standby.ended()
+        standby.start()
         complete.start()
         assert cluster.agreed(above=epoch + 1) is complete
         eventually("the reason", lambda: "lacked a part of the job" in complete.electctl("status")[1])

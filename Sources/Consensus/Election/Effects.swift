@@ -45,6 +45,8 @@ public struct Recovered: Sendable {
     public var outlived: [NodeID] = []
     /// `Replica.hasAskedToLeave` of the last run.
     public var hasAskedToLeave = false
+    /// The text of `Replica.jobMemory` of the last run in this boot.
+    package var jobMemory = ""
     public var versions = ProtocolVersion.supported
     /// The simulator changes `abilities` and `clocks` to imitate older releases.
     package var abilities = Abilities.all

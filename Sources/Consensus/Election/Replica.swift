@@ -249,7 +249,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
         candidate.recordPause(record.decided?.state.pause, at: now)
         meetMembers(at: now)
-        updateJobMemory(keepsJob: recovered.inherited != nil)
+        restoreJobMemory(from: recovered)
         emit(
             .started(
                 slot: learner.slot,

@@ -8,9 +8,10 @@ package import Paxos
 /// The reports alone do not show why a leader lacks a unit that another host has. If a failover has
 /// lost the unit, the job should move. If an operator is installing or removing it host by host, the
 /// job should stay. Followers keep this memory too, because any of them may lead next.
+/// The daemon keeps it across its restarts, so that a restart neither causes nor prevents a move.
 package struct JobMemory: Hashable, Sendable {
     /// How the present leader got the leadership.
-    package enum Origin: Hashable, Sendable {
+    package enum Origin: String, Hashable, Sendable {
         /// An election, or a hand-over for none of the reasons below.
         case failover
         /// An operator has run `electctl transfer`.
@@ -49,7 +50,8 @@ package struct JobMemory: Hashable, Sendable {
 
     package var awaitsReports: Bool { !unheard.isEmpty }
 
-    /// - Parameter keepsJob: Whether only this leader's daemon has restarted, which loses no unit.
+    /// - Parameter keepsJob: Whether only this leader's daemon has restarted, and has found no
+    ///   memory, as after an upgrade. That is no reason to move.
     package mutating func begin(
         epoch: UInt64,
         leader: NodeID,
@@ -73,7 +75,8 @@ package struct JobMemory: Hashable, Sendable {
         leaderUnits = []
         hadUnits = false
         wasElectedWithoutJob = false
-        unheard = leader == placement.me ? placement.hosts.map(\.id).filter { $0 != leader } : []
+        let isElected = leader == placement.me && !keepsJob
+        unheard = isElected ? placement.hosts.map(\.id).filter { $0 != leader } : []
     }
 
     /// Call this after `begin`, and whenever the units of a host may have changed.
@@ -99,6 +102,53 @@ package struct JobMemory: Hashable, Sendable {
     private mutating func addLost(_ units: [Inventory.Item], of owner: NodeID) {
         let known = lostUnits
         lost += units.filter { !known.contains($0) }.map { LostUnit(unit: $0, owner: owner) }
+    }
+}
+
+// The file `placement` in the runtime directory has one fact on each line:
+//
+//     epoch 7 db2 failover
+//     unit app.service
+//     lost report.timer db1
+
+extension JobMemory {
+    package static let fileName = "placement"
+
+    package var text: String {
+        var lines = ["epoch \(epoch) \(leader.name) \(origin.rawValue)"]
+        lines += leaderUnits.map { "unit \($0.name)" }
+        lines += lost.map { "lost \($0.unit.name) \($0.owner.name)" }
+        lines += unheard.map { "unheard \($0.name)" }
+        if let returnedAt { lines.append("returned \(returnedAt.nanoseconds)") }
+        if wasElectedWithoutJob { lines.append("elected-without-job") }
+        if hadUnits { lines.append("had-units") }
+        if knowsFormerJob { lines.append("knows-former-job") }
+        return lines.map { $0 + "\n" }.joined()
+    }
+
+    /// Returns nil unless the text describes this epoch and leader. Unknown lines are ignored.
+    package init?(text: String, epoch: UInt64, leader: NodeID, members: [NodeID]) {
+        func member(_ name: String) -> NodeID {
+            members.first { $0.name == name } ?? NodeID(name: name, key: .none)
+        }
+        let lines = text.split(separator: "\n").map { $0.split(separator: " ").map(String.init) }
+        guard let header = lines.first, header.dropLast() == ["epoch", "\(epoch)", leader.name]
+        else { return nil }
+        self.epoch = epoch
+        self.leader = leader
+        origin = Origin(rawValue: header[3]) ?? .failover
+        for words in lines {
+            switch (words.first, words.count) {
+            case ("unit", 2): leaderUnits.append(Inventory.Item(words[1]))
+            case ("lost", 3): addLost([Inventory.Item(words[1])], of: member(words[2]))
+            case ("unheard", 2): unheard.append(member(words[1]))
+            case ("returned", 2): returnedAt = Int64(words[1]).map { Instant(nanoseconds: $0) }
+            case ("elected-without-job", 1): wasElectedWithoutJob = true
+            case ("had-units", 1): hadUnits = true
+            case ("knows-former-job", 1): knowsFormerJob = true
+            default: break
+            }
+        }
     }
 }
 

@@ -419,6 +419,7 @@ struct CachedReplica: ~Copyable {
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
     var unitDifferences: [UnitDifference] { replica.unitDifferences }
     var heardTimerRuns: [Inventory.Item] { replica.heardItems(of: .timers) }
+    var jobMemory: JobMemory? { replica.jobMemory }
     var outlived: [NodeID] { replica.outlived }
     var hasAskedToLeave: Bool { replica.hasAskedToLeave }
     func electionFacts(at now: Instant) -> ElectionFacts { replica.electionFacts(at: now) }

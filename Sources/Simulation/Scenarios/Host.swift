@@ -28,6 +28,7 @@ final class Host {
     var writing: Record?
     var writeDue = Instant.never
     var disk = Disk.good
+    var jobMemory: JobMemory?
     var page = Answer.unsure
     /// Whether its process is paused. Messages wait meanwhile.
     var isPaused = false

@@ -228,6 +228,7 @@ extension Stage {
         host.member.id = host.member.id.rekeyed(by: 1)
         host.record = Record(node: host.member.id, origin: .join)
         host.page = .unsure
+        host.jobMemory = nil
     }
 
     // Commands of operators.

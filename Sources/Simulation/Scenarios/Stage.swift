@@ -104,6 +104,7 @@ final class Stage {
             recovered.outlived = host.outlived.survivors
         }
         recovered.hasAskedToLeave = host.leaving == host.member.id
+        recovered.jobMemory = host.jobMemory?.text ?? ""
         host.job = LocalJob()
         step(host, .started(recovered))
         if let hasJob = host.hasJob {
@@ -132,6 +133,7 @@ final class Stage {
 
     func step(_ host: Host, _ input: Input) {
         guard let effects = host.replica?.step(input, at: host.clock(now)) else { return }
+        host.jobMemory = host.replica?.jobMemory ?? host.jobMemory
         host.outlived = (host.record.cluster, host.replica?.outlived ?? [])
         host.leaving = host.replica?.hasAskedToLeave == true ? host.member.id : nil
         for effect in effects { carryOut(host, effect) }

@@ -56,8 +56,11 @@ struct Host {
     var outlived: (cluster: ClusterID?, survivors: [NodeID]) = (nil, [])
     /// The file `leaving`, which names an identity.
     var leaving: NodeID?
+    /// The file `placement` of the runtime directory, and the boot in which it was written.
+    var jobMemory = (text: "", boot: 0)
 
     mutating func endProcess() {
+        if let memory = process?.inspect({ $0.jobMemory }) { jobMemory = (memory.text, boot) }
         if let survivors = process?.inspect({ $0.outlived }), !survivors.isEmpty {
             outlived = (record?.cluster, survivors)
         }

@@ -226,6 +226,9 @@ extension World {
             recovered.outlived = hosts[host].outlived.survivors
         }
         recovered.hasAskedToLeave = hosts[host].leaving == record.node
+        if hosts[host].jobMemory.boot == hosts[host].boot {
+            recovered.jobMemory = hosts[host].jobMemory.text
+        }
         recovered.abilities = abilities(of: host)
         if hosts[host].countsByDrift {
             recovered.clocks = ClockBound(ppm: Int64(plan.settings.driftPPM))

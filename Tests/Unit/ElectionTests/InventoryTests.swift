@@ -138,9 +138,12 @@ import Testing
         install(address, "a.service", on: "n2")
         stage.run("advance 11s")
         #expect(stage.newest?.epoch == 1 && stage["n1"].job.state?.kind == .absent)
-        // A restarted daemon cannot tell this from a failover that has lost the service.
-        stage.run("restart n1", "advance 2s")
-        #expect(stage.leader == "n2")
+        stage.run("restart n1", "advance 3s")
+        #expect(stage.newest?.epoch == 1)
+        // The daemon of an older release leaves no memory.
+        stage["n1"].jobMemory = nil
+        stage.run("restart n1", "advance 3s")
+        #expect(stage.newest?.epoch == 1)
     }
 
     @Test("removing the service from the leader first moves nothing")

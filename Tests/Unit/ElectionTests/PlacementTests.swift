@@ -52,16 +52,34 @@ import Testing
         #expect(stage.leader == "n1" && stage.newest?.epoch == 5)
     }
 
+    @Test("a restarted leader remembers what is lost", arguments: ["app.service", ""])
+    func restart(units: String) throws {
+        stage.run("install n2 \(units)", "advance 200ms", "crash n1", "advance 3s")
+        let memory = try #require(stage["n2"].jobMemory)
+        stage.run("restart n2", "advance 1s")
+        #expect(stage["n2"].replica?.job.memory == memory)
+        stage.run("start n1", "advance 3s")
+        #expect(stage.leader == "n1")
+    }
+
     @Test("it also returns if the complete host is the last to boot")
     func boot() {
-        stage.run("crash n1", "crash n2", "start n2", "advance 3s", "start n1", "advance 3s")
+        stage.run("crash n1", "crash n2")
+        for host in ["n1", "n2"] { stage[host].jobMemory = nil }
+        stage.run("start n2", "advance 3s", "start n1", "advance 3s")
         #expect(stage.leader == "n1" && stage.newest?.epoch == 3)
     }
 
-    @Test("a leader that the operator has chosen stays, even after a restart")
-    func chosen() {
+    @Test(
+        "a leader that the operator has chosen stays, even after a restart",
+        arguments: ["app.service", "electd-address@a.service", ""]
+    )
+    func chosen(units: String) {
+        stage.run("install n2 \(units)", "advance 200ms")
         stage.run("ask n1 transfer n2", "advance 3s", "ask n1 set max-voters=5", "advance 100ms")
-        stage.run("restart n2", "advance 3s")
+        stage.run("restart n2")
+        stage.updateJob(stage["n2"]) { $0.isIdle = units.isEmpty }
+        stage.run("advance 11s")
         #expect(stage.leader == "n2" && stage.newest?.epoch == 2)
     }
 
@@ -175,7 +193,7 @@ import Testing
         stage.step(stage[host], .asked(.command(ask, retriesIfPostponed: true)))
         stage.run("advance 250ms")
         stage.step(stage[host], .asked(.abandon(ask.id)))
-        #expect(stage.tells("\(host) request 77: refused: n3 has just recovered"))
+        #expect(stage.tells("refused: n3 has just recovered"))
         stage.run("ready n3", "advance 1s")
         #expect(stage.leader == "n1")
     }

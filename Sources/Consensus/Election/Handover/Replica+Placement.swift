@@ -33,6 +33,21 @@ extension Replica {
         return host
     }
 
+    /// What the shell should keep for the next run; nil before the first decree.
+    package var jobMemory: JobMemory? { learner.decided == nil ? nil : job.memory }
+
+    mutating func restoreJobMemory(from recovered: Recovered) {
+        guard let state = learner.decided?.state else { return }
+        let saved = JobMemory(
+            text: recovered.jobMemory,
+            epoch: state.epoch,
+            leader: state.leader,
+            members: state.members.map(\.id)
+        )
+        if let saved { job.memory = saved }
+        updateJobMemory(keepsJob: recovered.inherited != nil)
+    }
+
     /// Called after a new decree or report.
     mutating func updateJobMemory(keepsJob: Bool = false) {
         guard let state = learner.decided?.state else { return }

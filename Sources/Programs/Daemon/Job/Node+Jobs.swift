@@ -28,6 +28,7 @@ extension Node {
         guard jobsDueAt <= now else { return }
         stepJobControl()
         jobsDueAt = min(jobs.deadline, companion.pollAt)
+        if let memory = replica.jobMemory { reporter.publisher.save(memory) }
         reportReadiness()
         reportJobState()
         reportMissingUnits()

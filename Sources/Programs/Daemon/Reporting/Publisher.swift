@@ -10,6 +10,7 @@ internal import Linux
 struct Publisher: ~Copyable {
     private let directory: Directory
     private var page: LeasePage
+    private var jobMemory: JobMemory?
     private var files = StatusFile()
     private(set) var published: Answer
     private(set) var writtenAt = Instant.zero
@@ -75,6 +76,17 @@ struct Publisher: ~Copyable {
     /// Returns false after a failure.
     func write(_ runs: TimerRuns) -> Bool {
         set(TimerRuns.fileName, to: runs.times.isEmpty ? nil : runs.text)
+    }
+
+    /// The text that the daemon's last run has saved.
+    var savedJobMemory: String {
+        let text = try? directory.contents(JobMemory.fileName, limit: 1 << 18)
+        return String(decoding: text ?? [], as: UTF8.self)
+    }
+
+    /// Writes the file if the memory has changed. After a failure, the next call tries again.
+    mutating func save(_ memory: JobMemory) {
+        if memory != jobMemory, set(JobMemory.fileName, to: memory.text) { jobMemory = memory }
     }
 
     /// Removes the file if `text` is nil. Returns false after a failure.

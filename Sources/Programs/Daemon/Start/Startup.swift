@@ -228,6 +228,7 @@ struct Startup {
         recovered.wantedCluster = node.state.wantedCluster
         recovered.outlived = node.state.outlived
         recovered.hasAskedToLeave = node.state.hasAskedToLeave
+        recovered.jobMemory = node.reporter.publisher.savedJobMemory
         node.begin(recovered)
         return server
     }
