@@ -26,7 +26,7 @@ def bench_of(mutant: Mutant) -> str:
     """The bench: "seeds" for a property of the simulator, "shell" for tests outside the core, otherwise "core"."""
     if mutant.rule.startswith(("J", "R25", "R26")) and mutant.catcher.isidentifier():
         return "seeds"
-    return "core" if Path(mutant.file).parts[1] in CORE else "shell"
+    return "core" if Path(mutant.file).parts[2] in CORE else "shell"
 
 
 def profile_of(mutant: Mutant) -> str:
