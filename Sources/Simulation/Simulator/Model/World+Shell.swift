@@ -324,3 +324,22 @@ extension World {
         if hosts[host].process?.run == run { setTimer(host) }
     }
 }
+
+extension World {
+    /// Gives a message to the replica. The checker follows R23 with code of its own, to compare the
+    /// replica with it.
+    mutating func hear(_ host: Int, _ message: Message, from node: NodeID, _ session: Instant) {
+        var message = message
+        if case .heartbeat(var heartbeat) = message.body, abilities(of: host).isEmpty {
+            // An older release skips these fields.
+            heartbeat.tableVersion = nil
+            heartbeat.changes = nil
+            message.body = .heartbeat(heartbeat)
+        }
+        mustRefuse = isForeign(message, to: host) ? node : nil
+        if let process = hosts[host].process, node != hosts[host].node {
+            regard(host, process, message, from: node, session)
+        }
+        step(host, .received(message, from: node, session: session))
+    }
+}

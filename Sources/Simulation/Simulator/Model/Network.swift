@@ -373,11 +373,4 @@ extension World {
                 && cluster(of: other.index) == cluster(of: host.index)
         }
     }
-
-    mutating func movedHostsAreWrittenDown() {
-        if addressesAreWritten { return }
-        let moved = hosts.filter { $0.move > 0 }
-        let lost = moved.map { "\($0.node) is at \($0.place.text)" }
-        violate("movedHostsAreWrittenDown", lost.joined(separator: ", "))
-    }
 }

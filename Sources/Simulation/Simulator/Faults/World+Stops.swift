@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// An administrator stops the service, and the checks on what the companion may start.
+// An administrator stops the service, and later starts it again.
 
 import ElectTypes
 import JobRules
@@ -32,24 +32,5 @@ extension World {
         machine.queue(.start, for: JobSetup.service)
         machine.dueAt[JobSetup.service] = machine.dueAt[JobSetup.service] ?? now
         schedule(.systemd, on: host)
-    }
-
-    /// Called when the companion starts a unit.
-    mutating func stopIsRespected(_ host: Int, against unit: UnitName) {
-        let machine = hosts[host].machine
-        guard machine.isStoppedByHand, [Side.leader.target, JobSetup.service].contains(unit) else {
-            return
-        }
-
-        violate("stopIsRespected", "\(hosts[host].node) starts what an administrator has stopped")
-    }
-
-    /// A guard that has had its turn at the end of the lease leaves no way to open the gate.
-    mutating func gateOpensWithinLease(_ host: Int, hasLease: Bool) {
-        let guardian = hosts[host].machine[.guardian]
-        guard !hasLease, !guardian.isDead, guardian.absentUntil < now,
-            guardian.next ?? .max > now + Self.reaction
-        else { return }
-        violate("gateOpensWithinLease", "\(hosts[host].node) opens the gate after its lease")
     }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+import Paxos
 // The job in a simulated world. The real values decide, and these files are only their shells:
 //
 //      Replica ◀─▶ JobControl ── hold, page, files ─┬─▶ Tenure ────────────────▶ a command
@@ -193,5 +195,21 @@ extension World {
             writtenAt: hosts[host].machine.writtenAt,
             validUntil: page.validUntil
         )
+    }
+}
+
+extension World {
+    mutating func jobStarts(_ host: Int) {
+        let machine = hosts[host].machine
+        guard let decree = hosts[host].page.decree ?? machine.decree else { return }
+        trace.record(now, host, 61, decree.epoch, "the job starts under epoch \(decree.epoch)")
+        if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
+        machine.decree = decree
+        jobsNeverOverlap(host)
+    }
+
+    mutating func rest(_ part: Part, on host: Int, until deadline: Instant) {
+        guard deadline <= local(host) else { return schedule(part, on: host, by: deadline) }
+        violate("hostsComeToRest", "the \(part) of \(hosts[host].node) has a deadline in the past")
     }
 }

@@ -166,20 +166,6 @@ extension World {
         )
         fall(host, power: false)
     }
-
-    mutating func votersSpeakTheVersion(in cluster: Int = 0) {
-        guard plan.has(.upgrade), let newest = histories[cluster].newest else { return }
-        let version = newest.state.settings.protocolVersion
-        for host in hosts where newest.quorum.contains(host.node) {
-            if !host.versions.contains(version) {
-                violate(
-                    "votersSpeakTheVersion",
-                    "slot \(newest.slot) has version \(version), \(host.node) speaks "
-                        + "\(host.versions)"
-                )
-            }
-        }
-    }
 }
 
 // A majority is lost, or seems to be, and an operator recovers a survivor (`electctl recover`). The
@@ -190,7 +176,7 @@ extension World {
 //                  └─────── 9″ the root of another, n3
 
 extension World {
-    private static let clusters = 4
+    static let clusters = 4
 
     /// The cluster that was founded first.
     var history: GlobalHistory {
@@ -291,50 +277,5 @@ extension World {
         _ = createIdentity(host)
         trace.record(now, host, 42, hosts[host].incarnation, "FOLLOWS, as a new host")
         queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 2))
-    }
-
-    mutating func recoveriesAreApart(_ root: Decree, from parent: Int) {
-        if root.cluster != root.id || histories.contains(where: { $0.newest?.cluster == root.id }) {
-            violate("recoveriesAreApart", "\(root.cluster) names two clusters")
-        }
-        if let newest = histories[parent].newest, root.epoch <= newest.epoch {
-            violate(
-                "recoveriesAreApart",
-                "epoch \(root.epoch) begins a cluster, the one before is at \(newest.epoch)"
-            )
-        }
-    }
-
-    mutating func tokensAreNeverShared(_ host: Int) {
-        guard histories.count > 1, let decree = hosts[host].page.decree else { return }
-        let own = cluster(of: decree)
-        for other in histories where other.parent == own {
-            if let root = other.root, decree.epoch >= root.epoch {
-                violate(
-                    "tokensAreNeverShared",
-                    "\(hosts[host].node) shows epoch \(decree.epoch) of the cluster that was left, "
-                        + "a recovery began with \(root.epoch)"
-                )
-            }
-        }
-    }
-
-    mutating func otherClustersGetNoWord(_ host: Int, _ said: Effects) {
-        guard let node = mustRefuse else { return }
-        mustRefuse = nil
-        for message in said.messages where message.to == node {
-            switch message.message.body {
-            case .promise, .accepted, .ack, .canvassReply, .joinAnswer:
-                violate("otherClustersGetNoWord", "\(hosts[host].node) says \(message.message)")
-            default: break
-            }
-        }
-    }
-
-    func isForeign(_ message: Message, to host: Int) -> Bool {
-        guard histories.count > 1, let theirs = message.cluster else { return false }
-        // A blank host belongs to a cluster as soon as it has learned a decree, before the sync.
-        let own = hosts[host].record?.cluster ?? hosts[host].process?.inspect { $0.learnedCluster }
-        return own != nil && own != theirs
     }
 }

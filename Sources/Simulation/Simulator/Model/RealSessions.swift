@@ -186,24 +186,6 @@ extension World {
         if let effects { attend(host, effects, nil) }
         setSessionTimer(host)
     }
-
-    mutating func nothingIsHeardTwice(_ host: Int, _ datagram: Datagram) {
-        let isNew =
-            hosts[host].process?.sessionLayer?.heard.insert(datagram.serial).inserted ?? true
-        if !isNew {
-            violate("nothingIsHeardTwice", "n\(host + 1) hears datagram \(datagram.serial) again")
-        }
-    }
-
-    mutating func onlyWhatWasSentIsHeard(
-        _ host: Int,
-        _ bytes: [UInt8],
-        _ datagram: Datagram
-    ) {
-        if datagram.message.map({ $0 != bytes }) ?? !longMessages.contains(bytes) {
-            violate("onlyWhatWasSentIsHeard", "n\(host + 1) hears \(bytes)")
-        }
-    }
 }
 
 extension NodeID {

@@ -1,47 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import JobRules
 import Election
 import Paxos
 
 // The second phase, without faults: the hosts that are up must elect a leader in time, and agree.
 
 extension World {
-    mutating func calm() {
-        calmSince = now
-        trace.record(now, -1, 20, 0, "THE FAULTS ARE OVER")
-        for from in cuts.indices {
-            for to in cuts.indices { cuts[from][to] = 0 }
-        }
-        leaveSomeOut()
-        bringHome()
-        for host in hosts.indices {
-            if host >= plan.members, hosts[host].stateOwner == host { continue }
-            guard let process = hosts[host].process else {
-                queue.plan(.boot(host: host), at: now + 1)
-                continue
-            }
-            if process.isPaused { wake(host, process.run) }
-            freeDisk(of: host)
-        }
-        if plan.has(.control) { return queue.plan(.control(.poll), at: now + bound) }
-        if plan.profile == .jobs { return expectJob() }
-        queue.plan(.deadline, at: now + bound)
-        observe()
-    }
-
-    /// In half of the worlds a minority of the voters stays down: a majority must be enough.
-    private mutating func leaveSomeOut() {
-        guard plan.spares == 0, !hasLostDisks, !plan.has(.recovery), faultDice.one(in: 2),
-            let decree = history.newest
-        else { return }
-        let voters = decree.quorum.voters.count
-        for host in hosts.indices.shuffled(using: &faultDice).prefix((voters - 1) / 2) {
-            crash(host, power: true)
-            hosts[host].staysDown = true
-            trace.record(now, host, 21, 0, "stays down")
-        }
-    }
-
     /// The time that an election may take.
     ///
     /// It has a hold-off, a lease, and two more leases because links were cut; the round trips and
@@ -69,7 +34,7 @@ extension World {
     }
 
     /// How long the last checks wait for work that is under way. An election and a few decrees must fit.
-    private var settleTimeout: Int64 { max(30_000_000_000, plan.sync.upperBound * 40) }
+    var settleTimeout: Int64 { max(30_000_000_000, plan.sync.upperBound * 40) }
 
     /// Whether the hosts that are up can elect a leader: each decree, from the newest one that a
     /// majority of its voters holds, needs a live majority and a voter that may lead (R22,
@@ -132,63 +97,9 @@ extension World {
         return isLed
     }
 
-    mutating func observe() {
-        guard let calmSince, agreedAt == nil, !hasCopies, plan.profile != .jobs else { return }
-        if leader == nil { wasLeaderless = true }
-        guard agree else { return }
-        agreedAt = now
-        trace.record(
-            now,
-            -1,
-            22,
-            UInt64(now - calmSince),
-            "all agree, \(Span(nanoseconds: now - calmSince)) after the last fault"
-        )
-        // For a while hosts still forward older commands and repeat releases, and they suspect a
-        // session that a restart has ended only once a second.
-        let rest = max(plan.lease * 6, plan.isSealed ? 3_000_000_000 : 0)
-        let handOver = expectReadyLeader()
-        queue.plan(.settled, at: now + handOver + rest + plan.transferTime)
-    }
-
-    mutating func settled() {
-        // A leader that restarts before a new address is written does not find that member, and may
-        // lose its lease.
-        if !agree, !addressesAreWritten, isElectable, now < (calmSince ?? 0) + 30_000_000_000 {
-            waive(.newAddress)
-            return queue.plan(.settled, at: now + plan.lease)
-        }
-        if waitsForMembers() { return queue.plan(.settled, at: now + plan.lease) }
-        if beginDecreeTrial() {
-            return queue.plan(.settled, at: now + plan.lease * 4 + plan.transferTime * 2)
-        }
-        decreesPassNarrowLinks()
-        slotsAgreed = histories.map(\.highest)
-        slotPolled = slotsAgreed.reduce(0, +)
-        // The cluster is not idle while a new decree is under way.
-        isIdle = agree
-        settledAt = now
-        queue.plan(.end, at: now + plan.lease * 4)
-    }
-
-    mutating func missed() {
-        if waive(.copies, if: hasCopies) {
-            isOver = true
-            return livingCopiesAreFound()
-        }
-        guard agreedAt == nil else { return }
-        guard isElectable || plan.has(.turnover) else {
-            waive(history.newest == nil ? .lostFounder : .lostMajority)
-            isOver = true
-            return
-        }
-        if waive(.givingWay, if: isGivingWay) { return queue.plan(.deadline, at: now + bound) }
-        boundedElection()
-    }
-
     /// A host that meets a survivor just after a stall cannot tell how old its queued messages are. It
     /// abstains for ten seconds or five leases, and then gives way (R25, recovery).
-    private var isGivingWay: Bool {
+    var isGivingWay: Bool {
         guard histories.count > 1, now < (calmSince ?? 0) + 13_000_000_000 + plan.lease * 8 else {
             return false
         }
@@ -197,7 +108,7 @@ extension World {
         }
     }
 
-    private mutating func boundedElection() {
+    mutating func boundedElection() {
         violate(
             "boundedElection",
             "no agreement \(Span(nanoseconds: bound)) after the last fault; " + activities
@@ -212,39 +123,7 @@ extension World {
         }.joined(separator: "; ")
     }
 
-    /// Checks four leases later that all hosts still agree. They disagree while a new decree is
-    /// under way, so after a new one the check is repeated a lease later, up to eight times.
-    mutating func stillAgreed() {
-        let slot = histories.reduce(0) { $0 + $1.highest }
-        if isElectable, !agree, slot > slotPolled, polls < 8 {
-            waive(.newDecree)
-            polls = polls + 1
-            slotPolled = slot
-            queue.plan(.end, at: now + plan.lease)
-            return
-        }
-        if isElectable, now < settledAt + settleTimeout, let reason = reasonToWait {
-            waive(reason)
-            queue.plan(.end, at: now + plan.lease)
-            return
-        }
-        isOver = true
-        if waive(.lateLoss, if: !isElectable) { return }
-        waive(.lostCluster, if: !histories.indices.allSatisfy { isElectable($0) })
-        waive(.unwrittenAddress, if: !hasRoom(for: 16) && hosts.contains { $0.move != 0 })
-        movedHostsAreWrittenDown()
-        leadershipIsStable()
-        if !agree { violate("leadershipIsStable", "all hosts agreed, and no longer do") }
-        removedHostsLeave()
-        if histories.count == 1, history.highest == slotsAgreed[0], plan.profile != .far {
-            idleIsCheap(for: now - settledAt)
-        } else {
-            waive(.notIdle)
-        }
-        beginReturnTrial()
-    }
-
-    private var reasonToWait: Waiver? {
+    var reasonToWait: Waiver? {
         // New addresses are written after some seconds, and a removed host asks ever less often.
         if !addressesAreWritten { return .newAddress }
         if remainingHost != nil { return .removal }
@@ -262,7 +141,7 @@ extension World {
         }
     }
 
-    private mutating func leadershipIsStable(in own: Int, _ since: Slot) {
+    mutating func leadershipIsStable(in own: Int, _ since: Slot) {
         let history = histories[own]
         for decree in history.chosen where decree.slot > since {
             // A command from before the idle time may be recovered and decided now.
@@ -330,14 +209,6 @@ extension World {
 }
 
 extension World {
-    mutating func count(_ host: Int, _ bytes: Int, to node: NodeID) {
-        guard let newest = history.newest, newest.state.member(hosts[host].node) != nil,
-            newest.state.member(node) != nil
-        else { return }
-        hosts[host].idle.messages += 1
-        hosts[host].idle.bytes += Int64(bytes)
-    }
-
     /// When nothing happens, a leader sends only heartbeats and a follower only acks, all short.
     mutating func idleIsCheap(for stretch: Int64) {
         guard let newest = history.newest else { return }
@@ -369,4 +240,16 @@ extension World {
 struct Traffic: Hashable {
     var messages: Int64 = 0
     var bytes: Int64 = 0
+}
+
+extension World {
+    mutating func readyHostLeads() {
+        if hosts.indices.contains(where: { hosts[$0].isReady && leads($0) }) { return }
+        guard isElectable, let ready = readyCandidates.first(where: readyAtAgreement.contains)
+        else {
+            waive(.noReadyHost)
+            return
+        }
+        violate("readyHostLeads", "\(ready) is ready, and no ready host leads; " + activities)
+    }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
+import RecordFormat
 import Election
 import Paxos
 
@@ -180,5 +182,21 @@ extension World {
 
     func hasRoom(for bytes: Int) -> Bool {
         (history.newest?.bytes.count ?? 0) + bytes <= plan.limits.room
+    }
+}
+
+extension World {
+    mutating func votersSpeakTheVersion(in cluster: Int = 0) {
+        guard plan.has(.upgrade), let newest = histories[cluster].newest else { return }
+        let version = newest.state.settings.protocolVersion
+        for host in hosts where newest.quorum.contains(host.node) {
+            if !host.versions.contains(version) {
+                violate(
+                    "votersSpeakTheVersion",
+                    "slot \(newest.slot) has version \(version), \(host.node) speaks "
+                        + "\(host.versions)"
+                )
+            }
+        }
     }
 }

@@ -25,12 +25,6 @@ extension World {
         }
     }
 
-    /// Called when a host decides to start the job.
-    mutating func jobsStayOff(_ host: Int) {
-        guard let decree = hosts[host].page.decree, !decree.state.settings.runsJobs else { return }
-        violate("jobsStayOff", "\(hosts[host].node) starts the job by slot \(decree.slot)")
-    }
-
     mutating func giveBackControl(_ step: ControlStep) {
         let soon = now + plan.lease / 4
         switch step {

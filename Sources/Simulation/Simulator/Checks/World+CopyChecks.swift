@@ -3,40 +3,10 @@
 import Election
 import Paxos
 
-// Copied disks and older images break an assumption of the protocol, and hosts must notice them
-// (R23, copies and old images).
-
-/// The runs of another node that this process has heard.
-struct KnownRuns {
-    let node: NodeID
-    /// The present one, and when it was first heard.
-    var run: UInt64
-    var since: Instant
-    /// The replaced ones, the oldest first.
-    var replaced: [UInt64] = []
-    /// Until when this process counts neither copy.
-    var copiedUntil = Instant.zero
-}
+// Hosts must notice copied disks and older images (R23, copies and old images).
 
 extension World {
-    /// Gives a message to the replica. The checker follows R23 with code of its own, to compare the
-    /// replica with it.
-    mutating func hear(_ host: Int, _ message: Message, from node: NodeID, _ session: Instant) {
-        var message = message
-        if case .heartbeat(var heartbeat) = message.body, abilities(of: host).isEmpty {
-            // An older release skips these fields.
-            heartbeat.tableVersion = nil
-            heartbeat.changes = nil
-            message.body = .heartbeat(heartbeat)
-        }
-        mustRefuse = isForeign(message, to: host) ? node : nil
-        if let process = hosts[host].process, node != hosts[host].node {
-            regard(host, process, message, from: node, session)
-        }
-        step(host, .received(message, from: node, session: session))
-    }
-
-    private mutating func regard(
+    mutating func regard(
         _ host: Int,
         _ process: Process,
         _ message: Message,
@@ -228,52 +198,18 @@ extension World {
     private func isWell(_ host: Host) -> Bool {
         host.process.map { $0.isStarted && !$0.mustNotVote } ?? false
     }
-
-    mutating func clone(_ host: Int) {
-        guard let idle = hosts.indices.first(where: { isIdle($0) }),
-            host < plan.members, hosts[host].process?.isStarted ?? false
-        else { return }
-        trace.record(now, idle, 31, UInt64(host), "IS A COPY OF n\(host + 1)")
-        hosts[idle].copyState(hosts[host])
-        hasCopies = true
-        queue.plan(.boot(host: idle), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
-    }
-
-    /// Whether this machine may get a copy of a disk.
-    func isIdle(_ host: Int) -> Bool {
-        host >= plan.members && hosts[host].process == nil && hosts[host].stateOwner == host
-    }
-
-    mutating func rollBack(_ host: Int) {
-        guard host < plan.members else { return }
-        guard let image = hosts[host].image, image.node == hosts[host].node else {
-            trace.record(now, host, 32, 0, "AN IMAGE IS TAKEN")
-            hosts[host].image = DiskImage(drive: hosts[host].drive, node: hosts[host].node)
-            return
-        }
-        crash(host, power: true)
-        hasCopies = true
-        hosts[host].drive = image.drive
-        hosts[host].drive.sync()
-        hosts[host].image = nil
-        hosts[host].stored = RecordID(0)
-        remembered(host)
-        trace.record(now, host, 33, 0, "AN OLDER IMAGE IS PUT BACK")
-        queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
-    }
 }
 
-extension Host {
-    fileprivate mutating func copyState(_ other: Host) {
-        node = other.node
-        incarnation = other.incarnation
-        stateOwner = other.stateOwner
-        member = other.member
-        drive = other.drive
-        record = other.record
-        drive.sync()
-        stored = RecordID(0)
-    }
+/// The runs of another node that this process has heard.
+struct KnownRuns {
+    let node: NodeID
+    /// The present one, and when it was first heard.
+    var run: UInt64
+    var since: Instant
+    /// The replaced ones, the oldest first.
+    var replaced: [UInt64] = []
+    /// Until when this process counts neither copy.
+    var copiedUntil = Instant.zero
 }
 
 /// The properties that still hold after a disk was copied or an older image was restored.

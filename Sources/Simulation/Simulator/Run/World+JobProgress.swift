@@ -227,3 +227,15 @@ extension World {
         return isAnyReady ? nil : .noReadySuccessor
     }
 }
+
+extension World {
+    /// Ends the world when all hosts report why the job is down.
+    mutating func awaitReports(of excuse: Excuse, isLate: Bool) {
+        let silent = hosts.indices.first {
+            hosts[$0].process != nil && !hosts[$0].staysDown
+                && !isReported(excuse, by: publishedJob(on: $0))
+        }
+        guard let silent else { return isOver = true }
+        if isLate { violateJobState(of: silent, although: excuse.rawValue) }
+    }
+}

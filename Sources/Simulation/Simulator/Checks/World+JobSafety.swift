@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import ElectTypes
 // Two promises about the job in electd(7), and the properties on which they rest. The third one, at
-// least once, is in World+Progress.swift.
+// least once, is in World+JobProgress.swift.
 
 import Election
 import JobRules
@@ -25,15 +26,6 @@ extension World {
         return (machine[JobSetup.service].hasProcesses && !machine.runsOnlyStop)
             || machine[JobSetup.timed].hasProcesses
             || (machine.isPrimary && !setup.set.fence.isEmpty)
-    }
-
-    mutating func jobStarts(_ host: Int) {
-        let machine = hosts[host].machine
-        guard let decree = hosts[host].page.decree ?? machine.decree else { return }
-        trace.record(now, host, 61, decree.epoch, "the job starts under epoch \(decree.epoch)")
-        if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
-        machine.decree = decree
-        jobsNeverOverlap(host)
     }
 
     mutating func jobsNeverOverlap(_ host: Int) {
@@ -135,11 +127,6 @@ extension World {
         if !holds { violate("unitsKeepTheirOrder", "on \(hosts[host].node), \(otherwise)") }
     }
 
-    mutating func rest(_ part: Part, on host: Int, until deadline: Instant) {
-        guard deadline <= local(host) else { return schedule(part, on: host, by: deadline) }
-        violate("hostsComeToRest", "the \(part) of \(hosts[host].node) has a deadline in the past")
-    }
-
     // Not ended without need.
 
     mutating func jobIsAskedToEnd(_ host: Int) {
@@ -151,4 +138,31 @@ extension World {
 
 extension Marker {
     fileprivate var isFinishedStart: Bool { if case .finished = self { true } else { false } }
+}
+
+extension World {
+    /// Called when the companion starts a unit.
+    mutating func stopIsRespected(_ host: Int, against unit: UnitName) {
+        let machine = hosts[host].machine
+        guard machine.isStoppedByHand, [Side.leader.target, JobSetup.service].contains(unit) else {
+            return
+        }
+
+        violate("stopIsRespected", "\(hosts[host].node) starts what an administrator has stopped")
+    }
+
+    /// A guard that has had its turn at the end of the lease leaves no way to open the gate.
+    mutating func gateOpensWithinLease(_ host: Int, hasLease: Bool) {
+        let guardian = hosts[host].machine[.guardian]
+        guard !hasLease, !guardian.isDead, guardian.absentUntil < now,
+            guardian.next ?? .max > now + Self.reaction
+        else { return }
+        violate("gateOpensWithinLease", "\(hosts[host].node) opens the gate after its lease")
+    }
+
+    /// Called when a host decides to start the job.
+    mutating func jobsStayOff(_ host: Int) {
+        guard let decree = hosts[host].page.decree, !decree.state.settings.runsJobs else { return }
+        violate("jobsStayOff", "\(hosts[host].node) starts the job by slot \(decree.slot)")
+    }
 }

@@ -43,7 +43,7 @@ extension World {
         return limit
     }
 
-    private var readyCandidates: [NodeID] {
+    var readyCandidates: [NodeID] {
         guard histories.count == 1, let state = history.newest?.state, state.pause == nil else {
             return []
         }
@@ -51,15 +51,5 @@ extension World {
             guard let member = state.member(host.node) else { return false }
             return host.isReady && host.process != nil && member.mayLead && member.isUp
         }.map(\.node)
-    }
-
-    mutating func readyHostLeads() {
-        if hosts.indices.contains(where: { hosts[$0].isReady && leads($0) }) { return }
-        guard isElectable, let ready = readyCandidates.first(where: readyAtAgreement.contains)
-        else {
-            waive(.noReadyHost)
-            return
-        }
-        violate("readyHostLeads", "\(ready) is ready, and no ready host leads; " + activities)
     }
 }

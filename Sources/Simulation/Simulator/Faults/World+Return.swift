@@ -78,7 +78,7 @@ extension World {
     }
 
     /// The time after which a host no longer waits for an election (R25).
-    private var longOutage: Int64 { max(plan.lease * 5, 10_000_000_000) }
+    var longOutage: Int64 { max(plan.lease * 5, 10_000_000_000) }
 
     private mutating func freeze(
         _ others: [Int],
@@ -137,53 +137,5 @@ extension World {
             queue.plan(.boot(host: host), at: now + faultDice.pickLog(1_000_000...plan.lease))
         }
         queue.plan(.returnRound, at: now + bound + plan.lease * 3)
-    }
-
-    private mutating func mistakesStopNoMajority(_ trial: ReturnTrial) {
-        guard let host = trial.others.first(where: { hosts[$0].staysDown }) else { return }
-        // An election can finish an old change that leaves the survivor as the only candidate.
-        let state = (histories[0].newest ?? trial.newest).state
-        let hasCandidate = trial.others.contains { state.member(hosts[$0].node)?.mayLead ?? false }
-        if waive(.onlySurvivor, if: !hasCandidate) { return }
-        // R25 waits only `longOutage` for a new leader, and slow disks can delay the election for longer.
-        let isLeaderless = !trial.others.contains { hosts[$0].node == histories[0].newest?.leader }
-        let isSlow = plan.sync.upperBound > max(plan.lease, longOutage / 20)
-        if waive(.slowFailover, if: isLeaderless && isSlow && !trial.gaveWayEarly) { return }
-        violate(
-            "mistakesStopNoMajority",
-            "\(hosts[host].node) gave way, although its cluster had a leader; " + activities
-        )
-    }
-
-    /// A host whose record has rotted returns with a new identity, and may join the survivor.
-    private func mustGiveWay(_ host: Int, in trial: ReturnTrial) -> Bool {
-        trial.others.contains(host) && trial.newest.state.member(hosts[host].node) != nil
-    }
-
-    private mutating func returningHostsGiveWay(_ trial: ReturnTrial) {
-        let isGone = trial.others.filter { mustGiveWay($0, in: trial) }.allSatisfy { host in
-            hosts[host].staysDown && (trial.mayElect || hosts[host].record?.decided == trial.newest)
-        }
-        if isGone { return }
-        violate("returningHostsGiveWay", "not all have stopped with their records; " + activities)
-    }
-
-    /// In every world, a host gives way only to the survivor of a later recovery, or to a host that
-    /// has joined it.
-    mutating func checkGivingWay(of host: Int, to survivor: NodeID) {
-        if now < returnTrial?.waitsUntil ?? 0 { returnTrial?.gaveWayEarly = true }
-        let own = cluster(of: host)
-        let isLater =
-            histories.dropFirst(own + 1).contains { $0.root?.leader == survivor }
-            || hosts.contains { $0.node == survivor && cluster(of: $0.index) > own }
-        if !isLater { violate("noFalseAlarm", "\(hosts[host].node) gives way to \(survivor)") }
-    }
-
-    /// Hosts that have returned beside a survivor elect no leader.
-    mutating func checkLeader(_ host: Int) {
-        guard let trial = returnTrial, !trial.isMistaken, mustGiveWay(host, in: trial),
-            !waive(.stoppedClocks, if: trial.mayElect)
-        else { return }
-        violate("returningHostsGiveWay", "\(hosts[host].node) leads beside the survivor")
     }
 }

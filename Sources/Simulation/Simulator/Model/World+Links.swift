@@ -95,14 +95,4 @@ extension World {
         give(.command(ask), to: leader)
         return true
     }
-
-    /// The Accept and the decree have reached every host, and have crowded out no heartbeat.
-    mutating func decreesPassNarrowLinks() {
-        guard let trial = decreeTrial, let newest = history.newest else { return }
-        if newest.slot == trial.decree.slot || !agree {
-            violate("decreesPassNarrowLinks", "a decree has not reached all hosts; " + activities)
-        } else if newest.epoch != trial.decree.epoch || jobsEnded != trial.jobsEnded {
-            violate("decreesPassNarrowLinks", "a decree has ended the job")
-        }
-    }
 }

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Election
+import Paxos
+import RecordFormat
+
+// A recovery begins a new cluster, which must stay apart from the old one (R25, recovery).
+
+extension World {
+    mutating func recoveriesAreApart(_ root: Decree, from parent: Int) {
+        if root.cluster != root.id || histories.contains(where: { $0.newest?.cluster == root.id }) {
+            violate("recoveriesAreApart", "\(root.cluster) names two clusters")
+        }
+        if let newest = histories[parent].newest, root.epoch <= newest.epoch {
+            violate(
+                "recoveriesAreApart",
+                "epoch \(root.epoch) begins a cluster, the one before is at \(newest.epoch)"
+            )
+        }
+    }
+
+    mutating func tokensAreNeverShared(_ host: Int) {
+        guard histories.count > 1, let decree = hosts[host].page.decree else { return }
+        let own = cluster(of: decree)
+        for other in histories where other.parent == own {
+            if let root = other.root, decree.epoch >= root.epoch {
+                violate(
+                    "tokensAreNeverShared",
+                    "\(hosts[host].node) shows epoch \(decree.epoch) of the cluster that was left, "
+                        + "a recovery began with \(root.epoch)"
+                )
+            }
+        }
+    }
+
+    mutating func otherClustersGetNoWord(_ host: Int, _ said: Effects) {
+        guard let node = mustRefuse else { return }
+        mustRefuse = nil
+        for message in said.messages where message.to == node {
+            switch message.message.body {
+            case .promise, .accepted, .ack, .canvassReply, .joinAnswer:
+                violate("otherClustersGetNoWord", "\(hosts[host].node) says \(message.message)")
+            default: break
+            }
+        }
+    }
+
+    func isForeign(_ message: Message, to host: Int) -> Bool {
+        guard histories.count > 1, let theirs = message.cluster else { return false }
+        // A blank host belongs to a cluster as soon as it has learned a decree, before the sync.
+        let own = hosts[host].record?.cluster ?? hosts[host].process?.inspect { $0.learnedCluster }
+        return own != nil && own != theirs
+    }
+
+    mutating func mistakesStopNoMajority(_ trial: ReturnTrial) {
+        guard let host = trial.others.first(where: { hosts[$0].staysDown }) else { return }
+        // An election can finish an old change that leaves the survivor as the only candidate.
+        let state = (histories[0].newest ?? trial.newest).state
+        let hasCandidate = trial.others.contains { state.member(hosts[$0].node)?.mayLead ?? false }
+        if waive(.onlySurvivor, if: !hasCandidate) { return }
+        // R25 waits only `longOutage` for a new leader, and slow disks can delay the election for longer.
+        let isLeaderless = !trial.others.contains { hosts[$0].node == histories[0].newest?.leader }
+        let isSlow = plan.sync.upperBound > max(plan.lease, longOutage / 20)
+        if waive(.slowFailover, if: isLeaderless && isSlow && !trial.gaveWayEarly) { return }
+        violate(
+            "mistakesStopNoMajority",
+            "\(hosts[host].node) gave way, although its cluster had a leader; " + activities
+        )
+    }
+
+    /// A host whose record has rotted returns with a new identity, and may join the survivor.
+    private func mustGiveWay(_ host: Int, in trial: ReturnTrial) -> Bool {
+        trial.others.contains(host) && trial.newest.state.member(hosts[host].node) != nil
+    }
+
+    mutating func returningHostsGiveWay(_ trial: ReturnTrial) {
+        let isGone = trial.others.filter { mustGiveWay($0, in: trial) }.allSatisfy { host in
+            hosts[host].staysDown && (trial.mayElect || hosts[host].record?.decided == trial.newest)
+        }
+        if isGone { return }
+        violate("returningHostsGiveWay", "not all have stopped with their records; " + activities)
+    }
+
+    /// In every world, a host gives way only to the survivor of a later recovery, or to a host that
+    /// has joined it.
+    mutating func checkGivingWay(of host: Int, to survivor: NodeID) {
+        if now < returnTrial?.waitsUntil ?? 0 { returnTrial?.gaveWayEarly = true }
+        let own = cluster(of: host)
+        let isLater =
+            histories.dropFirst(own + 1).contains { $0.root?.leader == survivor }
+            || hosts.contains { $0.node == survivor && cluster(of: $0.index) > own }
+        if !isLater { violate("noFalseAlarm", "\(hosts[host].node) gives way to \(survivor)") }
+    }
+
+    /// Hosts that have returned beside a survivor elect no leader.
+    mutating func checkLeader(_ host: Int) {
+        guard let trial = returnTrial, !trial.isMistaken, mustGiveWay(host, in: trial),
+            !waive(.stoppedClocks, if: trial.mayElect)
+        else { return }
+        violate("returningHostsGiveWay", "\(hosts[host].node) leads beside the survivor")
+    }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import Paxos
+
+// Copied disks and older images break an assumption of the protocol, and hosts must notice them
+// (R23, copies and old images).
+
+extension World {
+    mutating func clone(_ host: Int) {
+        guard let idle = hosts.indices.first(where: { isIdle($0) }),
+            host < plan.members, hosts[host].process?.isStarted ?? false
+        else { return }
+        trace.record(now, idle, 31, UInt64(host), "IS A COPY OF n\(host + 1)")
+        hosts[idle].copyState(hosts[host])
+        hasCopies = true
+        queue.plan(.boot(host: idle), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
+    }
+
+    /// Whether this machine may get a copy of a disk.
+    func isIdle(_ host: Int) -> Bool {
+        host >= plan.members && hosts[host].process == nil && hosts[host].stateOwner == host
+    }
+
+    mutating func rollBack(_ host: Int) {
+        guard host < plan.members else { return }
+        guard let image = hosts[host].image, image.node == hosts[host].node else {
+            trace.record(now, host, 32, 0, "AN IMAGE IS TAKEN")
+            hosts[host].image = DiskImage(drive: hosts[host].drive, node: hosts[host].node)
+            return
+        }
+        crash(host, power: true)
+        hasCopies = true
+        hosts[host].drive = image.drive
+        hosts[host].drive.sync()
+        hosts[host].image = nil
+        hosts[host].stored = RecordID(0)
+        remembered(host)
+        trace.record(now, host, 33, 0, "AN OLDER IMAGE IS PUT BACK")
+        queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
+    }
+}
+
+extension Host {
+    fileprivate mutating func copyState(_ other: Host) {
+        node = other.node
+        incarnation = other.incarnation
+        stateOwner = other.stateOwner
+        member = other.member
+        drive = other.drive
+        record = other.record
+        drive.sync()
+        stored = RecordID(0)
+    }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Election
+import JobRules
+import Paxos
+
+/// The hosts that have the job. In a third of the worlds with units, some lack it.
+struct Installation {
+    let isUneven: Bool
+    fileprivate var lacking: Set<Int> = []
+    /// With `JobFeature.differentUnits`, the hosts that lack one part of the job.
+    fileprivate var withoutAddress: Set<Int> = []
+    fileprivate var withoutService: Set<Int> = []
+    fileprivate(set) var hasChanged = false
+    fileprivate var epoch: UInt64 = 0
+    /// Whether an operator has named the leader of that epoch.
+    fileprivate(set) var isNamed = false
+
+    init(_ plan: Plan) {
+        var dice = Dice(seed: plan.seed, 21)
+        isUneven = plan.profile == .jobs && !plan.has(.ripple) && dice.one(in: 3)
+        if isUneven { lacking = Set((0..<plan.hosts).filter { _ in dice.one(in: 3) }) }
+        for host in 0..<plan.hosts where !plan.has(.ripple) {
+            switch dice.below(6) {
+            case 0, 1: withoutAddress.insert(host)
+            case 2 where host > 0 && !isUneven: withoutService.insert(host)
+            default: break
+            }
+        }
+    }
+}
+
+extension World {
+    func hasJob(_ host: Int) -> Bool { setup.usesUnits && !installation.lacking.contains(host) }
+
+    func hasService(_ host: Int) -> Bool {
+        hasJob(host) && !(setup.has(.differentUnits) && installation.withoutService.contains(host))
+    }
+
+    func unitSet(of host: Int) -> UnitSet {
+        guard hasJob(host) else { return setup.setWithoutJob }
+        guard hasService(host) else { return setup.setWithoutService }
+        return installation.withoutAddress.contains(host) ? setup.setWithoutAddress : setup.set
+    }
+
+    /// Installs or removes the job while the companion does not act for a leader.
+    mutating func toggleInstallation(on host: Int) {
+        let machine = hosts[host].machine
+        guard machine.files.listed == nil, machine.companionRest.isEmpty else { return }
+        installation.lacking.formSymmetricDifference([host])
+        trace.record(now, host, 49, 0, hasJob(host) ? "the job is installed" : "the job is removed")
+        installation.hasChanged = true
+        wakeParts(of: host)
+    }
+
+    /// Returns false if the report has changed, and /run is full.
+    mutating func writeUnitReport(_ host: Int) -> Bool {
+        let machine = hosts[host].machine
+        guard machine.seen.isCurrent else { return true }
+        let hasTimer = setup.has(.persistentTimer) && hasService(host)
+        let lastRuns = hasTimer ? [JobSetup.timer: machine.timerFiredAt] : [:]
+        let report = UnitReport(
+            machine.seen.targetLine + machine.seen.states
+                + machine.seen.memberLines(lastRuns: lastRuns) + machine.failures.lines
+        )
+        guard report != machine.unitReport else { return true }
+        guard machine.fullUntil <= now else { return false }
+        machine.unitReport = report
+        schedule(.daemon, on: host)
+        return true
+    }
+
+    mutating func recordEpoch() {
+        guard plan.profile == .jobs, let state = history.newest?.state,
+            state.epoch != installation.epoch
+        else { return }
+        installation.epoch = state.epoch
+        installation.isNamed =
+            state.cause == .transfer && state.initiator.memberName != nil
+        if installation.isNamed { jobWatch.progress.wasComplete = false }
+    }
+
+    func hasAllUnits(_ host: Int) -> Bool {
+        unitSet(of: host).leader.members.count == setup.members.count
+    }
+}

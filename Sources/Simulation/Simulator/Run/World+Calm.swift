@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import JobRules
+import Election
+import Paxos
+
+// The phases after the faults: the hosts agree, settle, and then stay idle while messages are counted.
+
+extension World {
+    mutating func calm() {
+        calmSince = now
+        trace.record(now, -1, 20, 0, "THE FAULTS ARE OVER")
+        for from in cuts.indices {
+            for to in cuts.indices { cuts[from][to] = 0 }
+        }
+        leaveSomeOut()
+        bringHome()
+        for host in hosts.indices {
+            if host >= plan.members, hosts[host].stateOwner == host { continue }
+            guard let process = hosts[host].process else {
+                queue.plan(.boot(host: host), at: now + 1)
+                continue
+            }
+            if process.isPaused { wake(host, process.run) }
+            freeDisk(of: host)
+        }
+        if plan.has(.control) { return queue.plan(.control(.poll), at: now + bound) }
+        if plan.profile == .jobs { return expectJob() }
+        queue.plan(.deadline, at: now + bound)
+        observe()
+    }
+
+    /// In half of the worlds a minority of the voters stays down: a majority must be enough.
+    private mutating func leaveSomeOut() {
+        guard plan.spares == 0, !hasLostDisks, !plan.has(.recovery), faultDice.one(in: 2),
+            let decree = history.newest
+        else { return }
+        let voters = decree.quorum.voters.count
+        for host in hosts.indices.shuffled(using: &faultDice).prefix((voters - 1) / 2) {
+            crash(host, power: true)
+            hosts[host].staysDown = true
+            trace.record(now, host, 21, 0, "stays down")
+        }
+    }
+
+    mutating func observe() {
+        guard let calmSince, agreedAt == nil, !hasCopies, plan.profile != .jobs else { return }
+        if leader == nil { wasLeaderless = true }
+        guard agree else { return }
+        agreedAt = now
+        trace.record(
+            now,
+            -1,
+            22,
+            UInt64(now - calmSince),
+            "all agree, \(Span(nanoseconds: now - calmSince)) after the last fault"
+        )
+        // For a while hosts still forward older commands and repeat releases, and they suspect a
+        // session that a restart has ended only once a second.
+        let rest = max(plan.lease * 6, plan.isSealed ? 3_000_000_000 : 0)
+        let handOver = expectReadyLeader()
+        queue.plan(.settled, at: now + handOver + rest + plan.transferTime)
+    }
+
+    mutating func settled() {
+        // A leader that restarts before a new address is written does not find that member, and may
+        // lose its lease.
+        if !agree, !addressesAreWritten, isElectable, now < (calmSince ?? 0) + 30_000_000_000 {
+            waive(.newAddress)
+            return queue.plan(.settled, at: now + plan.lease)
+        }
+        if waitsForMembers() { return queue.plan(.settled, at: now + plan.lease) }
+        if beginDecreeTrial() {
+            return queue.plan(.settled, at: now + plan.lease * 4 + plan.transferTime * 2)
+        }
+        decreesPassNarrowLinks()
+        slotsAgreed = histories.map(\.highest)
+        slotPolled = slotsAgreed.reduce(0, +)
+        // The cluster is not idle while a new decree is under way.
+        isIdle = agree
+        settledAt = now
+        queue.plan(.end, at: now + plan.lease * 4)
+    }
+
+    mutating func missed() {
+        if waive(.copies, if: hasCopies) {
+            isOver = true
+            return livingCopiesAreFound()
+        }
+        guard agreedAt == nil else { return }
+        guard isElectable || plan.has(.turnover) else {
+            waive(history.newest == nil ? .lostFounder : .lostMajority)
+            isOver = true
+            return
+        }
+        if waive(.givingWay, if: isGivingWay) { return queue.plan(.deadline, at: now + bound) }
+        boundedElection()
+    }
+
+    /// Checks four leases later that all hosts still agree. They disagree while a new decree is
+    /// under way, so after a new one the check is repeated a lease later, up to eight times.
+    mutating func stillAgreed() {
+        let slot = histories.reduce(0) { $0 + $1.highest }
+        if isElectable, !agree, slot > slotPolled, polls < 8 {
+            waive(.newDecree)
+            polls = polls + 1
+            slotPolled = slot
+            queue.plan(.end, at: now + plan.lease)
+            return
+        }
+        if isElectable, now < settledAt + settleTimeout, let reason = reasonToWait {
+            waive(reason)
+            queue.plan(.end, at: now + plan.lease)
+            return
+        }
+        isOver = true
+        if waive(.lateLoss, if: !isElectable) { return }
+        waive(.lostCluster, if: !histories.indices.allSatisfy { isElectable($0) })
+        waive(.unwrittenAddress, if: !hasRoom(for: 16) && hosts.contains { $0.move != 0 })
+        movedHostsAreWrittenDown()
+        leadershipIsStable()
+        if !agree { violate("leadershipIsStable", "all hosts agreed, and no longer do") }
+        removedHostsLeave()
+        if histories.count == 1, history.highest == slotsAgreed[0], plan.profile != .far {
+            idleIsCheap(for: now - settledAt)
+        } else {
+            waive(.notIdle)
+        }
+        beginReturnTrial()
+    }
+
+    mutating func count(_ host: Int, _ bytes: Int, to node: NodeID) {
+        guard let newest = history.newest, newest.state.member(hosts[host].node) != nil,
+            newest.state.member(node) != nil
+        else { return }
+        hosts[host].idle.messages += 1
+        hosts[host].idle.bytes += Int64(bytes)
+    }
+}
