@@ -38,12 +38,15 @@ struct World {
     let trace = Trace()
     var traceWriter: TLATraceWriter?
     /// The founded cluster, then those that recoveries began.
-    var histories = [GlobalHistory()]
-    var members = MemberRecords()
-    var commands = CommandRecords()
-    var violation: Violation?
-    var situations: Set<Situation> = []
-    var waivers: Set<Waiver> = []
+    @CheckRecord var histories = [GlobalHistory()]
+    @CheckRecord var hostRecords: [HostRecords]
+    /// Whether a host gave way to a survivor before `ReturnTrial.waitsUntil`.
+    @CheckRecord var gaveWayEarly = false
+    @CheckRecord var members = MemberRecords()
+    @CheckRecord var commands = CommandRecords()
+    @CheckRecord var violation: Violation?
+    @CheckRecord var situations: Set<Situation> = []
+    @CheckRecord var waivers: Set<Waiver> = []
     /// Whether a disk was copied or restored. Then only the properties in `CopyChecks` hold.
     var hasCopies = false
     /// When the faults ended; nil before that.
@@ -70,16 +73,16 @@ struct World {
     /// The messages that were sent in fragments.
     var longMessages: Set<[UInt8]> = []
     /// The node that has two copies, which the next step must report.
-    var mustNotice: NodeID?
+    @CheckRecord var mustNotice: NodeID?
     /// One for each cluster.
     var registers = [FencedRegister()]
     /// The node of another cluster that must be rejected in the next step.
-    var mustRefuse: NodeID?
+    @CheckRecord var mustRefuse: NodeID?
     /// How often a job was ended although its host stayed the leader.
     var jobsEnded = 0
     let setup: JobSetup
     var installation: Installation
-    var jobWatch = JobWatch()
+    @CheckRecord var jobWatch = JobWatch()
     var jobDice: Dice
     var steps = 0
     var events = 0
@@ -118,6 +121,7 @@ struct World {
     init(_ plan: Plan, setup: JobSetup? = nil) {
         self.plan = plan
         links = plan.links
+        hostRecords = Array(repeating: HostRecords(), count: plan.hosts)
         self.setup = setup ?? JobSetup(plan)
         jobDice = Dice(seed: plan.seed, 11)
         cuts = Array(repeating: Array(repeating: 0, count: plan.hosts), count: plan.hosts)
@@ -230,12 +234,12 @@ struct World {
         case .request(let request): arrive(request)
         case .fault(let fault): if calmSince == nil { strike(fault) }
         case .caller(let step): call(step)
-        case .mend(let at): mend(mendings[at])
+        case .mend(let index): mend(mendings[index])
         case .slew(let host, let ppm): if calmSince == nil { slew(host, ppm) }
         case .turn(let host, let away): turn(host, away: away)
         case .part(let pairs, let time): cut(pairs, for: time)
         case .calm: calm()
-        case .deadline: missed()
+        case .deadline: handleMissedDeadline()
         case .readyDue: readyHostLeads()
         case .settled: settled()
         case .end: stillAgreed()
@@ -245,10 +249,27 @@ struct World {
 
     func local(_ host: Int) -> Instant { hosts[host].clock.now(at: now) }
 
-    mutating func violate(_ property: String, _ detail: String) {
+    /// A copy with records of its own, so that a test can show a check several states.
+    var detached: World {
+        var copy = self
+        copy._histories.detach()
+        copy._members.detach()
+        copy._commands.detach()
+        copy._violation.detach()
+        copy._situations.detach()
+        copy._waivers.detach()
+        copy._mustNotice.detach()
+        copy._mustRefuse.detach()
+        copy._jobWatch.detach()
+        copy._hostRecords.detach()
+        copy._gaveWayEarly.detach()
+        return copy
+    }
+
+    func violate(_ property: String, _ detail: String) {
         guard violation == nil, !hasCopies || CopyChecks.asks(property) else { return }
         violation = Violation(property: property, detail: detail, moment: now)
-        trace.record(now, -1, 99, 0, "VIOLATED \(property): \(detail)")
+        trace.record(now, -1, .violation, 0, "VIOLATED \(property): \(detail)")
     }
 }
 

@@ -22,7 +22,7 @@ import Wire
         #expect(world.violation == nil)
         var state = world.decree(slot: 2, epoch: 2, leader: 1, after: first).state
         state.settings.preemptAfterMilliseconds = 1000
-        var other = world
+        var other = world.detached
         state.members[1].priority = 200
         other.choose(Decree(state, digest: MixDigest.self))
         other.leadershipIsStable()
@@ -42,7 +42,7 @@ import Wire
         state.cluster = newest.cluster
         let other = Decree(state, digest: MixDigest.self)
         for (decree, ended, isWrong) in [(other, 0, false), (newest, 0, true), (other, -1, true)] {
-            var world = world
+            var world = world.detached
             world.decreeTrial = DecreeTrial(decree: decree, jobsEnded: world.jobsEnded + ended)
             world.decreesPassNarrowLinks()
             #expect((world.violation?.property == "decreesPassNarrowLinks") == isWrong)
@@ -88,7 +88,7 @@ import Wire
         world.removedHostsLeave()
         #expect(world.violation == nil, "one of two new voters is not a majority (R22)")
         _ = world.start(1)
-        var other = world
+        var other = world.detached
         world.removedHostsLeave()
         #expect(world.violation?.property == "removedHostsLeave")
         record?.promised = .zero
@@ -112,17 +112,17 @@ import Wire
         world.hosts[0].page.decree = decree
         world.publishedNeverExceedsDecided(0)
         #expect(world.violation == nil, "it only withdraws (R5)")
-        let before = world
+        let before = world.detached
         world.hosts[0].page.standing = .follower
         world.publishedNeverExceedsDecided(0)
         #expect(world.violation?.property == "publishedNeverExceedsDecided")
-        var other = before
+        var other = before.detached
         let second = other.decree(slot: 2, epoch: 1, leader: 0, after: decree)
         other.choose(second)
         other.hosts[0].page.decree = second
         other.publishedNeverExceedsDecided(0)
         #expect(other.violation?.property == "publishedNeverExceedsDecided", "never shown before")
-        var deaf = before
+        let deaf = before.detached
         process.hasHeardOfFailure = false
         deaf.publishedNeverExceedsDecided(0)
         #expect(deaf.violation?.property == "publishedNeverExceedsDecided")
@@ -138,7 +138,7 @@ import Wire
         let id = RequestID(1)
         world.checkSent(0, envelope(.answer(AskAnswer(id: id, outcome: .noLeader))))
         #expect(world.violation == nil)
-        var other = world
+        let other = world.detached
         other.checkSent(0, envelope(.answer(AskAnswer(id: id, outcome: .done(slot: 1)))))
         #expect(other.violation?.property == "durableThenSent")
         world.checkSent(0, envelope(.canvass(Canvass(list: nil))))
@@ -156,15 +156,15 @@ import Wire
     @Test("after a disk was copied or restored, only the properties of R23 are checked")
     func beyond() {
         let world = World(Plan(seed: 1, nodes: 3, profile: .clones))
-        var clone = world
-        var rollback = world
-        var before = world
+        var clone = world.detached
+        var rollback = world.detached
+        let before = world.detached
         for host in 0..<3 { _ = clone.start(host) }
         clone.clone(0)
         rollback.rollBack(0)
         #expect(!rollback.hasCopies, "an image is taken, and nothing has happened yet")
         rollback.rollBack(0)
-        for var world in [clone, rollback] {
+        for world in [clone, rollback] {
             #expect(world.hasCopies)
             world.violate("leasesNeverOverlap", "")
             #expect(world.violation == nil)
@@ -215,7 +215,7 @@ import Wire
         world.clone(0)
         #expect(world.hosts[copy].node == world.hosts[0].node)
         let other = world.start(copy)
-        let before = world
+        let before = world.detached
         other.mustNotVote = true
         world.livingCopiesAreFound()
         #expect(world.violation == nil, "it was told")
@@ -223,7 +223,7 @@ import Wire
         world.hosts[1].process = nil
         world.livingCopiesAreFound()
         #expect(world.violation == nil, "a voter that it asks is down")
-        var whole = before
+        let whole = before.detached
         whole.livingCopiesAreFound()
         #expect(whole.violation?.property == "livingCopiesAreFound")
     }
@@ -281,7 +281,7 @@ import Wire
 
     @Test("a voter with an older decree does not count, nor does one that was never heard")
     mutating func lagging() {
-        var other = world
+        let other = world.detached
         other.newVotersAnswer(0, proposal(smaller))
         #expect(other.violation?.property == "newVotersAnswer")
         world.hosts[0].process?.made = nil
@@ -397,10 +397,10 @@ import Wire
         for side in Side.allCases {
             world.hosts[0].drive.write(RecordWrite(side: side, id: RecordID(1), bytes: copy))
         }
-        world.recall(0)
+        world.readRecord(0)
         #expect(world.violation == nil, "no process runs")
         _ = world.start(0)
-        world.recall(0)
+        world.readRecord(0)
         #expect(world.violation?.property == "recordsAreReadable")
     }
 }

@@ -150,7 +150,7 @@ import Testing
         world = World(Plan(seed: 1, nodes: 3, profile: .storm))
         choose(decree(slot: 1, epoch: 1, leader: 0))
         for host in 0..<3 { _ = start(host) }
-        var other = world
+        var other = world.detached
         world.hosts[0].move = 1
         world.movedHostsAreWrittenDown()
         #expect(world.violation?.property == "movedHostsAreWrittenDown", "the leader, too")
@@ -189,7 +189,7 @@ extension CheckerTests {
         record.id = RecordID(8)
         world.memoryIsKept(0, record)
         #expect(world.violation?.property == "memoryIsKept")
-        var other = World(Plan(seed: 1, nodes: 3, profile: .calm))
+        let other = World(Plan(seed: 1, nodes: 3, profile: .calm))
         other.lostMemoryHasACause(0, .noWholeCopy)
         #expect(other.violation?.property == "lostMemoryHasACause")
     }
@@ -280,7 +280,7 @@ extension CheckerTests {
         state.epoch = 5
         world.recoveriesAreApart(Decree(state, digest: MixDigest.self), from: 0)
         #expect(world.violation?.property == "recoveriesAreApart")
-        var other = World(Plan(seed: 1, nodes: 3, profile: .calm))
+        let other = World(Plan(seed: 1, nodes: 3, profile: .calm))
         state.cluster = first.cluster
         other.recoveriesAreApart(Decree(state, digest: MixDigest.self), from: 0)
         #expect(other.violation?.property == "recoveriesAreApart")

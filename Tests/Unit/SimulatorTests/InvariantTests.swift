@@ -26,7 +26,7 @@ import Wire
     func ballot(_ round: UInt64, _ host: Int) -> Ballot { Ballot(round: round, owner: node(host)) }
 
     func broken(_ check: (inout World) -> Void) -> String? {
-        var world = world
+        var world = world.detached
         check(&world)
         return world.violation?.property
     }
@@ -82,7 +82,7 @@ import Wire
     mutating func grants(memory: Int, disk: Int) {
         let own = ballot(3, 0)
         let end = world.local(0) + .milliseconds(90)
-        world.hosts[2].counted = [
+        world.hostRecords[2].counted = [
             CountedGrant(voter: node(2), ballot: own, cluster: 0, host: 0, boot: 0, until: end)
         ]
         world.hosts[2].record?.promised = own
@@ -120,7 +120,7 @@ import Wire
         world.choose(third, 3)
         for host in [2, 0, 1] {
             world.hosts[host].drive = Drive(Record(node: node(host), origin: .join, decided: third))
-            world.remembered(host)
+            world.diskChanged(host)
             world.hosts[0].record = nil
             #expect(
                 broken { $0.checkEvent(2, .removed) } == (host == 1 ? nil : "removedVotersStay")

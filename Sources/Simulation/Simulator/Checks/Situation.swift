@@ -28,7 +28,7 @@ package enum Situation: String, CaseIterable, Sendable {
 
 extension World {
     /// Called before the replica gets the input.
-    mutating func countSituations(_ host: Int, _ process: Process, _ input: Input) {
+    func countSituations(_ host: Int, _ process: Process, _ input: Input) {
         if case .started(let recovered) = input {
             countSituation(.inheritedLease, recovered.inherited != nil)
         }
@@ -56,7 +56,7 @@ extension World {
         }
     }
 
-    private mutating func countSituations(
+    private func countSituations(
         _ host: Int,
         _ voter: VoterState,
         _ message: Message,
@@ -104,7 +104,7 @@ extension World {
         }
     }
 
-    private mutating func countGuardSituations(
+    private func countGuardSituations(
         _ voter: VoterState,
         _ ballot: Ballot,
         at now: Instant
@@ -115,7 +115,7 @@ extension World {
         countSituation(.guarded, voter.grantUntil > now && voter.holdoffUntil <= now)
     }
 
-    mutating func countPowerLoss(_ host: Int) {
+    func countPowerLoss(_ host: Int) {
         guard let process = hosts[host].process, let disk = hosts[host].memory else { return }
         countSituation(
             .lostPromise,
@@ -123,7 +123,7 @@ extension World {
         )
     }
 
-    private mutating func countSituation(_ situation: Situation, _ occurs: Bool) {
+    private func countSituation(_ situation: Situation, _ occurs: Bool) {
         if occurs { situations.insert(situation) }
     }
 }

@@ -31,7 +31,7 @@ package enum Waiver: String, CaseIterable, Sendable {
 extension World {
     /// Counts the waiver if it applies, and returns whether it does.
     @discardableResult
-    mutating func waive(_ waiver: Waiver, if applies: Bool = true) -> Bool {
+    func waive(_ waiver: Waiver, if applies: Bool = true) -> Bool {
         if applies { waivers.insert(waiver) }
         return applies
     }

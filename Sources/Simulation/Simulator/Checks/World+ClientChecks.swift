@@ -6,7 +6,7 @@ import Paxos
 // What applications may rely on when they read the lease page, watch events, or use a fence.
 
 extension World {
-    mutating func readersNeverBothHold() {
+    func readersNeverBothHold() {
         let all = hosts.indices.filter { leads($0) }
         guard all.count > 1 else { return }
         for own in histories.indices {
@@ -17,7 +17,7 @@ extension World {
         }
     }
 
-    mutating func fencedResourceTakesNoStaleWrite(_ request: ClientRequest) {
+    func fencedResourceTakesNoStaleWrite(_ request: ClientRequest) {
         let last = histories[request.cluster].lastWrite
         if let last, request.epoch < last.epoch {
             return violate(
@@ -35,7 +35,7 @@ extension World {
         histories[request.cluster].lastWrite = request
     }
 
-    mutating func leadersAreNotRefused(_ request: ClientRequest) {
+    func leadersAreNotRefused(_ request: ClientRequest) {
         guard leads(request.host), !hosts[request.host].countsByDrift,
             hosts[request.host].incarnation == request.incarnation,
             hosts[request.host].page.decree?.epoch == request.epoch
@@ -47,7 +47,7 @@ extension World {
     }
 
     /// The last event for watchers agrees with the page, unless an event waits for the disk.
-    mutating func watchHasNoGap(_ host: Int) {
+    func watchHasNoGap(_ host: Int) {
         guard let process = hosts[host].process, process.isStarted, !process.isPaused else {
             return
         }

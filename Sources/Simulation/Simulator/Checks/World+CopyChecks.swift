@@ -6,7 +6,7 @@ import Paxos
 // Hosts must notice copied disks and older images (R23, copies and old images).
 
 extension World {
-    mutating func regard(
+    func recordReceived(
         _ host: Int,
         _ process: Process,
         _ message: Message,
@@ -97,7 +97,7 @@ extension World {
     }
 
     /// R23b: the host reports an event, and tells the copy that it hears.
-    mutating func copiesAreNoticed(_ host: Int, _ effects: Effects) {
+    func copiesAreNoticed(_ host: Int, _ effects: Effects) {
         guard let node = mustNotice else { return }
         mustNotice = nil
         // A halted host sends nothing.
@@ -117,7 +117,7 @@ extension World {
         }
     }
 
-    mutating func copiesAreNotCounted(_ host: Int, _ said: Effects) {
+    func copiesAreNotCounted(_ host: Int, _ said: Effects) {
         for envelope in said.messages {
             switch envelope.message.body {
             case .promise, .accepted, .ack:
@@ -128,13 +128,13 @@ extension World {
         }
     }
 
-    mutating func copiesGiveNoLease(_ host: Int) {
+    func copiesGiveNoLease(_ host: Int) {
         guard hasCopies, !restsOnGrants(host) else { return }
         violate("copiesAreNotCounted", "\(hosts[host].node) leads by the grants of copies")
     }
 
     /// R23, also for messages that wait for the disk.
-    mutating func toldHostsVoteNoMore(_ host: Int, _ message: Message) {
+    func toldHostsVoteNoMore(_ host: Int, _ message: Message) {
         guard hosts[host].process?.mustNotVote ?? false else { return }
         switch message.body {
         case .promise, .accepted, .ack, .prepare, .accept, .heartbeat:
@@ -146,7 +146,7 @@ extension World {
         }
     }
 
-    mutating func toldHostsLetGo(_ host: Int) {
+    func toldHostsLetGo(_ host: Int) {
         guard hosts[host].process?.mustNotVote ?? false else { return }
         if hosts[host].page.standing != .unsure {
             violate(
@@ -159,7 +159,7 @@ extension World {
     /// R23 promises only that a peer that hears both copies notices them, and a copy may ask in
     /// vain forever. So this is checked only if both copies may become candidates, and all voters
     /// that they ask are up.
-    mutating func livingCopiesAreFound() {
+    func livingCopiesAreFound() {
         for copy in plan.members..<plan.hosts where hosts[copy].stateOwner != copy {
             let original = hosts[copy].stateOwner
             guard hosts[original].node == hosts[copy].node, asksAround(original),

@@ -19,7 +19,7 @@ struct CountedGrant {
 
 extension World {
     /// `said` includes messages that wait for the disk, and those of the host to itself.
-    mutating func checkInvariant(_ host: Int, _ process: Process, _ input: Input, _ said: Effects) {
+    func checkInvariant(_ host: Int, _ process: Process, _ input: Input, _ said: Effects) {
         guard !hasCopies else { return }
         let node = hosts[host].node
         let state = process.inspect { $0.voterState }
@@ -51,7 +51,7 @@ extension World {
         }
     }
 
-    private mutating func checkCounted(
+    private func checkCounted(
         _ reply: Message.Body,
         of voter: NodeID,
         by host: Int,
@@ -74,8 +74,8 @@ extension World {
                     boot: hosts[host].boot,
                     until: until
                 )
-                hosts[index].counted.removeAll { $0.ballot == ballot }
-                hosts[index].counted.append(grant)
+                hostRecords[index].counted.removeAll { $0.ballot == ballot }
+                hostRecords[index].counted.append(grant)
             }
             if index != host, let other = hosts[index].process, other.isStarted {
                 grantsBind(index, other.inspect { $0.voterState })
@@ -89,7 +89,7 @@ extension World {
     // Promises and proposals.
 
     /// R14, who leads. This asks the proposer's own `isClear`, even after the slot is chosen.
-    mutating func clearMeansNoVote(
+    func clearMeansNoVote(
         _ proposer: Proposer<Decree>,
         of voter: NodeID,
         for slot: Slot,
@@ -105,7 +105,7 @@ extension World {
     }
 
     /// R9, Prepare.
-    mutating func reportsAreHighest(_ promise: Promise<Decree>, of voter: NodeID, in own: Int) {
+    func reportsAreHighest(_ promise: Promise<Decree>, of voter: NodeID, in own: Int) {
         let reported = promise.accepted?.ballot ?? .zero
         let vote = histories[own].highestVote(of: voter, in: promise.slot, below: promise.ballot)
         guard let vote, vote > reported else { return }
@@ -116,7 +116,7 @@ extension World {
     }
 
     /// R10, founding; R13, proposing.
-    mutating func proposalsArePrepared(_ accept: Accept<Decree>, in own: Int) {
+    func proposalsArePrepared(_ accept: Accept<Decree>, in own: Int) {
         let before = histories[own].chosen(accept.slot - 1)
         let asked = before?.quorum.voters ?? accept.value.state.members.map(\.id)
         let missing = asked.filter { promised(by: $0, to: accept) < accept.ballot }
@@ -128,7 +128,7 @@ extension World {
     }
 
     /// R13: no other value of a lower ballot is chosen, or can still be chosen.
-    mutating func overruledCannotWin(_ accept: Accept<Decree>, in own: Int) {
+    func overruledCannotWin(_ accept: Accept<Decree>, in own: Int) {
         for vote in histories[own].votes(in: accept.slot)
         where vote.ballot < accept.ballot && vote.decree.id != accept.value.id {
             let voters = (histories[own].chosen(accept.slot - 1) ?? vote.decree).quorum.voters
@@ -151,7 +151,7 @@ extension World {
     }
 
     /// R3, ballots. The clause `one_value` rests on this.
-    mutating func ballotsAreNew(_ ballot: Ballot) {
+    func ballotsAreNew(_ ballot: Ballot) {
         if let last = history.taken[ballot.owner], last >= ballot {
             violate("ballotsAreNew", "\(ballot.owner) takes \(ballot) after \(last)")
         }
@@ -162,16 +162,16 @@ extension World {
 
     /// R7, R8, R15: a voter serves only one node while that node counts its grant, at the worst
     /// rates of both clocks, and even if it crashes now.
-    mutating func grantsBind(_ host: Int, _ state: VoterState) {
-        for index in hosts[host].counted.indices.reversed() {
-            let grant = hosts[host].counted[index]
+    func grantsBind(_ host: Int, _ state: VoterState) {
+        for index in hostRecords[host].counted.indices.reversed() {
+            let grant = hostRecords[host].counted[index]
             let owner = grant.ballot.owner
             let left = grant.until - local(grant.host)
             guard left > .zero, hosts[grant.host].boot == grant.boot,
                 hosts[host].node == grant.voter, cluster(of: state.newest) == grant.cluster,
                 history.released[owner] ?? .zero < grant.ballot
             else {
-                hosts[host].counted.remove(at: index)
+                hostRecords[host].counted.remove(at: index)
                 continue
             }
             func check(_ place: StaticString, _ promised: Ballot, _ time: Span) {
@@ -193,7 +193,7 @@ extension World {
     }
 
     /// R18, release: no run uses a released ballot again.
-    mutating func heldIsNotVoid(_ ballot: Ballot, on host: Int, _ process: Process) {
+    func heldIsNotVoid(_ ballot: Ballot, on host: Int, _ process: Process) {
         guard ballot.owner == hosts[host].node, history.released[ballot.owner] ?? .zero < ballot
         else { return }
         history.released.set(ballot, of: ballot.owner)
@@ -210,7 +210,7 @@ extension World {
     // The newest decree.
 
     /// R14: a run leads only by the newest decree, and no older ballot can choose the next one.
-    mutating func pageIsBacked(by decree: Decree, _ ballots: [Ballot]) {
+    func pageIsBacked(by decree: Decree, _ ballots: [Ballot]) {
         let own = cluster(of: decree)
         let next = decree.slot + 1
         let isClear = ballots.contains { ballot in
@@ -227,14 +227,14 @@ extension World {
     }
 
     /// A decree counts from its first message, because the proposer's page is withdrawn by then.
-    mutating func announce(_ slot: Slot, in own: Int) {
+    func announce(_ slot: Slot, in own: Int) {
         guard slot > histories[own].announced else { return }
         histories[own].announced = slot
         for host in hosts.indices { newestDecreeNamesTheLeader(host) }
     }
 
     /// R12, chosen.
-    mutating func newestDecreeNamesTheLeader(_ host: Int) {
+    func newestDecreeNamesTheLeader(_ host: Int) {
         guard leads(host), !hosts[host].countsByDrift, let shown = hosts[host].page.decree else {
             return
         }

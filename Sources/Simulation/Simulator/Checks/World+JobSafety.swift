@@ -28,7 +28,7 @@ extension World {
             || (machine.isPrimary && !setup.set.fence.isEmpty)
     }
 
-    mutating func jobsNeverOverlap(_ host: Int) {
+    func jobsNeverOverlap(_ host: Int) {
         guard let own = hosts[host].machine.decree else { return }
         for other in hosts.indices where other != host && runsJob(other) {
             guard let theirs = hosts[other].machine.decree, theirs.cluster == own.cluster,
@@ -43,7 +43,7 @@ extension World {
     }
 
     /// Called while the replica may release the voters.
-    mutating func handOverWaitsForJob(_ host: Int) {
+    func handOverWaitsForJob(_ host: Int) {
         if hasAbandonedAddress(host), leads(host) {
             violate("handOverWaitsForJob", "\(hosts[host].node) does not wait for its virtual IP")
         }
@@ -56,7 +56,7 @@ extension World {
     }
 
     /// Called when the daemon stops waiting for units. They must have been asked to stop.
-    mutating func handOverReachesUnits(_ host: Int) {
+    func handOverReachesUnits(_ host: Int) {
         let machine = hosts[host].machine
         let isStopping = hosts[host].process?.isStopping == true
         let isAlone =
@@ -77,7 +77,7 @@ extension World {
     }
 
     /// Called after a stop has given up on the units. Each renewal would delay the next leader.
-    mutating func stopGivesUpLease(_ host: Int) {
+    func stopGivesUpLease(_ host: Int) {
         guard let process = hosts[host].process, !process.isPaused, leads(host) else { return }
         violate(
             "stopGivesUpLease",
@@ -86,7 +86,7 @@ extension World {
     }
 
     /// Called when a leader steps down. Nothing may be left that outlasts a kill.
-    mutating func killsEndTheJob(_ host: Int) {
+    func killsEndTheJob(_ host: Int) {
         require(
             hosts[host].machine[JobSetup.mount].isDown,
             host,
@@ -94,7 +94,7 @@ extension World {
         )
     }
 
-    mutating func unitsKeepTheirOrder(before action: Supervisor.Action, on host: Int) {
+    func unitsKeepTheirOrder(before action: Supervisor.Action, on host: Int) {
         let machine = hosts[host].machine
         switch action {
         case .list(nil):
@@ -123,14 +123,14 @@ extension World {
         }
     }
 
-    mutating func require(_ holds: Bool, _ host: Int, _ otherwise: String) {
+    func require(_ holds: Bool, _ host: Int, _ otherwise: String) {
         if !holds { violate("unitsKeepTheirOrder", "on \(hosts[host].node), \(otherwise)") }
     }
 
     // Not ended without need.
 
-    mutating func jobIsAskedToEnd(_ host: Int) {
-        trace.record(now, host, 60, 0, "the job is asked to stop")
+    func jobIsAskedToEnd(_ host: Int) {
+        trace.record(now, host, .jobStop, 0, "the job is asked to stop")
         guard jobWatch.protected == host else { return }
         violate("jobSurvivesRipples", "\(hosts[host].node) ends the job after a short disturbance")
     }
@@ -142,7 +142,7 @@ extension Marker {
 
 extension World {
     /// Called when the companion starts a unit.
-    mutating func stopIsRespected(_ host: Int, against unit: UnitName) {
+    func stopIsRespected(_ host: Int, against unit: UnitName) {
         let machine = hosts[host].machine
         guard machine.isStoppedByHand, [Side.leader.target, JobSetup.service].contains(unit) else {
             return
@@ -152,7 +152,7 @@ extension World {
     }
 
     /// A guard that has had its turn at the end of the lease leaves no way to open the gate.
-    mutating func gateOpensWithinLease(_ host: Int, hasLease: Bool) {
+    func gateOpensWithinLease(_ host: Int, hasLease: Bool) {
         let guardian = hosts[host].machine[.guardian]
         guard !hasLease, !guardian.isDead, guardian.absentUntil < now,
             guardian.next ?? .max > now + Self.reaction
@@ -161,7 +161,7 @@ extension World {
     }
 
     /// Called when a host decides to start the job.
-    mutating func jobsStayOff(_ host: Int) {
+    func jobsStayOff(_ host: Int) {
         guard let decree = hosts[host].page.decree, !decree.state.settings.runsJobs else { return }
         violate("jobsStayOff", "\(hosts[host].node) starts the job by slot \(decree.slot)")
     }

@@ -9,7 +9,7 @@ import Paxos
 extension World {
     /// Called at each poll while the job is up. A part that has run after the faults must not stay
     /// lost beside a ready host that has it.
-    mutating func lostUnitsReturn(on leader: Int) {
+    func lostUnitsReturn(on leader: Int) {
         guard setup.has(.differentUnits) else { return }
         if hasAllUnits(leader) { jobWatch.progress.wasComplete = true }
         let isAvailable = ableHosts.contains {
@@ -25,18 +25,25 @@ extension World {
         }
     }
 
+    /// One move in 15 s, unless more hosts than that finish their wait of a minute.
+    func fruitlessMovesAreRare(movesInLastMinute moves: UInt64) {
+        if moves > max(4, hosts.count) + 2 {
+            violate("fruitlessMovesAreRare", "a failing job has moved \(moves) times in a minute")
+        }
+    }
+
     func publishedJob(on host: Int) -> JobState? {
         let clock = local(host)
         return hosts[host].process?.inspect { $0.jobState(at: clock) }
     }
 
-    mutating func violateJobState(of host: Int, although fact: String) {
+    func violateJobState(of host: Int, although fact: String) {
         let said = publishedJob(on: host).map { "\($0.kind) \($0.unit)" } ?? "nothing"
         violate("jobStateIsTrue", "\(fact), and \(hosts[host].node) says \(said)")
     }
 
     /// Called when the job has been up for long. A broken leader may not know that.
-    mutating func allHostsSayThatJobRuns() {
+    func allHostsSayThatJobRuns() {
         for host in hosts.indices {
             guard let kind = publishedJob(on: host)?.kind, kind != .running else { continue }
             if kind == .unknown, let leader, hosts[leader].machine.defect != nil { continue }
@@ -45,7 +52,7 @@ extension World {
     }
 
     /// Called at the same time. The next leader would repeat a run that it does not know.
-    mutating func votersKnowTimerRuns(of leader: Int) {
+    func votersKnowTimerRuns(of leader: Int) {
         guard let run = hosts[leader].machine.timerRuns.first else { return }
         for host in ableHosts where host.process?.isStarted == true {
             if host.machine.timerRuns.contains(where: { $0.time >= run.time }) { continue }
@@ -54,7 +61,7 @@ extension World {
     }
 
     /// Called at each poll after the faults. A follower believes a silent leader until its lease ends.
-    mutating func noHostClaimsDeadJob() {
+    func noHostClaimsDeadJob() {
         guard let leader, hosts[leader].process?.isStarted == true,
             hosts[leader].process?.inspect({ $0.proposers.isEmpty }) == false,
             hasService(leader) || !hasJob(leader),
@@ -76,7 +83,7 @@ extension World {
     }
 
     /// Called when a hand-over is aborted. The hosts must have named a mount that has held it up.
-    mutating func busyMountIsNamed(_ leader: Int) {
+    func busyMountIsNamed(_ leader: Int) {
         let machine = hosts[leader].machine
         guard machine.defect == .busyMount, let calmSince, calmSince < jobWatch.announcedAt,
             now - jobWatch.announcedAt > Self.second * 3,

@@ -108,7 +108,7 @@ extension World {
         }
     }
 
-    mutating func boundedElection() {
+    func boundedElection() {
         violate(
             "boundedElection",
             "no agreement \(Span(nanoseconds: bound)) after the last fault; " + activities
@@ -135,13 +135,13 @@ extension World {
     }
 
     /// The leader changes only if `preempt-after` is set and the new one has a higher priority.
-    mutating func leadershipIsStable() {
+    func leadershipIsStable() {
         for (own, since) in slotsAgreed.enumerated() {
             if histories.count == 1 || isElectable(own) { leadershipIsStable(in: own, since) }
         }
     }
 
-    mutating func leadershipIsStable(in own: Int, _ since: Slot) {
+    func leadershipIsStable(in own: Int, _ since: Slot) {
         let history = histories[own]
         for decree in history.chosen where decree.slot > since {
             // A command from before the idle time may be recovered and decided now.
@@ -166,7 +166,7 @@ extension World {
 extension World {
     /// A removed host leaves if a majority of the next voters is up (R22). A host whose disk never
     /// had a decree with it as a member may ask to join instead.
-    mutating func removedHostsLeave() {
+    func removedHostsLeave() {
         waive(.strandedHost, if: hosts.contains { removal(of: $0) != nil && !mustLeave($0) })
         guard let node = remainingHost else { return }
         violate("removedHostsLeave", "\(node) was removed and does not exit")
@@ -210,7 +210,7 @@ extension World {
 
 extension World {
     /// When nothing happens, a leader sends only heartbeats and a follower only acks, all short.
-    mutating func idleIsCheap(for stretch: Int64) {
+    func idleIsCheap(for stretch: Int64) {
         guard let newest = history.newest else { return }
         let members = Int64(newest.state.members.count)
         // The fastest clock gains a tenth. A leader sends 11 heartbeats in the time of 9, because
@@ -243,7 +243,7 @@ struct Traffic: Hashable {
 }
 
 extension World {
-    mutating func readyHostLeads() {
+    func readyHostLeads() {
         if hosts.indices.contains(where: { hosts[$0].isReady && leads($0) }) { return }
         guard isElectable, let ready = readyCandidates.first(where: readyAtAgreement.contains)
         else {

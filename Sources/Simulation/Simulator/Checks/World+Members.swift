@@ -14,7 +14,7 @@ struct MemberRecords {
 
 // Each decree, in every world.
 extension World {
-    mutating func checkChange(in cluster: Int) {
+    func checkChange(in cluster: Int) {
         guard let new = histories[cluster].newest, let old = histories[cluster].chosen(new.slot - 1)
         else { return }
         checkCommands(old, new)
@@ -28,7 +28,7 @@ extension World {
 
     /// No automatic step removes or demotes a permanent host, or leaves fewer than three voters
     /// where there were three.
-    private mutating func permanentVotesStay(_ old: Decree, _ new: Decree) {
+    private func permanentVotesStay(_ old: Decree, _ new: Decree) {
         for member in old.state.members where !member.isPassing {
             let role = new.state.member(named: member.id.name)?.role
             if role == member.role || (role != nil && !member.role.votes) { continue }
@@ -40,7 +40,7 @@ extension World {
         }
     }
 
-    private mutating func passingHostsRaiseNoMajority(_ old: Decree, _ new: Decree) {
+    private func passingHostsRaiseNoMajority(_ old: Decree, _ new: Decree) {
         guard old.quorum.voters.count >= 3, new.quorum.needed > old.quorum.needed else { return }
         for member in new.state.members where member.role.votes && !old.quorum.contains(member.id) {
             guard member.isPassing else { continue }
@@ -52,7 +52,7 @@ extension World {
     }
 
     /// No command without force lets one failure leave a majority that is up and cannot lead.
-    private mutating func majoritiesCanLead(_ old: Decree, _ new: Decree) {
+    private func majoritiesCanLead(_ old: Decree, _ new: Decree) {
         func candidates(_ decree: Decree) -> Int {
             decree.state.members.count { $0.mayLead && $0.isUp }
         }
@@ -64,7 +64,7 @@ extension World {
     }
 
     /// A leader names only a successor that has reported the newest decree within two heartbeats.
-    mutating func successorsAreLive(_ host: Int, proposing new: Decree, after old: Decree) {
+    func successorsAreLive(_ host: Int, proposing new: Decree, after old: Decree) {
         guard old.leader == hosts[host].node, new.leader != old.leader else { return }
         if let report = hosts[host].process?.reports[new.leader], report.slot >= old.slot,
             local(host) - report.at <= old.state.settings.heartbeat * 2
@@ -75,7 +75,7 @@ extension World {
     }
 
     /// A host that the cluster has forgotten does not exit.
-    mutating func forgottenHostsStay(_ host: Int) {
+    func forgottenHostsStay(_ host: Int) {
         let node = hosts[host].node
         guard !commands.leavers.contains(node) else { return }
         guard let last = history.chosen.last(where: { $0.state.member(node) != nil }),
@@ -88,13 +88,13 @@ extension World {
 
 // The published list.
 extension World {
-    mutating func recordPublished(_ decree: Decree?) {
+    func recordPublished(_ decree: Decree?) {
         while members.publishedAt.count < decree?.slot ?? 0 { members.publishedAt.append(now) }
     }
 
     /// A current list was the newest at most one lease ago, plus the network's delay. Some faults
     /// delay a heartbeat without a limit.
-    mutating func currentListsAreFresh(_ host: Int) {
+    func currentListsAreFresh(_ host: Int) {
         guard let process = hosts[host].process, let decree = hosts[host].page.decree else {
             return
         }
@@ -123,7 +123,7 @@ extension World {
     private typealias Wrong = GlobalHistory.Wrong
 
     /// Returns whether the members still change, and may.
-    mutating func waitsForMembers() -> Bool {
+    func waitsForMembers() -> Bool {
         guard plan.has(.turnover) else { return false }
         guard let wrong = unfinishedChange else {
             let outside = hosts.filter { history.newest?.state.member($0.node) == nil }
@@ -186,7 +186,7 @@ extension World {
 }
 
 extension World {
-    mutating func votersSpeakTheVersion(in cluster: Int = 0) {
+    func votersSpeakTheVersion(in cluster: Int = 0) {
         guard plan.has(.upgrade), let newest = histories[cluster].newest else { return }
         let version = newest.state.settings.protocolVersion
         for host in hosts where newest.quorum.contains(host.node) {

@@ -9,7 +9,7 @@ import Wire
 // The properties of sessions, addresses and narrow links.
 
 extension World {
-    mutating func nothingIsHeardTwice(_ host: Int, _ datagram: Datagram) {
+    func nothingIsHeardTwice(_ host: Int, _ datagram: Datagram) {
         let isNew =
             hosts[host].process?.sessionLayer?.heard.insert(datagram.serial).inserted ?? true
         if !isNew {
@@ -17,7 +17,7 @@ extension World {
         }
     }
 
-    mutating func onlyWhatWasSentIsHeard(
+    func onlyWhatWasSentIsHeard(
         _ host: Int,
         _ bytes: [UInt8],
         _ datagram: Datagram
@@ -27,7 +27,7 @@ extension World {
         }
     }
 
-    mutating func movedHostsAreWrittenDown() {
+    func movedHostsAreWrittenDown() {
         if addressesAreWritten { return }
         let moved = hosts.filter { $0.move > 0 }
         let lost = moved.map { "\($0.node) is at \($0.place.text)" }
@@ -35,7 +35,7 @@ extension World {
     }
 
     /// The Accept and the decree have reached every host, and have crowded out no heartbeat.
-    mutating func decreesPassNarrowLinks() {
+    func decreesPassNarrowLinks() {
         guard let trial = decreeTrial, let newest = history.newest else { return }
         if newest.slot == trial.decree.slot || !agree {
             violate("decreesPassNarrowLinks", "a decree has not reached all hosts; " + activities)

@@ -8,7 +8,7 @@ import RecordFormat
 // A recovery begins a new cluster, which must stay apart from the old one (R25, recovery).
 
 extension World {
-    mutating func recoveriesAreApart(_ root: Decree, from parent: Int) {
+    func recoveriesAreApart(_ root: Decree, from parent: Int) {
         if root.cluster != root.id || histories.contains(where: { $0.newest?.cluster == root.id }) {
             violate("recoveriesAreApart", "\(root.cluster) names two clusters")
         }
@@ -20,7 +20,7 @@ extension World {
         }
     }
 
-    mutating func tokensAreNeverShared(_ host: Int) {
+    func tokensAreNeverShared(_ host: Int) {
         guard histories.count > 1, let decree = hosts[host].page.decree else { return }
         let own = cluster(of: decree)
         for other in histories where other.parent == own {
@@ -34,7 +34,7 @@ extension World {
         }
     }
 
-    mutating func otherClustersGetNoWord(_ host: Int, _ said: Effects) {
+    func otherClustersGetNoWord(_ host: Int, _ said: Effects) {
         guard let node = mustRefuse else { return }
         mustRefuse = nil
         for message in said.messages where message.to == node {
@@ -53,7 +53,7 @@ extension World {
         return own != nil && own != theirs
     }
 
-    mutating func mistakesStopNoMajority(_ trial: ReturnTrial) {
+    func mistakesStopNoMajority(_ trial: ReturnTrial) {
         guard let host = trial.others.first(where: { hosts[$0].staysDown }) else { return }
         // An election can finish an old change that leaves the survivor as the only candidate.
         let state = (histories[0].newest ?? trial.newest).state
@@ -62,7 +62,7 @@ extension World {
         // R25 waits only `longOutage` for a new leader, and slow disks can delay the election for longer.
         let isLeaderless = !trial.others.contains { hosts[$0].node == histories[0].newest?.leader }
         let isSlow = plan.sync.upperBound > max(plan.lease, longOutage / 20)
-        if waive(.slowFailover, if: isLeaderless && isSlow && !trial.gaveWayEarly) { return }
+        if waive(.slowFailover, if: isLeaderless && isSlow && !gaveWayEarly) { return }
         violate(
             "mistakesStopNoMajority",
             "\(hosts[host].node) gave way, although its cluster had a leader; " + activities
@@ -74,7 +74,7 @@ extension World {
         trial.others.contains(host) && trial.newest.state.member(hosts[host].node) != nil
     }
 
-    mutating func returningHostsGiveWay(_ trial: ReturnTrial) {
+    func returningHostsGiveWay(_ trial: ReturnTrial) {
         let isGone = trial.others.filter { mustGiveWay($0, in: trial) }.allSatisfy { host in
             hosts[host].staysDown && (trial.mayElect || hosts[host].record?.decided == trial.newest)
         }
@@ -84,8 +84,8 @@ extension World {
 
     /// In every world, a host gives way only to the survivor of a later recovery, or to a host that
     /// has joined it.
-    mutating func checkGivingWay(of host: Int, to survivor: NodeID) {
-        if now < returnTrial?.waitsUntil ?? 0 { returnTrial?.gaveWayEarly = true }
+    func checkGivingWay(of host: Int, to survivor: NodeID) {
+        if now < returnTrial?.waitsUntil ?? 0 { gaveWayEarly = true }
         let own = cluster(of: host)
         let isLater =
             histories.dropFirst(own + 1).contains { $0.root?.leader == survivor }
@@ -94,7 +94,7 @@ extension World {
     }
 
     /// Hosts that have returned beside a survivor elect no leader.
-    mutating func checkLeader(_ host: Int) {
+    func checkLeader(_ host: Int) {
         guard let trial = returnTrial, !trial.isMistaken, mustGiveWay(host, in: trial),
             !waive(.stoppedClocks, if: trial.mayElect)
         else { return }

@@ -34,7 +34,7 @@ struct CommandRecords {
 }
 
 extension World {
-    mutating func checkCommands(_ old: Decree, _ new: Decree) {
+    func checkCommands(_ old: Decree, _ new: Decree) {
         leaversStayOut(old, new)
         guard let id = new.state.lastRequest, let record = commands[id] else { return }
         // A repetition that follows at once leaves the number unchanged, but names its asker.
@@ -46,7 +46,7 @@ extension World {
         if new.state.cause == .left { commands.departed.insert(record.asker) }
     }
 
-    private mutating func commandsTakeEffectOnce(_ record: CommandRecord, in slot: Slot) {
+    private func commandsTakeEffectOnce(_ record: CommandRecord, in slot: Slot) {
         let what = "slot \(slot) carries out '\(record.ask.command)' of \(record.asker)"
         if let earlier = record.carriedOutIn {
             violate("commandsTakeEffectOnce", "\(what), as slot \(earlier) did")
@@ -55,7 +55,7 @@ extension World {
         }
     }
 
-    private mutating func leaversStayOut(_ old: Decree, _ new: Decree) {
+    private func leaversStayOut(_ old: Decree, _ new: Decree) {
         guard new.state.cause == .joined else { return }
         for member in new.state.members where old.state.member(member.id) == nil {
             guard commands.departed.contains(member.id) else { continue }
@@ -63,7 +63,7 @@ extension World {
         }
     }
 
-    mutating func resultsAreTrue(_ id: RequestID, _ outcome: Outcome, on host: Int) {
+    func resultsAreTrue(_ id: RequestID, _ outcome: Outcome, on host: Int) {
         guard let record = commands[id] else { return }
         commands[id]?.result = outcome
         let what = "\(record.asker) says '\(outcome.text)' of '\(record.ask.command)'"

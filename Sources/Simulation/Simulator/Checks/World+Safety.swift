@@ -9,8 +9,7 @@ import RecordFormat
 
 extension World {
     /// The disk has new contents, which may make a decree chosen.
-    mutating func remembered(_ host: Int) {
-        hosts[host].record = hosts[host].drive.durable(hosts[host].node)
+    func checkRecord(_ host: Int) {
         guard let record = hosts[host].record else { return }
         if let proposal = record.accepted {
             let own = cluster(of: proposal.value)
@@ -31,7 +30,7 @@ extension World {
         promisesSurvive(record)
     }
 
-    private mutating func accepted(
+    private func accepted(
         _ node: NodeID,
         _ ballot: Ballot,
         _ slot: Slot,
@@ -47,7 +46,7 @@ extension World {
         checkChange(in: cluster)
     }
 
-    mutating func chosenNeverChanges(_ decree: Decree, _ how: String, by host: Int) {
+    func chosenNeverChanges(_ decree: Decree, _ how: String, by host: Int) {
         guard let chosen = histories[cluster(of: decree)].chosen(decree.slot) else {
             return violate(
                 "chosenNeverChanges",
@@ -64,7 +63,7 @@ extension World {
     }
 
     /// R4, sync before reply.
-    private mutating func promisesSurvive(_ record: Record) {
+    private func promisesSurvive(_ record: Record) {
         let word = history.word(of: record.node)
         if record.promised < word {
             violate(
@@ -74,7 +73,7 @@ extension World {
         }
     }
 
-    mutating func memoryIsKept(_ host: Int, _ record: Record) {
+    func memoryIsKept(_ host: Int, _ record: Record) {
         if record.id < hosts[host].stored {
             violate(
                 "memoryIsKept",
@@ -83,14 +82,14 @@ extension World {
         }
     }
 
-    mutating func lostMemoryHasACause(_ host: Int, _ lost: LostMemory) {
+    func lostMemoryHasACause(_ host: Int, _ lost: LostMemory) {
         if !hosts[host].isRotten, !hosts[host].hasFailed {
             violate("lostMemoryHasACause", "\(hosts[host].node): \(lost.reason)")
         }
     }
 
     /// R4, sync before reply.
-    private mutating func failedHostsVoteNoMore(_ host: Int, _ message: Message) {
+    private func failedHostsVoteNoMore(_ host: Int, _ message: Message) {
         guard hosts[host].process?.hasHeardOfFailure ?? false else { return }
         switch message.body {
         case .promise, .accepted, .ack, .prepare, .accept, .heartbeat:
@@ -104,7 +103,7 @@ extension World {
     /// After a failed sync of the only whole copy, the disk holds nothing. Then the host may still
     /// greet, exchange inventories, reply that a command was not executed, or release its ballots
     /// (R18, release): the next process is a new node (R2, identity), which cannot use them.
-    mutating func checkSent(_ host: Int, _ envelope: Envelope) {
+    func checkSent(_ host: Int, _ envelope: Envelope) {
         let node = hosts[host].node
         failedHostsVoteNoMore(host, envelope.message)
         toldHostsVoteNoMore(host, envelope.message)
@@ -159,7 +158,7 @@ extension World {
         announce(envelope.message.slot, in: own)
     }
 
-    private mutating func wordIsKept(
+    private func wordIsKept(
         _ node: NodeID,
         _ ballot: Ballot,
         _ remembered: Ballot,
@@ -177,7 +176,7 @@ extension World {
     }
 
     /// Some events must not occur in a world without copied disks and foreign clusters.
-    mutating func checkEvent(_ host: Int, _ event: Event) {
+    func checkEvent(_ host: Int, _ event: Event) {
         switch event {
         case .otherCluster where histories.count > 1: break
         // A founder that has heard nothing since may have been removed, or a recovery left it out.
@@ -200,7 +199,7 @@ extension World {
     }
 
     /// R22, leaving.
-    private mutating func goesNotTooEarly(_ host: Int) {
+    private func goesNotTooEarly(_ host: Int) {
         guard let decree = hosts[host].record?.decided,
             let before = histories[cluster(of: decree)].chosen(decree.slot - 1),
             before.quorum.contains(hosts[host].node)
@@ -229,7 +228,7 @@ extension Message.Body {
 
 extension World {
     /// A lease can begin only when a page is written.
-    mutating func checkPage(_ host: Int) {
+    func checkPage(_ host: Int) {
         leasesNeverOverlap(host)
         oneLeaderPerEpoch(host)
         newestDecreeNamesTheLeader(host)
@@ -239,10 +238,9 @@ extension World {
         epochsNeverGoBack(host)
         epochsNeverGoBackOnAHost(host)
         tokensAreNeverShared(host)
-        if calmSince != nil { observe() }
     }
 
-    mutating func leasesNeverOverlap(_ host: Int) {
+    func leasesNeverOverlap(_ host: Int) {
         guard leads(host) else { return }
         let own = cluster(of: hosts[host].page.decree)
         for other in hosts.indices where other != host && leads(other) {
@@ -271,7 +269,7 @@ extension World {
             && local(host) < page.validUntil
     }
 
-    mutating func oneLeaderPerEpoch(_ host: Int) {
+    func oneLeaderPerEpoch(_ host: Int) {
         guard leads(host), let decree = hosts[host].page.decree else { return }
         guard decree.leader == hosts[host].node else {
             return violate(
@@ -288,7 +286,7 @@ extension World {
         }
     }
 
-    mutating func epochsNeverGoBack(_ host: Int) {
+    func epochsNeverGoBack(_ host: Int) {
         guard let decree = hosts[host].page.decree else { return }
         let node = hosts[host].node
         if let before = history.published(node, slot: decree.slot, epoch: decree.epoch) {
@@ -301,25 +299,26 @@ extension World {
     }
 
     /// R5d, also after the host has lost its disk.
-    mutating func epochsNeverGoBackOnAHost(_ host: Int) {
+    func epochsNeverGoBackOnAHost(_ host: Int) {
         let page = hosts[host].page
         guard page.standing != .unsure, let decree = page.decree else { return }
         let own = cluster(of: decree)
         // A host that was set up again may have joined a cluster that does not know the last one.
         let isRelated =
-            own == hosts[host].shownCluster || histories[own].parent == hosts[host].shownCluster
-        if isRelated, decree.epoch < hosts[host].shownEpoch {
+            own == hostRecords[host].shownCluster
+            || histories[own].parent == hostRecords[host].shownCluster
+        if isRelated, decree.epoch < hostRecords[host].shownEpoch {
             violate(
                 "epochsNeverGoBackOnAHost",
-                "n\(host + 1) shows epoch \(decree.epoch) after \(hosts[host].shownEpoch)"
+                "n\(host + 1) shows epoch \(decree.epoch) after \(hostRecords[host].shownEpoch)"
             )
         }
-        hosts[host].shownEpoch = decree.epoch
-        hosts[host].shownCluster = own
+        hostRecords[host].shownEpoch = decree.epoch
+        hostRecords[host].shownCluster = own
     }
 
     /// R14, who leads.
-    mutating func observersNeverCount(_ host: Int) {
+    func observersNeverCount(_ host: Int) {
         guard !restsOnGrants(host), let process = hosts[host].process else { return }
         let grants = process.grants.map { "\($0.node) until \($0.value.nanoseconds)" }
         violate(
@@ -354,7 +353,7 @@ extension World {
     ///
     /// After a failed sync of the only whole copy, nothing is on disk. Then the process withdraws
     /// and exits, and its page may keep the decree that it showed before.
-    mutating func publishedNeverExceedsDecided(_ host: Int) {
+    func publishedNeverExceedsDecided(_ host: Int) {
         guard let decree = hosts[host].page.decree else { return }
         if hosts[host].memory == nil, hosts[host].page.standing == .unsure,
             hosts[host].process?.hasHeardOfFailure ?? false,
@@ -398,7 +397,7 @@ extension World {
 
     /// Checks when the decree is proposed, not when the proposer's disk lets its messages go. A
     /// recovered value is exempt, because it must not change (R13, proposing).
-    mutating func newVotersAnswer(_ host: Int, _ said: Effects) {
+    func newVotersAnswer(_ host: Int, _ said: Effects) {
         let proposals = said.messages.lazy.compactMap { envelope in
             if case .accept(let request) = envelope.message.body {
                 request.accept.value

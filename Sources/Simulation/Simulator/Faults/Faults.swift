@@ -285,7 +285,7 @@ extension World {
         trace.record(
             now,
             host,
-            64 + UInt64(injected.fault.rawValue),
+            .injected(injected.fault),
             UInt64(injected.number),
             "\(injected): \(what())"
         )

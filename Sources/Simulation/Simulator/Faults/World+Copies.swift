@@ -11,7 +11,7 @@ extension World {
         guard let idle = hosts.indices.first(where: { isIdle($0) }),
             host < plan.members, hosts[host].process?.isStarted ?? false
         else { return }
-        trace.record(now, idle, 31, UInt64(host), "IS A COPY OF n\(host + 1)")
+        trace.record(now, idle, .clone, UInt64(host), "IS A COPY OF n\(host + 1)")
         hosts[idle].copyState(hosts[host])
         hasCopies = true
         queue.plan(.boot(host: idle), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
@@ -25,7 +25,7 @@ extension World {
     mutating func rollBack(_ host: Int) {
         guard host < plan.members else { return }
         guard let image = hosts[host].image, image.node == hosts[host].node else {
-            trace.record(now, host, 32, 0, "AN IMAGE IS TAKEN")
+            trace.record(now, host, .image, 0, "AN IMAGE IS TAKEN")
             hosts[host].image = DiskImage(drive: hosts[host].drive, node: hosts[host].node)
             return
         }
@@ -35,8 +35,8 @@ extension World {
         hosts[host].drive.sync()
         hosts[host].image = nil
         hosts[host].stored = RecordID(0)
-        remembered(host)
-        trace.record(now, host, 33, 0, "AN OLDER IMAGE IS PUT BACK")
+        diskChanged(host)
+        trace.record(now, host, .rollback, 0, "AN OLDER IMAGE IS PUT BACK")
         queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
     }
 }

@@ -95,7 +95,7 @@ extension World {
             !process.isStopping
         else { return }
         hosts[host].process?.isStopping = true
-        trace.record(now, host, 12, 0, "is asked to stop")
+        trace.record(now, host, .signal, 0, "is asked to stop")
         guard plan.hasJobs else { return step(host, .asked(.job(.stop))) }
         process.jobs.stop()
         stepJobControl(host)
@@ -107,7 +107,7 @@ extension World {
             !process.isStopping, !process.isRestarting
         else { return }
         hosts[host].process?.isRestarting = true
-        trace.record(now, host, 12, 1, "is asked to restart")
+        trace.record(now, host, .signal, 1, "is asked to restart")
         step(host, .asked(.restart(grace: Span(nanoseconds: plan.grace))))
     }
 
@@ -139,7 +139,7 @@ extension World {
     }
 
     private mutating func run(_ host: Int, _ ppm: Int64) {
-        trace.record(now, host, 13, UInt64(bitPattern: ppm), "clock runs \(ppm) ppm fast")
+        trace.record(now, host, .slew, UInt64(bitPattern: ppm), "clock runs \(ppm) ppm fast")
         hosts[host].clock.run(ppm: ppm, from: now)
         // The timers were computed for the old rate.
         wakeParts(of: host)
@@ -184,7 +184,7 @@ extension World {
         trace.record(
             now,
             -1,
-            14,
+            .cut,
             UInt64(pairs.count),
             "CUT " + pairs.map { "n\($0 / 256 + 1)>n\($0 % 256 + 1)" }.joined(separator: " ")
         )
@@ -198,7 +198,7 @@ extension World {
         trace.record(
             now,
             -1,
-            15,
+            .mend,
             UInt64(pairs.count),
             "MENDED " + pairs.map { "n\($0 / 256 + 1)>n\($0 % 256 + 1)" }.joined(separator: " ")
         )
@@ -211,7 +211,7 @@ extension World {
         else { return }
         crash(host, power: faultDice.one(in: 2))
         _ = createIdentity(host)
-        trace.record(now, host, 16, hosts[host].incarnation, "DISK LOST, a new identity")
+        trace.record(now, host, .diskLost, hosts[host].incarnation, "DISK LOST, a new identity")
         queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 4))
     }
 }

@@ -100,7 +100,7 @@ extension World {
         trace.record(
             now,
             host,
-            53,
+            .partStalls,
             UInt64(part.rawValue),
             "the \(part) is away for \(Span(nanoseconds: time))"
         )
@@ -110,7 +110,7 @@ extension World {
 
     mutating func end(_ part: Part, on host: Int, for time: Moment) {
         let machine = hosts[host].machine
-        trace.record(now, host, 52, UInt64(part.rawValue), "the \(part) DIES")
+        trace.record(now, host, .partDies, UInt64(part.rawValue), "the \(part) DIES")
         machine[part].isDead = true
         stall(part, on: host, for: time)
         switch part {

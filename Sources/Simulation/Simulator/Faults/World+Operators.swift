@@ -160,7 +160,7 @@ extension World {
         trace.record(
             now,
             host,
-            38,
+            .upgrade,
             UInt64(newest),
             "GETS A RELEASE that speaks versions \(oldest) to \(newest)"
         )
@@ -181,7 +181,7 @@ extension World {
     /// The cluster that was founded first.
     var history: GlobalHistory {
         get { histories[0] }
-        _modify { yield &histories[0] }
+        nonmutating _modify { yield &histories[0] }
     }
 
     /// 0 is the first cluster; the others began with a recovery.
@@ -226,7 +226,7 @@ extension World {
                 speaking: hosts[host].versions
             )
         } catch {
-            return trace.record(now, host, 39, 0, "is not recovered: \(error)")
+            return trace.record(now, host, .recoveryRefused, 0, "is not recovered: \(error)")
         }
         let root = Decree(state, digest: MixDigest.self)
         let (renewed, writes) = slots.renew(record.recovered(by: root))
@@ -239,7 +239,7 @@ extension World {
         trace.record(
             now,
             host,
-            40,
+            .recovery,
             root.epoch,
             "BEGINS A CLUSTER OF ITS OWN: slot=\(root.slot) epoch=\(root.epoch), "
                 + "keeps \(kept.joined(separator: ", "))"
@@ -248,7 +248,7 @@ extension World {
         recoveriesAreApart(root, from: parent)
         histories.append(GlobalHistory(root: root, parent: parent))
         registers.append(FencedRegister())
-        remembered(host)
+        diskChanged(host)
         for other in hosts.indices where kept.contains(hosts[other].node.name) {
             guard !faultDice.one(in: 4) else { continue }
             queue.plan(
@@ -266,7 +266,7 @@ extension World {
             crash(host, power: true)
             hosts[host].staysDown = true
             left -= 1
-            trace.record(now, host, 41, 0, "IS LOST")
+            trace.record(now, host, .hostLost, 0, "IS LOST")
         }
     }
 
@@ -275,7 +275,7 @@ extension World {
         crash(host, power: false)
         hosts[host].staysDown = false
         _ = createIdentity(host)
-        trace.record(now, host, 42, hosts[host].incarnation, "FOLLOWS, as a new host")
+        trace.record(now, host, .followsRecovery, hosts[host].incarnation, "FOLLOWS, as a new host")
         queue.plan(.boot(host: host), at: now + faultDice.pickLog(5_000_000...plan.lease * 2))
     }
 }

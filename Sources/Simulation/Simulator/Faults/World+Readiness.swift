@@ -11,7 +11,7 @@ extension World {
     mutating func toggleReadiness(_ host: Int) {
         hosts[host].isReady.toggle()
         let isReady = hosts[host].isReady
-        trace.record(now, host, 63, isReady ? 1 : 0, isReady ? "IS READY" : "IS NOT READY")
+        trace.record(now, host, .readiness, isReady ? 1 : 0, isReady ? "IS READY" : "IS NOT READY")
         passReadiness(host)
     }
 

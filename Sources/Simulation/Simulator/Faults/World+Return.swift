@@ -27,7 +27,6 @@ struct ReturnTrial {
     var round = 0
     /// A host that gives way before this time has not waited for a new leader.
     var waitsUntil: Moment = 0
-    var gaveWayEarly = false
     var freeze: Freeze?
 
     /// Hosts whose clocks stood still cannot know of the outage before they reach the survivor.
@@ -87,7 +86,7 @@ extension World {
         stopsClocks: Bool
     ) {
         for host in others {
-            trace.record(now, host, 8, 1, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
+            trace.record(now, host, .freeze, 1, stopsClocks ? "FREEZES, with its clock" : "FREEZES")
             hosts[host].process?.isPaused = true
         }
         returnTrial = ReturnTrial(isMistaken: false, others: others, newest: newest)
@@ -133,7 +132,7 @@ extension World {
         for host in trial.isMistaken ? [trial.others[trial.round]] : trial.others {
             crash(host, power: true)
             hosts[host].staysDown = false
-            trace.record(now, host, 43, 0, "RETURNS")
+            trace.record(now, host, .absence, 0, "RETURNS")
             queue.plan(.boot(host: host), at: now + faultDice.pickLog(1_000_000...plan.lease))
         }
         queue.plan(.returnRound, at: now + bound + plan.lease * 3)

@@ -16,7 +16,7 @@ extension World {
             units.allSatisfy({ machine.seen[$0] == machine[$0] && machine[$0].job == nil }),
             machine[Side.leader.target].active == .active
         else { return }
-        trace.record(now, host, 50, 0, "an administrator stops the service")
+        trace.record(now, host, .manualStop, 0, "an administrator stops the service")
         machine.isStoppedByHand = true
         machine.awaitsStartByHand = true
         request(.stop, of: JobSetup.service, on: host)

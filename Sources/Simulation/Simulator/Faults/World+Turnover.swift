@@ -47,7 +47,13 @@ extension World {
         let isForGood = !faultDice.one(in: 4) && mayLose(host)
         let isClean = faultDice.one(in: 2) && !process.isPaused
         hosts[host].staysDown = isForGood
-        trace.record(now, host, 43, isForGood ? 1 : 0, isForGood ? "LEAVES FOR GOOD" : "GOES AWAY")
+        trace.record(
+            now,
+            host,
+            .absence,
+            isForGood ? 1 : 0,
+            isForGood ? "LEAVES FOR GOOD" : "GOES AWAY"
+        )
         if isForGood, isClean { stop(host) } else { crash(host, power: true) }
         let later = now + faultDice.pickLog(plan.lease / 4...plan.lease * 16)
         if !isForGood { return queue.plan(.boot(host: host), at: later) }
@@ -81,7 +87,7 @@ extension World {
         drawEntry(of: host)
         hosts[host].staysDown = false
         hosts[host].move = 0
-        trace.record(now, host, 44, hosts[host].incarnation, "IS NEW: \(hosts[host].node)")
+        trace.record(now, host, .newHost, hosts[host].incarnation, "IS NEW: \(hosts[host].node)")
         queue.plan(.boot(host: host), at: now + 1)
     }
 

@@ -134,7 +134,7 @@ extension World {
     private static let quiet: Moment = 15_000_000
 
     mutating func write(_ host: Int, _ record: Record) {
-        trace.record(now, host, 2, record.id.number, "writes \(record.id)")
+        trace.record(now, host, .write, record.id.number, "writes \(record.id)")
         guard let process = hosts[host].process else { return }
         // The worker is busy with the other copy.
         guard process.job == nil else { return process.waiting = record }
@@ -196,7 +196,7 @@ extension World {
         }
         switch job.kind {
         case .mirror where !fails: break
-        case .mirror, .record, .renewal: if !isClean { remembered(host) }
+        case .mirror, .record, .renewal: if !isClean { diskChanged(host) }
         }
         switch job.kind {
         case .renewal(let rest): renewed(host, rest, fails: fails)
@@ -221,7 +221,7 @@ extension World {
 
     private func traceWrite(_ host: Int, _ job: Job, fails: Bool) {
         let number = job.write?.id.number ?? 0
-        trace.record(now, host, 3, number, fails ? "the sync fails" : "\(job.what) is on disk")
+        trace.record(now, host, .sync, number, fails ? "the sync fails" : "\(job.what) is on disk")
     }
 
     private mutating func deliver(_ host: Int, _ id: RecordID, failed: Bool) {
@@ -243,8 +243,14 @@ extension World {
         if let write = process.slots.mirror() { begin(host, .mirror, write) }
     }
 
+    /// Called whenever the contents of the disk may have changed.
+    mutating func diskChanged(_ host: Int) {
+        hosts[host].record = hosts[host].drive.durable(hosts[host].node)
+        checkRecord(host)
+    }
+
     /// Reads the disk, and writes both copies again before the host sends anything.
-    mutating func recall(_ host: Int) {
+    mutating func readRecord(_ host: Int) {
         guard let process = hosts[host].process else { return }
         let found: Record
         switch hosts[host].drive.recover(hosts[host].node) {
@@ -253,7 +259,7 @@ extension World {
             process.slots = slots
             memoryIsKept(host, record)
         case .lost(let lost):
-            trace.record(now, host, 24, 0, "MEMORY LOST: \(lost.reason)")
+            trace.record(now, host, .recordLost, 0, "MEMORY LOST: \(lost.reason)")
             lostMemoryHasACause(host, lost)
             found = createIdentity(host)
             process.slots = RecordSlots(a: found.id, b: found.id)
@@ -267,7 +273,13 @@ extension World {
 
     private mutating func renewed(_ host: Int, _ rest: [RecordWrite], fails: Bool) {
         if fails {
-            trace.record(now, host, 25, 0, "cannot start: the state directory cannot be written")
+            trace.record(
+                now,
+                host,
+                .startFailed,
+                0,
+                "cannot start: the state directory cannot be written"
+            )
             exit(host)
             return queue.plan(.boot(host: host), at: now + 20_000_000)
         }
@@ -332,10 +344,10 @@ extension World {
         hosts[host].isRotten = true
         if a == b, faultDice.one(in: 6), mayLoseDisk(host) {
             for side in Side.allCases { hosts[host].drive.rot(side, &faultDice) }
-            return trace.record(now, host, 26, 2, "BOTH COPIES ROT")
+            return trace.record(now, host, .rot, 2, "BOTH COPIES ROT")
         }
         let side: Side = a == b ? (faultDice.one(in: 2) ? .a : .b) : (a < b ? .a : .b)
         hosts[host].drive.rot(side, &faultDice)
-        trace.record(now, host, 26, 1, "COPY \(side) ROTS")
+        trace.record(now, host, .rot, 1, "COPY \(side) ROTS")
     }
 }

@@ -38,12 +38,7 @@ struct Host {
     /// The host whose state directory this is: itself or, for a copied disk, the original.
     var stateOwner: Int
     var image: DiskImage?
-    /// The grants of this host that leaders have counted.
-    var counted: [CountedGrant] = []
     var holdups: [Holdup] = []
-    /// The latest epoch for which the host has shown a leader, and its cluster.
-    var shownEpoch: UInt64 = 0
-    var shownCluster = 0
     var idle = Traffic()
     /// Whether its release counts a lease by the `drift` setting, as 0.1.0 does.
     var countsByDrift = false

@@ -145,7 +145,7 @@ extension World {
         if decode(bytes, on: packet.to) != nil, packet.damage == .cut {
             violate("whatIsCutShortIsRefused", "n\(packet.to + 1) reads \(bytes)")
         }
-        trace.record(now, packet.to, 27, UInt64(bytes.count), "drops what was damaged")
+        trace.record(now, packet.to, .damagedPacket, UInt64(bytes.count), "drops what was damaged")
         return nil
     }
 
@@ -180,7 +180,7 @@ extension World {
     }
 
     private mutating func lost(_ packet: Packet) {
-        trace.record(now, packet.from, 10, UInt64(packet.to), "lost: \(packet.text)")
+        trace.record(now, packet.from, .packetLost, UInt64(packet.to), "lost: \(packet.text)")
     }
 
     mutating func carry(_ packet: Packet, for delay: Int64) {
@@ -272,7 +272,7 @@ extension World {
         let number = faultDice.below(Self.places)
         guard number != hosts[host].move, host < plan.members else { return }
         hosts[host].move = number
-        trace.record(now, host, 36, UInt64(number), "MOVES TO \(hosts[host].place.text)")
+        trace.record(now, host, .newAddress, UInt64(number), "MOVES TO \(hosts[host].place.text)")
     }
 
     /// Whether the host sends to the present address of the other one.
@@ -338,7 +338,7 @@ extension World {
             for other in hosts.indices where other > one && hosts[other].move > 0 {
                 if willKnow(one, other) || willKnow(other, one) { continue }
                 hosts[other].move = 0
-                trace.record(now, other, 37, UInt64(one), "RETURNS TO ITS FIRST ADDRESS")
+                trace.record(now, other, .firstAddress, UInt64(one), "RETURNS TO ITS FIRST ADDRESS")
             }
         }
     }

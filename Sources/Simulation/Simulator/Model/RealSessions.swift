@@ -103,7 +103,7 @@ extension World {
         }
         again.source = hosts[again.from].move
         again.target = hosts[again.to].move
-        trace.record(now, again.from, 28, UInt64(again.to), "REPLAYED: \(again.text)")
+        trace.record(now, again.from, .replay, UInt64(again.to), "REPLAYED: \(again.text)")
         carry(again, for: netDice.pickLog(plan.delay.lowerBound...plan.lease * 4))
     }
 
@@ -118,7 +118,13 @@ extension World {
         )
         guard let effects else { return }
         if let drops = hosts[host].process?.sessionLayer?.sessions.drops, drops.total > before {
-            trace.record(now, host, 35, datagram.serial, "dropped: \(packet.text); in all \(drops)")
+            trace.record(
+                now,
+                host,
+                .dropped,
+                datagram.serial,
+                "dropped: \(packet.text); in all \(drops)"
+            )
         }
         attend(host, effects, datagram)
         setSessionTimer(host)
@@ -144,10 +150,10 @@ extension World {
                 read(host, bytes, from: node, session.begun)
             case .established(let session, _), .repeatHello(let session):
                 let node = NodeID(session.peer)
-                trace.record(now, host, 29, session.generation, "has a session with \(node)")
+                trace.record(now, host, .session, session.generation, "has a session with \(node)")
                 step(host, .connected(node))
             case .reachedOurselves:
-                trace.record(now, host, 30, 0, "has reached its own key")
+                trace.record(now, host, .ownKey, 0, "has reached its own key")
             case .unexpectedPeer, .undecryptable, .ended: break
             }
         }
@@ -157,7 +163,7 @@ extension World {
         guard let arrival = decode(bytes, on: host) else {
             return violate("whatIsSentIsRead", "n\(host + 1) cannot read \(bytes)")
         }
-        trace.record(now, host, 11, UInt64(bytes.count), "hears \(node): \(arrival.text)")
+        trace.record(now, host, .received, UInt64(bytes.count), "hears \(node): \(arrival.text)")
         handleArrival(arrival, on: host, from: node, begun)
     }
 

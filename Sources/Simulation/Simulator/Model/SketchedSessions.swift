@@ -90,7 +90,7 @@ extension World {
                 sessions[at].greeted = now
                 greet(host, other)
             }
-            trace.record(now, host, 11, letter.number, "hears \(packet.text)")
+            trace.record(now, host, .received, letter.number, "hears \(packet.text)")
             let begun = isInitiator ? sessions[at].begun : sessions[at].answered
             let node = sender(of: at, to: host)
             recordPlace(host, of: node, Place(other, packet.source))

@@ -37,7 +37,7 @@ extension World {
         if mayOverlap, plan.has(.membership) || plan.has(.turnover), calmSince == nil {
             overlapCommand(of: host, &dice)
         }
-        trace.record(now, host, 17, 0, "is asked: \(request)")
+        trace.record(now, host, .command, 0, "is asked: \(request)")
         let retriesIfPostponed = calmSince == nil && dice.one(in: 2)
         step(
             host,

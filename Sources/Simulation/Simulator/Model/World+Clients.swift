@@ -53,7 +53,7 @@ extension World {
         trace.record(
             now,
             request.host,
-            34,
+            .fencedWrite,
             request.epoch,
             "writes under epoch \(request.epoch): \(isTaken ? "taken" : "refused")"
         )

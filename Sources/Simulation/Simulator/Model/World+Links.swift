@@ -91,7 +91,7 @@ extension World {
         else { return false }
         decreeTrial = DecreeTrial(decree: decree, jobsEnded: jobsEnded)
         let ask = Ask(id: RequestID(faultDice.next()), command: .settings([.autoReplace: 0]))
-        trace.record(now, leader, 17, 0, "is asked: \(ask)")
+        trace.record(now, leader, .command, 0, "is asked: \(ask)")
         give(.command(ask), to: leader)
         return true
     }

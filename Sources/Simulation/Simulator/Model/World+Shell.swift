@@ -62,7 +62,7 @@ extension World {
                 send(host, envelope)
                 disturb(envelope, of: host)
             case .publish: publish(host)
-            case .emit(let event): told(host, event)
+            case .emit(let event): handleEvent(host, event)
             }
         }
     }
@@ -83,7 +83,7 @@ extension World {
         trace.record(
             now,
             host,
-            1,
+            .page,
             UInt64(bitPattern: page.validUntil.nanoseconds),
             "page: \(page.standing) epoch=\(page.decree?.epoch ?? 0) "
                 + "slot=\(page.decree?.slot ?? 0) until \(page.validUntil.nanoseconds)"
@@ -91,6 +91,7 @@ extension World {
         traceWriter?.claim(host, page, in: self)
         recordPublished(page.decree)
         checkPage(host)
+        detectAgreement()
         if plan.has(.move) { lookElsewhere(host, than: before) }
         if plan.isSealed { reach(host) }
     }
@@ -137,8 +138,8 @@ extension World {
         }
     }
 
-    private mutating func told(_ host: Int, _ event: Event) {
-        trace.record(now, host, 4, 0, "\(event)")
+    private mutating func handleEvent(_ host: Int, _ event: Event) {
+        trace.record(now, host, .event, 0, "\(event)")
         hosts[host].process?.told = Snapshot(hosts[host].page)
         checkEvent(host, event)
         switch event {
@@ -187,8 +188,8 @@ extension World {
         }
         let run = faultDice.next()
         hosts[host].process = Process(run: run, seed: faultDice.next(), hosts: plan.hosts)
-        trace.record(now, host, 5, run, "process begins")
-        recall(host)
+        trace.record(now, host, .start, run, "process begins")
+        readRecord(host)
     }
 
     /// Both copies of the record are written, so the replica starts.
@@ -249,14 +250,14 @@ extension World {
     /// The kernel keeps unsynced writes unless the power fails.
     mutating func crash(_ host: Int, power: Bool) {
         if hosts[host].process != nil {
-            trace.record(now, host, 6, power ? 1 : 0, power ? "POWER LOST" : "KILLED")
+            trace.record(now, host, .crash, power ? 1 : 0, power ? "POWER LOST" : "KILLED")
             if power { countPowerLoss(host) }
             // The profile `canary` forgets what was promised and accepted.
             if plan.isForgetful, var record = hosts[host].record {
                 record.promised = .zero
                 record.accepted = nil
                 hosts[host].drive.fill(record)
-                remembered(host)
+                diskChanged(host)
             }
             hosts[host].endProcess()
             disconnect(host)
@@ -269,14 +270,14 @@ extension World {
         hosts[host].boot += 1
         diskDice = diskLanes.next(host)
         hosts[host].drive.losePower(tears: plan.has(.tornWrite), &diskDice)
-        remembered(host)
+        diskChanged(host)
         hosts[host].page = Page(boot: hosts[host].boot)
         hosts[host].machine = Machine()
         startClock(of: host)
     }
 
     mutating func exit(_ host: Int) {
-        trace.record(now, host, 7, 0, "process ends")
+        trace.record(now, host, .exit, 0, "process ends")
         hosts[host].endProcess()
         hosts[host].page = Page(boot: hosts[host].boot)
         disconnect(host)
@@ -284,7 +285,7 @@ extension World {
 
     mutating func pause(_ host: Int) {
         guard let process = hosts[host].process, !process.isPaused else { return }
-        trace.record(now, host, 8, 0, "IS PAUSED")
+        trace.record(now, host, .freeze, 0, "IS PAUSED")
         hosts[host].process?.isPaused = true
         let time = faultDice.pickLog(plan.lease / 50...plan.lease * 4)
         queue.plan(.wake(host: host, run: process.run), at: now + time)
@@ -294,7 +295,7 @@ extension World {
         guard let process = hosts[host].process, process.run == run, process.isPaused else {
             return
         }
-        trace.record(now, host, 9, 0, "CONTINUES")
+        trace.record(now, host, .thaw, 0, "CONTINUES")
         let rest = process.rest
         let inbox = process.inbox
         process.isPaused = false
@@ -338,7 +339,7 @@ extension World {
         }
         mustRefuse = isForeign(message, to: host) ? node : nil
         if let process = hosts[host].process, node != hosts[host].node {
-            regard(host, process, message, from: node, session)
+            recordReceived(host, process, message, from: node, session)
         }
         step(host, .received(message, from: node, session: session))
     }

@@ -13,14 +13,14 @@ final class Trace {
     func record(
         _ moment: Moment,
         _ host: Int,
-        _ kind: UInt64,
+        _ kind: TraceKind,
         _ detail: UInt64,
         _ text: @autoclosure () -> String
     ) {
         hash =
             MixDigest.stir(hash ^ UInt64(bitPattern: moment))
             &+ (UInt64(truncatingIfNeeded: host) << 56)
-        hash = MixDigest.stir(hash ^ (kind << 48)) ^ detail
+        hash = MixDigest.stir(hash ^ (kind.rawValue << 48)) ^ detail
         guard let sink else { return }
         sink(Trace.line(moment, host, text()))
     }

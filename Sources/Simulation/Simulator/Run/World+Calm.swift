@@ -9,7 +9,7 @@ import Paxos
 extension World {
     mutating func calm() {
         calmSince = now
-        trace.record(now, -1, 20, 0, "THE FAULTS ARE OVER")
+        trace.record(now, -1, .calm, 0, "THE FAULTS ARE OVER")
         for from in cuts.indices {
             for to in cuts.indices { cuts[from][to] = 0 }
         }
@@ -27,7 +27,7 @@ extension World {
         if plan.has(.control) { return queue.plan(.control(.poll), at: now + bound) }
         if plan.profile == .jobs { return expectJob() }
         queue.plan(.deadline, at: now + bound)
-        observe()
+        detectAgreement()
     }
 
     /// In half of the worlds a minority of the voters stays down: a majority must be enough.
@@ -39,11 +39,11 @@ extension World {
         for host in hosts.indices.shuffled(using: &faultDice).prefix((voters - 1) / 2) {
             crash(host, power: true)
             hosts[host].staysDown = true
-            trace.record(now, host, 21, 0, "stays down")
+            trace.record(now, host, .staysDown, 0, "stays down")
         }
     }
 
-    mutating func observe() {
+    mutating func detectAgreement() {
         guard let calmSince, agreedAt == nil, !hasCopies, plan.profile != .jobs else { return }
         if leader == nil { wasLeaderless = true }
         guard agree else { return }
@@ -51,7 +51,7 @@ extension World {
         trace.record(
             now,
             -1,
-            22,
+            .agreement,
             UInt64(now - calmSince),
             "all agree, \(Span(nanoseconds: now - calmSince)) after the last fault"
         )
@@ -82,7 +82,7 @@ extension World {
         queue.plan(.end, at: now + plan.lease * 4)
     }
 
-    mutating func missed() {
+    mutating func handleMissedDeadline() {
         if waive(.copies, if: hasCopies) {
             isOver = true
             return livingCopiesAreFound()

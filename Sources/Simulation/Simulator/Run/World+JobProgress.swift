@@ -79,7 +79,7 @@ extension World {
             let defect = setup.usesUnits ? faultDice.choose(Machine.Defect.allCases) : .failingCheck
         else { return }
         let machine = hosts[host].machine
-        trace.record(now, host, 51, 0, "stays broken: \(defect)")
+        trace.record(now, host, .defect, 0, "stays broken: \(defect)")
         machine.defect = defect
         jobWatch.progress.defect = defect
         jobWatch.progress.isLastFaultDue = true
@@ -94,7 +94,7 @@ extension World {
     }
 
     private mutating func strikeLast(_ host: Int) {
-        trace.record(now, host, 49, 0, "THE LAST FAULT")
+        trace.record(now, host, .jobChange, 0, "THE LAST FAULT")
         jobWatch.progress.isLastFaultDue = false
         jobWatch.progress.outage = 0
         jobWatch.progress.lastFaultAt = now

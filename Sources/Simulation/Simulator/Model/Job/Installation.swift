@@ -48,7 +48,13 @@ extension World {
         let machine = hosts[host].machine
         guard machine.files.listed == nil, machine.companionRest.isEmpty else { return }
         installation.lacking.formSymmetricDifference([host])
-        trace.record(now, host, 49, 0, hasJob(host) ? "the job is installed" : "the job is removed")
+        trace.record(
+            now,
+            host,
+            .jobChange,
+            0,
+            hasJob(host) ? "the job is installed" : "the job is removed"
+        )
         installation.hasChanged = true
         wakeParts(of: host)
     }

@@ -158,7 +158,7 @@ extension World {
                 return schedule(part, on: host, at: now + Self.second / 5)
             }
             machine[part].isDead = false
-            trace.record(now, host, 59, UInt64(part.rawValue), "the \(part) starts")
+            trace.record(now, host, .partStarts, UInt64(part.rawValue), "the \(part) starts")
         }
         switch part {
         case .daemon: stepJobControl(host)
@@ -202,7 +202,13 @@ extension World {
     mutating func jobStarts(_ host: Int) {
         let machine = hosts[host].machine
         guard let decree = hosts[host].page.decree ?? machine.decree else { return }
-        trace.record(now, host, 61, decree.epoch, "the job starts under epoch \(decree.epoch)")
+        trace.record(
+            now,
+            host,
+            .jobStart,
+            decree.epoch,
+            "the job starts under epoch \(decree.epoch)"
+        )
         if !setup.usesUnits, machine.decree?.epoch == decree.epoch { jobsEnded += 1 }
         machine.decree = decree
         jobsNeverOverlap(host)

@@ -115,7 +115,7 @@ extension World {
 
     private mutating func perform(_ effect: JobControl.Effect, on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, 58, 0, "job rules: \(effect)")
+        trace.record(now, host, .jobEffect, 0, "job rules: \(effect)")
         switch effect {
         case .write(let block, let stopRequest):
             if stopRequest != machine.stopRequest { jobWatch.announcedAt = now }

@@ -57,12 +57,8 @@ extension World {
         let epoch = history.newest?.epoch ?? 0
         jobWatch.progress.badRelease?.lateEpoch = release.lateEpoch ?? epoch
         guard now >= release.rollbackAt else { return }
-        // One move in 15 s, unless more hosts than that finish their wait of a minute.
-        let moves = epoch - (release.lateEpoch ?? epoch)
-        if moves > max(4, hosts.count) + 2 {
-            violate("fruitlessMovesAreRare", "a failing job has moved \(moves) times in a minute")
-        }
-        trace.record(now, leader ?? 0, 49, 0, "THE ROLLBACK")
+        fruitlessMovesAreRare(movesInLastMinute: epoch - (release.lateEpoch ?? epoch))
+        trace.record(now, leader ?? 0, .jobChange, 0, "THE ROLLBACK")
         for host in hosts.indices where host != leader { hosts[host].machine.defect = nil }
         if ableHosts.isEmpty, let leader { hosts[leader].machine.defect = nil }
         jobWatch.progress.badRelease = nil

@@ -103,7 +103,7 @@ extension World {
 
     private mutating func perform(_ action: Supervisor.Action, on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, 57, 0, "companion: \(action)")
+        trace.record(now, host, .companionAction, 0, "companion: \(action)")
         if now < machine.fullUntil, action.needsSpace {
             return end(.companion, on: host, for: Self.second / 5)
         }
@@ -190,7 +190,7 @@ extension World {
 
     private mutating func perform(_ action: GuardRules.Action, on host: Int) {
         let machine = hosts[host].machine
-        trace.record(now, host, 56, 0, "guard: \(action)")
+        trace.record(now, host, .guardAction, 0, "guard: \(action)")
         schedule(.daemon, on: host)
         switch action {
         case .close: closeGate(host)

@@ -91,7 +91,7 @@ extension World {
             machine[unit].hasProcesses = false
             schedule(.companion, on: host)
             guard !machine[unit].isDown else { continue }
-            trace.record(now, host, 55, 0, "\(unit) has lost its processes")
+            trace.record(now, host, .unitDies, 0, "\(unit) has lost its processes")
             let isSuccess = death == .cleanExit || (death == .signal && !setup.set[unit].isOneshot)
             machine[unit].result = isSuccess ? .success : .signal
             machine[unit].mainExit = death == .cleanExit ? .clean : .signal
@@ -124,7 +124,7 @@ extension World {
             trace.record(
                 now,
                 host,
-                54,
+                .unitState,
                 0,
                 "\(unit) is \(state.active) \(state.sub) \(state.job?.rawValue ?? "")"
             )
