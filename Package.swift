@@ -132,7 +132,7 @@ let api = modules(
         .target(name: "ElectTypes", swiftSettings: strict),
         .target(
             name: "Config",
-            dependencies: ["CLinux", "ElectTypes", system],
+            dependencies: ["ElectTypes", "Linux", system],
             swiftSettings: strict
         ),
         .target(

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import ElectTypes
-import Glibc
+import FoundationEssentials
+import Linux
 import SystemPackage
 
 extension ClusterKey {
@@ -47,26 +48,20 @@ extension ClusterKey {
     }
 
     private static func all(in file: String, isOurs: Bool) throws(KeyFault) -> [ClusterKey] {
+        let contents: [UInt8]
         do {
-            let descriptor = try openForReading(file, mayBePipe: false)
-            return try descriptor.closeAfter {
-                var status = stat()
-                if unsafe fstat(descriptor.rawValue, &status) != 0 {
-                    throw KeyFault.system(Errno(rawValue: errno))
-                }
-                if status.st_mode & S_IFMT != S_IFREG { throw KeyFault.notAFile }
-                if isOurs, status.st_mode & 0o077 != 0 {
-                    throw KeyFault.tooOpen(status.st_mode & 0o7777)
-                }
-                return try all(contents: try readAll(descriptor, limit: 4096))
-            }
-        } catch let fault as KeyFault {
-            throw fault
-        } catch let error as Errno {
-            throw .system(error)
+            let opened = try File.open(file)
+            let status = try opened.status()
+            let mode = status.permissions.rawValue
+            if status.type != .regular { throw KeyFault.notAFile }
+            if isOurs, mode & 0o077 != 0 { throw KeyFault.tooOpen(mode) }
+            contents = try opened.readToEnd(limit: 4096)
+        } catch let error as SystemError {
+            throw .system(error.errno)
         } catch {
-            throw .system(.ioError)
+            throw error as? KeyFault ?? .system(.ioError)
         }
+        return try all(contents: contents)
     }
 
     private static func all(contents: [UInt8]) throws(KeyFault) -> [ClusterKey] {
@@ -86,7 +81,7 @@ extension ClusterKey {
 private enum KeyFault: Error {
     case system(Errno)
     case notAFile
-    case tooOpen(mode_t)
+    case tooOpen(UInt32)
     case notBase64
     case wrongLength(Int)
 
@@ -123,50 +118,12 @@ private enum KeyFault: Error {
     }
 }
 
-/// RFC 4648, section 4.
-private let alphabet = Array(
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8
-)
+func base64(_ bytes: [UInt8]) -> String { Data(bytes).base64EncodedString() }
 
-func base64(_ bytes: [UInt8]) -> String {
-    var letters: [UInt8] = []
-    for start in stride(from: 0, to: bytes.count, by: 3) {
-        let group = bytes[start..<min(start + 3, bytes.count)]
-        let bits = group.reduce(0) { $0 << 8 | UInt32($1) } << UInt32(8 * (3 - group.count))
-        for index in 0..<4 {
-            let isFilled = index <= group.count
-            letters.append(
-                isFilled ? alphabet[Int(bits >> UInt32(18 - 6 * index)) & 63] : UInt8(ascii: "=")
-            )
-        }
-    }
-    return String(decoding: letters, as: UTF8.self)
-}
-
-/// Returns nil if the letters are not exactly what `base64` writes.
-func bytes(base64 letters: some Sequence<UInt8>) -> [UInt8]? {
-    var bytes: [UInt8] = []
-    var bits: UInt32 = 0
-    var count = 0
-    var filling = 0
-    for letter in letters {
-        count += 1
-        if letter == UInt8(ascii: "=") {
-            filling += 1
-            bits <<= 6
-        } else {
-            guard filling == 0, let value = alphabet.firstIndex(of: letter) else { return nil }
-            bits = bits << 6 | UInt32(value)
-        }
-        if count % 4 == 0 {
-            bytes += [
-                UInt8(truncatingIfNeeded: bits >> 16), UInt8(truncatingIfNeeded: bits >> 8),
-                UInt8(truncatingIfNeeded: bits),
-            ]
-            bits = 0
-        }
-    }
-    guard count % 4 == 0, filling <= 2, filling < max(count, 1) else { return nil }
-    let isExact = bytes.suffix(filling).allSatisfy { $0 == 0 }
-    return isExact ? bytes.dropLast(filling) : nil
+/// Returns nil unless the text is exactly what `base64` writes. Foundation alone would accept some
+/// damaged keys, such as one with stray bits in its last letter.
+func bytes(base64 text: some Collection<UInt8>) -> [UInt8]? {
+    guard let data = Data(base64Encoded: Data(text)), data.base64EncodedData().elementsEqual(text)
+    else { return nil }
+    return Array(data)
 }

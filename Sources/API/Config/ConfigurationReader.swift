@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import CLinux
 import ElectTypes
-import Glibc
+import Linux
 import SystemPackage
 
 /// The last value of a key wins, a list grows with each assignment, and an empty assignment removes
@@ -281,7 +280,7 @@ extension Configuration {
             files + variables.map { ConfigurationText(variable: $0) },
             main: files.isEmpty && !variables.isEmpty
                 ? ConfigurationKey.variablePrefix + "*" : main,
-            hostName: hostName ?? currentHostName(),
+            hostName: hostName ?? (try? Linux.hostName()) ?? "",
             clusterName: clusterName
         )
     }
@@ -299,32 +298,7 @@ extension Configuration {
 
 /// More than 1 MiB is an error: it must be a device or a log.
 func contents(of path: String, limit: Int = 1 << 20) throws(Errno) -> [UInt8] {
-    do {
-        let file = try openForReading(path, mayBePipe: true)
-        return try file.closeAfter { try readAll(file, limit: limit) }
-    } catch let error as Errno {
-        throw error
-    } catch {
-        throw Errno.ioError
-    }
-}
-
-func openForReading(_ path: String, mayBePipe: Bool) throws(Errno) -> FileDescriptor {
-    let flags = mayBePipe ? CLINUX_MAY_BE_PIPE : CLINUX_READ_ONLY
-    let opened = unsafe clinux_open(Int32(CLINUX_CWD), path, Int32(flags), 0)
-    if opened < 0 { throw Errno(rawValue: -opened) }
-    return FileDescriptor(rawValue: opened)
-}
-
-func readAll(_ file: FileDescriptor, limit: Int) throws -> [UInt8] {
-    var bytes: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 4096)
-    while true {
-        let count = try unsafe chunk.withUnsafeMutableBytes { try unsafe file.read(into: $0) }
-        if count == 0 { return bytes }
-        bytes += chunk[..<count]
-        if bytes.count > limit { throw Errno.fileTooLarge }
-    }
+    do { return try File.contents(ofFileOrPipe: path, limit: limit) } catch { throw error.errno }
 }
 
 private func sentence(_ error: Errno, isDefault: Bool) -> String {
@@ -339,26 +313,12 @@ private func sentence(_ error: Errno, isDefault: Bool) -> String {
 
 private func dropIns(of main: String) throws(ConfigurationError) -> [String] {
     let directory = main + ".d"
-    guard let stream = unsafe opendir(directory) else {
-        let error = Errno(rawValue: errno)
-        if error == .noSuchFileOrDirectory { return [] }
-        throw ConfigurationError(file: directory, sentence(error, isDefault: false))
+    let names: [String]
+    do { names = try FileSystem.entries(of: directory) } catch {
+        if error.errno == .noSuchFileOrDirectory { return [] }
+        throw ConfigurationError(file: directory, sentence(error.errno, isDefault: false))
     }
-    defer { unsafe closedir(stream) }
-    var names: [String] = []
-    while let entry = unsafe readdir(stream) {
-        let name = unsafe withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-            unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-        }
-        if name.hasSuffix(".conf"), !name.hasPrefix(".") { names.append(name) }
-    }
-    return names.sorted { Array($0.utf8).lexicographicallyPrecedes(Array($1.utf8)) }
+    return names.filter { $0.hasSuffix(".conf") && !$0.hasPrefix(".") }
+        .sorted { Array($0.utf8).lexicographicallyPrecedes(Array($1.utf8)) }
         .map { "\(directory)/\($0)" }
-}
-
-private func currentHostName() -> String {
-    var name = [CChar](repeating: 0, count: 256)
-    let result = unsafe gethostname(&name, name.count - 1)
-    let bytes = name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
-    return result == 0 ? String(decoding: bytes, as: UTF8.self) : ""
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ElectTypes
-import Glibc
+import Linux
 
 /// An address and a port as an operator writes them: `10.0.0.1:7377`, `[fd00::1]:7377`,
 /// `db1.example`.
@@ -62,9 +62,7 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
         case .name: return (host.hasSuffix(".") ? String(host.dropLast()) : host).lowercased()
         case .ipv6:
             let parts = host.split(separator: "%", maxSplits: 1)
-            var address = in6_addr()
-            _ = unsafe inet_pton(AF_INET6, String(parts[0]), &address)
-            let bytes = unsafe withUnsafeBytes(of: &address) { unsafe Array($0) }
+            let bytes = NumericHost.ipv6Bytes(parts[0]) ?? []
             return "\(bytes)%\(parts.count > 1 ? parts[1] : "")"
         }
     }
@@ -156,19 +154,17 @@ private func isIPv6(_ text: Substring) -> Bool {
     let parts = text.split(separator: "%", maxSplits: 1, omittingEmptySubsequences: false)
     // The C library would stop at a NUL, and does not see the zone.
     guard AddressText.isPlain(text), parts.dropFirst().allSatisfy(isZone) else { return false }
-    var address = in6_addr()
-    return unsafe inet_pton(AF_INET6, String(parts[0]), &address) == 1
+    return NumericHost.ipv6Bytes(parts[0]) != nil
 }
 
 /// The name or the index of a network interface.
 private func isZone(_ text: Substring) -> Bool {
-    (1..<Int(IF_NAMESIZE)).contains(text.utf8.count) && text.utf8.allSatisfy(isNameByte)
+    (1...NumericHost.zoneLengthMax).contains(text.utf8.count) && text.utf8.allSatisfy(isNameByte)
 }
 
 /// A DNS name, but not what the C library reads as a number, such as 0x7f000001 (127.0.0.1).
 private func isHostName(_ text: Substring) -> Bool {
-    var address = in_addr()
-    if unsafe inet_aton(String(text), &address) != 0 { return false }
+    if NumericHost.isIPv4InAnyNotation(text) { return false }
     let labels = text.split(separator: ".", omittingEmptySubsequences: false)
     let body = labels.last == "" ? labels.dropLast() : labels[...]
     return text.utf8.count <= 253 && !body.isEmpty

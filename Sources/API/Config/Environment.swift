@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Glibc
+import Linux
 
 extension ConfigurationKey {
     /// A shorter prefix would collide with what jobs are given, such as `ELECTD_CLUSTER`.
@@ -13,10 +13,6 @@ extension ConfigurationKey {
 extension Configuration {
     /// The variables of this process that configure electd, each as `NAME=value`.
     public static var variables: [[UInt8]] {
-        var all: [[UInt8]] = []
-        while let entry = unsafe environ[all.count] {
-            all.append(unsafe Array(UnsafeRawBufferPointer(start: entry, count: strlen(entry))))
-        }
-        return all.filter { $0.starts(with: ConfigurationKey.variablePrefix.utf8) }
+        ProcessEnvironment.entries.filter { $0.starts(with: ConfigurationKey.variablePrefix.utf8) }
     }
 }

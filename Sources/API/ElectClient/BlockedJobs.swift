@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Glibc
+import Linux
 
 /// Whether `jobs=off` or `Strict=` forbids the job, by the file `blocked` of docs/daemon.adoc.
 ///
@@ -8,5 +8,5 @@ import Glibc
 /// because it takes the caller for one whose work is still running.
 package func areJobsBlocked(beside socket: String) -> Bool {
     let directory = socket.lastIndex(of: "/").map { socket[...$0] } ?? ""
-    return unsafe access("\(directory)blocked", F_OK) == 0
+    return FileSystem.exists("\(directory)blocked")
 }

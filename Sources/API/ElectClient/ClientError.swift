@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 @_exported public import Control
-import Glibc
 import Linux
 public import SystemPackage
 
@@ -50,9 +49,8 @@ public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
 /// Returns the name of a file's group, or its number if the name is unknown. Reads /etc/group
 /// itself, because a static program cannot load NSS modules.
 private func group(of path: String) -> String {
-    var status = stat()
-    guard unsafe stat(path, &status) == 0 else { return "" }
-    let number = String(status.st_gid)
+    guard let status = try? FileSystem.status(of: path) else { return "" }
+    let number = String(status.groupID.rawValue)
     let groups = (try? File.contents("/etc/group", limit: 1 << 20)) ?? []
     for line in groups.split(separator: UInt8(ascii: "\n")) {
         let fields = String(decoding: line, as: UTF8.self).split(

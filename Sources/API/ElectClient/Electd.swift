@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import Control
-import Glibc
 package import Linux
 
 /// A connection to the electd of this host.
@@ -25,8 +24,7 @@ public struct Electd: ~Copyable {
 
     /// `$ELECTD_SOCKET`, or ``defaultSocket`` if the variable is unset or empty.
     public static var socket: String {
-        guard let value = unsafe getenv("ELECTD_SOCKET") else { return defaultSocket }
-        let socket = unsafe String(cString: value)
+        let socket = ProcessEnvironment["ELECTD_SOCKET"] ?? ""
         return socket.isEmpty ? defaultSocket : socket
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import Control
-import Glibc
 package import Linux
 import SystemPackage
 
@@ -137,7 +136,7 @@ public struct LeasePageReader: ~Copyable {
             let now = Instant.now()
             if let giveUpAt, now >= giveUpAt { return nil }
             giveUpAt = giveUpAt ?? now + .milliseconds(10)
-            sched_yield()
+            CurrentProcess.yieldProcessor()
         }
     }
 
@@ -153,7 +152,9 @@ public struct LeasePageReader: ~Copyable {
     /// The user electd can replace the page with a link to any file. Root therefore opens it through
     /// its `Directory`, which follows no link if it belongs to another user.
     private static func openFile(_ path: String) throws(SystemError) -> File {
-        guard geteuid() == 0, path == self.path(beside: path) else { return try File.open(path) }
+        guard effectiveUser() == 0, path == self.path(beside: path) else {
+            return try File.open(path)
+        }
         let directory = try Directory.open("\(path.dropLast("lease".count)).")
         return try directory.open("lease")
     }

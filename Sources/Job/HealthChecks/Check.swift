@@ -181,8 +181,10 @@ extension Configuration {
 /// Prepares this process to start commands, and returns the signals that it must handle.
 func prepareForChecks() throws(SystemError) -> SignalSource {
     // If SIGCHLD was inherited as ignored, no exit status could be read.
-    signal(SIGCHLD, SIG_DFL)
+    Signals.restoreDefault(SIGCHLD)
     // Otherwise a command such as systemctl(1) would speak for this service.
-    for name in ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"] { unsafe unsetenv(name) }
+    for name in ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"] {
+        ProcessEnvironment[name] = nil
+    }
     return try SignalSource([SIGTERM, SIGINT, SIGHUP, SIGCHLD])
 }

@@ -15,14 +15,16 @@ struct CommandGuard {
     ///
     /// - Parameter variables: added to the environment of the command.
     init(_ launch: Launch, variables: [String: String]) throws(SystemError) {
-        let parent = getpid()
+        let parent = CurrentProcess.id
         process = try Children.fork()
         guard process == 0 else { return }
-        for (name, value) in variables { unsafe setenv(name, value, 1) }
-        _exit((try? Self.run(launch, for: parent)) ?? ExitCode.cannotRun.rawValue)
+        for (name, value) in variables { ProcessEnvironment[name] = value }
+        CurrentProcess.exitImmediately(
+            (try? Self.run(launch, for: parent)) ?? ExitCode.cannotRun.rawValue
+        )
     }
 
-    func killCommand() { kill(process, SIGTERM) }
+    func killCommand() { Signals.send(SIGTERM, to: process) }
 
     /// Why the guard has not exited after `killCommand`.
     var obstacle: String {
@@ -38,7 +40,7 @@ struct CommandGuard {
         let signals = try SignalSource([SIGTERM, SIGCHLD])
         try Children.standGuard(name: "check-guard", signalAtParentEnd: SIGTERM)
         try Children.adoptOrphans()
-        guard getppid() == parent else { return nil }
+        guard CurrentProcess.parent == parent else { return nil }
         let command = try launch.start()
         var status: Int32?
         var isEnding = false
@@ -62,7 +64,7 @@ struct CommandGuard {
     private static func killDescendants(group: Int32) {
         let isFound =
             Children.canBeFound
-            && (try? Children.signalAll(SIGKILL, group: group, shared: [getpid()])) == true
+            && (try? Children.signalAll(SIGKILL, group: group, shared: [CurrentProcess.id])) == true
         if !isFound { Children.killHidden() }
     }
 }

@@ -44,10 +44,10 @@ package struct SingleCheck {
     private mutating func run(_ settings: ReadySettings) throws(SystemError) -> Bool {
         let signals = try prepareForChecks()
         let pipe = try Launch.pipe()
-        defer { for end in [pipe.read, pipe.write] { close(end) } }
+        defer { for end in [pipe.read, pipe.write] { try? end.close() } }
         let check = Check(condition, settings, units: nil)
         check.user = user
-        check.output = pipe.write
+        check.output = pipe.write.rawValue
         check.settings.failures = 1
         defer { check.kill() }
         let began = Instant.now()
@@ -63,7 +63,10 @@ package struct SingleCheck {
             if limit <= .now() || !check.isTesting && !hasMore { break }
             if check.isTesting {
                 let due = check.statement == nil ? check.due : limit
-                waitForInput(at: [signals.descriptor.rawValue, pipe.read], timeout: due - .now())
+                waitForInput(
+                    at: [signals.descriptor.rawValue, pipe.read.rawValue],
+                    timeout: due - .now()
+                )
             }
             while let number = try signals.next() { if number != SIGCHLD { return false } }
             while let news = try? Children.next() { check.handle(news) }
@@ -74,12 +77,9 @@ package struct SingleCheck {
     }
 
     /// Returns false if the pipe is empty.
-    private mutating func read(_ pipe: Int32) -> Bool {
-        var input = pollfd(fd: pipe, events: Int16(POLLIN), revents: 0)
-        guard unsafe poll(&input, 1, 0) > 0 else { return false }
-        var chunk = [UInt8](repeating: 0, count: 1 << 16)
-        let count = unsafe Glibc.read(pipe, &chunk, chunk.count)
-        output = Array((output + chunk[..<max(0, count)]).suffix(Self.outputLimit))
-        return count > 0
+    private mutating func read(_ pipe: FileDescriptor) -> Bool {
+        guard pipe.isReadable(), let chunk = try? pipe.read(upTo: 1 << 16) else { return false }
+        output = Array((output + chunk).suffix(Self.outputLimit))
+        return !chunk.isEmpty
     }
 }

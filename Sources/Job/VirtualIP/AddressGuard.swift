@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Glibc
 package import Linux
 import SystemPackage
 
@@ -16,9 +15,7 @@ package struct AddressGuard {
     private let pipe: (read: FileDescriptor, write: FileDescriptor)
 
     package init() throws(SystemError) {
-        let ends = try Launch.pipe()
-        for end in [ends.read, ends.write] { _ = fcntl(end, F_SETFL, O_NONBLOCK) }
-        pipe = (FileDescriptor(rawValue: ends.read), FileDescriptor(rawValue: ends.write))
+        pipe = try Launch.pipe(.nonBlocking)
     }
 
     package func close() {
@@ -28,15 +25,14 @@ package struct AddressGuard {
 
     /// The pipe of each `run` above this process, as `PID:DESCRIPTOR`.
     private static var inheritedPipes: [String] {
-        guard let value = unsafe getenv("ELECTD_RUN") else { return [] }
-        return unsafe String(cString: value).split(separator: ",").map(String.init)
+        (ProcessEnvironment["ELECTD_RUN"] ?? "").split(separator: ",").map(String.init)
     }
 
     /// Tells the future children of this process where the pipe is. An outer `run` must learn of their
     /// addresses too, because it may kill this one.
     package func export() {
-        let pipes = Self.inheritedPipes + ["\(getpid()):\(pipe.write.rawValue)"]
-        unsafe setenv("ELECTD_RUN", pipes.joined(separator: ","), 1)
+        let pipes = Self.inheritedPipes + ["\(CurrentProcess.id):\(pipe.write.rawValue)"]
+        ProcessEnvironment["ELECTD_RUN"] = pipes.joined(separator: ",")
     }
 
     package func removeLeftovers() throws(SystemError) {
@@ -49,10 +45,9 @@ package struct AddressGuard {
 
     /// Puts the names back after reading them, because both processes of `run` may need them.
     private func registeredNames() -> Set<String> {
-        var bytes = [UInt8](repeating: 0, count: 1 << 16)
-        let count = max(0, unsafe read(pipe.read.rawValue, &bytes, bytes.count))
-        _ = try? pipe.write.writeAll(bytes[..<count])
-        let lines = bytes[..<count].split(separator: UInt8(ascii: "\n"))
+        let bytes = (try? pipe.read.read(upTo: 1 << 16)) ?? []
+        _ = try? pipe.write.writeAll(bytes)
+        let lines = bytes.split(separator: UInt8(ascii: "\n"))
         return Set(lines.map { String(decoding: $0, as: UTF8.self) })
     }
 

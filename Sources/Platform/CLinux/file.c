@@ -63,22 +63,6 @@ int clinux_open(int directory, const char *path, int flags, uint32_t mode) {
 // Linux frees the number even if close(2) fails with EINTR, so never close again.
 void clinux_close(int fd) { (void)close(fd); }
 
-int64_t clinux_pread(int fd, void *bytes, size_t count, int64_t offset) {
-    ssize_t got;
-    do {
-        got = pread(fd, bytes, count, offset);
-    } while (got < 0 && errno == EINTR);
-    return got < 0 ? -errno : got;
-}
-
-int64_t clinux_pwrite(int fd, const void *bytes, size_t count, int64_t offset) {
-    ssize_t put;
-    do {
-        put = pwrite(fd, bytes, count, offset);
-    } while (put < 0 && errno == EINTR);
-    return put < 0 ? -errno : put;
-}
-
 // Never retry a failed sync: the kernel reports a lost page only once.
 int clinux_sync_data(int fd) { return fdatasync(fd) < 0 ? -errno : 0; }
 int clinux_sync(int fd) { return fsync(fd) < 0 ? -errno : 0; }
@@ -132,38 +116,11 @@ int clinux_set_path_group(const char *path, uint32_t gid) {
     return lchown(path, (uid_t)-1, gid) < 0 ? -errno : 0;
 }
 
-static void describe(const struct stat *from, struct clinux_status *to) {
-    to->device = from->st_dev;
-    to->inode = from->st_ino;
-    to->size = from->st_size;
-    to->mode = from->st_mode & 07777;
-    to->uid = from->st_uid;
-    to->gid = from->st_gid;
-    to->kind = S_ISREG(from->st_mode)    ? CLINUX_KIND_FILE
-               : S_ISDIR(from->st_mode)  ? CLINUX_KIND_DIRECTORY
-               : S_ISSOCK(from->st_mode) ? CLINUX_KIND_SOCKET
-                                         : CLINUX_KIND_OTHER;
-}
-
 int clinux_is_in_memory(int fd) {
     struct statfs system;
     if (fstatfs(fd, &system) != 0) return -errno;
     // tmpfs and ramfs (linux/magic.h).
     return system.f_type == 0x01021994 || (uint32_t)system.f_type == 0x858458f6;
-}
-
-int clinux_status_of(int fd, struct clinux_status *status) {
-    struct stat found;
-    if (fstat(fd, &found) < 0) return -errno;
-    describe(&found, status);
-    return 0;
-}
-
-int clinux_status_at(int directory, const char *path, int follow, struct clinux_status *status) {
-    struct stat found;
-    if (fstatat(directory, path, &found, follow ? 0 : AT_SYMLINK_NOFOLLOW) < 0) return -errno;
-    describe(&found, status);
-    return 0;
 }
 
 int clinux_map(int fd, size_t count, int writable, void **mapping) {

@@ -89,5 +89,3 @@ int clinux_launch(
     dprintf(2, "%s: %s: %s\n", program_invocation_short_name, arguments[0], strerror(reason));
     _exit(reason == ENOENT ? 127 : 126);
 }
-
-int clinux_pipe(int *ends) { return pipe2(ends, O_CLOEXEC) < 0 ? -errno : 0; }

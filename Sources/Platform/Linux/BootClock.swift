@@ -53,11 +53,10 @@ public enum BootClock {
     }
 
     private static func inode(_ path: String) throws(SystemError) -> UInt64 {
-        var status = clinux_status()
-        let found = unsafe clinux_status_at(Int32(CLINUX_CWD), path, 1, &status)
-        if found == -Errno.noSuchFileOrDirectory.rawValue { return 0 }
-        try checked(found, "stat", path)
-        return status.inode
+        do { return UInt64(try FileSystem.status(of: path).inode.rawValue) } catch {
+            if error.errno == .noSuchFileOrDirectory { return 0 }
+            throw error
+        }
     }
 }
 

@@ -5,6 +5,7 @@
 // whose own parent has ended, and can find all of them.
 
 internal import CLinux
+internal import Glibc
 internal import SystemPackage
 
 public enum Children {
@@ -41,6 +42,22 @@ public enum Children {
         if process == 0 { return nil }
         return News(process: process, status: status == CLINUX_STOPPED ? nil : status)
     }
+
+    /// Waits for a child to end, and returns its exit status, or 128 plus the signal that ended it.
+    /// Returns nil if the kernel has kept no status, because SIGCHLD is ignored.
+    @discardableResult
+    package static func wait(for process: Int32) -> Int32? {
+        var status: Int32 = 0
+        while unsafe waitpid(process, &status, 0) < 0 {
+            guard errno == EINTR else { return nil }
+        }
+        // Swift does not import the macros WTERMSIG and WEXITSTATUS.
+        let signal = status & 0x7f
+        return signal == 0 ? status >> 8 : 128 + signal
+    }
+
+    /// Whether the process is a child that has not ended. A child that has ended is reaped.
+    package static func isRunning(_ process: Int32) -> Bool { waitpid(process, nil, WNOHANG) == 0 }
 
     /// Whether /proc shows the processes of this PID namespace. Descendants are found there.
     public static var canBeFound: Bool {

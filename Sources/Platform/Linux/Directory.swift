@@ -34,10 +34,10 @@ public struct Directory: ~Copyable, Sendable {
     /// If root creates files for a daemon that runs as another user, they must belong to that user,
     /// who owns the directory.
     private init(_ opened: consuming OwnedDescriptor, path: String) throws(SystemError) {
-        var status = clinux_status()
-        try checked(unsafe clinux_status_of(opened.number, &status), "stat", path)
-        let isOurs = effectiveUser() != 0 || status.uid == 0 && status.gid == 0
-        newOwner = isOurs ? nil : (status.uid, status.gid)
+        let status = try opened.status(path: path)
+        let owner = (user: status.userID.rawValue, group: status.groupID.rawValue)
+        let isOurs = effectiveUser() != 0 || owner == (0, 0)
+        newOwner = isOurs ? nil : owner
         owned = opened
         self.path = path
     }
@@ -64,17 +64,17 @@ public struct Directory: ~Copyable, Sendable {
     private func path(of name: String) -> String { "\(path)/\(name)" }
 
     public func mode() throws(SystemError) -> UInt32 {
-        var status = clinux_status()
-        try checked(unsafe clinux_status_of(owned.number, &status), "stat", path)
-        return status.mode & 0o7777
+        try owned.status(path: path).permissions.rawValue
     }
 
     public func contains(_ name: String) throws(SystemError) -> Bool {
-        var status = clinux_status()
-        let found = unsafe clinux_status_at(owned.number, name, 0, &status)
-        if found == -Errno.noSuchFileOrDirectory.rawValue { return false }
-        try checked(found, "stat", path(of: name))
-        return true
+        do throws(Errno) {
+            _ = try unsafe Stat(name, relativeTo: descriptor, flags: .symlinkNoFollow)
+            return true
+        } catch {
+            if error == .noSuchFileOrDirectory { return false }
+            throw SystemError("stat", path(of: name), error)
+        }
     }
 
     /// In a directory of another user root follows no link, which could lead to any file of root.
@@ -197,8 +197,7 @@ extension Directory {
     /// is compared, because some file systems report another device number in stat(2). If two lines
     /// match, the answer is nil.
     public func lockHolder() -> Int32? {
-        var status = clinux_status()
-        guard unsafe clinux_status_of(descriptor.rawValue, &status) == 0,
+        guard let inode = try? descriptor.stat().inode.rawValue,
             let list = try? File.contents("/proc/locks", limit: 1 << 20)
         else { return nil }
         var holder: Int32?
@@ -208,7 +207,7 @@ extension Directory {
             }
             // A waiting process has `->` as its second word.
             guard words.count >= 6, words[1] == "FLOCK",
-                words[5].hasSuffix(":\(status.inode)"), let process = Int32(words[4]), process > 0
+                words[5].hasSuffix(":\(inode)"), let process = Int32(words[4]), process > 0
             else { continue }
             guard holder == nil else { return nil }
             holder = process

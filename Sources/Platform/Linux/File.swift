@@ -47,6 +47,19 @@ public struct File: ~Copyable, Sendable {
         return try file.contents(limit: limit)
     }
 
+    /// Also reads from a pipe, such as `<(command)` of a shell, and waits for its writer.
+    package static func contents(ofFileOrPipe path: String, limit: Int) throws(SystemError)
+        -> [UInt8]
+    {
+        let file = try open(in: Int32(CLINUX_CWD), path, .read, CLINUX_MAY_BE_PIPE, path: path)
+        return try file.readToEnd(limit: limit)
+    }
+
+    /// Reads sequentially, which works for files that have no offsets too.
+    package func readToEnd(limit: Int) throws(SystemError) -> [UInt8] {
+        try descriptor.readToEnd(limit: limit)
+    }
+
     func contents(limit: Int) throws(SystemError) -> [UInt8] {
         // Most files are tiny, so a buffer for the whole limit would cost more than the read.
         var bytes: [UInt8] = []
@@ -65,7 +78,8 @@ public struct File: ~Copyable, Sendable {
     public func copyOwner(of other: borrowing File) throws(SystemError) {
         guard effectiveUser() == 0 else { return }
         let status = try other.status()
-        try checked(clinux_set_owner(owned.number, status.uid, status.gid), "chown", path)
+        let result = clinux_set_owner(owned.number, status.userID.rawValue, status.groupID.rawValue)
+        try checked(result, "chown", path)
     }
 
     public func size() throws(SystemError) -> Int {
@@ -75,29 +89,23 @@ public struct File: ~Copyable, Sendable {
     /// Whether the file is in memory (tmpfs, ramfs), and so was written since the host booted.
     public var isInMemory: Bool { clinux_is_in_memory(owned.number) == 1 }
 
-    func status() throws(SystemError) -> clinux_status {
-        var status = clinux_status()
-        try checked(unsafe clinux_status_of(owned.number, &status), "stat", path)
-        return status
-    }
+    package func status() throws(SystemError) -> Stat { try owned.status(path: path) }
 
     /// Returns fewer than `count` bytes only at the end of the file.
     public func read(at offset: Int, count: Int) throws(SystemError) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: count)
         var done = 0
         while done < count {
-            let got = unsafe bytes.withUnsafeMutableBytes { buffer in
-                let rest = unsafe UnsafeMutableRawBufferPointer(rebasing: buffer[done...])
-                return unsafe clinux_pread(
-                    owned.number,
-                    rest.baseAddress,
-                    rest.count,
-                    Int64(offset + done)
-                )
+            let got = try checked("read", path) {
+                try unsafe bytes.withUnsafeMutableBytes { buffer in
+                    try unsafe descriptor.read(
+                        fromAbsoluteOffset: Int64(offset + done),
+                        into: .init(rebasing: buffer[done...])
+                    )
+                }
             }
-            try checked(got, "read", path)
             if got == 0 { break }
-            done += Int(got)
+            done += got
         }
         bytes.removeSubrange(done...)
         return bytes
@@ -115,19 +123,14 @@ public struct File: ~Copyable, Sendable {
     public func write(_ bytes: [UInt8], at offset: Int) throws(SystemError) {
         var done = 0
         while done < bytes.count {
-            let put = unsafe bytes.withUnsafeBytes { buffer in
-                let rest = unsafe UnsafeRawBufferPointer(rebasing: buffer[done...])
-                return unsafe clinux_pwrite(
-                    owned.number,
-                    rest.baseAddress,
-                    rest.count,
-                    Int64(offset + done)
-                )
+            let put = try checked("write", path) {
+                try unsafe bytes[done...].withUnsafeBytes {
+                    try unsafe descriptor.write(toAbsoluteOffset: Int64(offset + done), $0)
+                }
             }
-            try checked(put, "write", path)
             // Without an error and without progress, treat the disk as full.
             guard put > 0 else { throw SystemError("write", path, .noSpace) }
-            done += Int(put)
+            done += put
         }
     }
 
@@ -137,32 +140,22 @@ public struct File: ~Copyable, Sendable {
     }
 }
 
-/// stat(2) by path. Does not follow a symbolic link.
-enum Status {
-    static func of(
-        _ path: String,
-        in directory: Int32 = Int32(CLINUX_CWD)
-    ) throws(SystemError) -> clinux_status {
-        var status = clinux_status()
-        try checked(unsafe clinux_status_at(directory, path, 0, &status), "stat", path)
-        return status
-    }
-}
-
 public struct FileIdentity: Hashable, Sendable {
-    private let device: UInt64
-    private let inode: UInt64
+    private let device: DeviceID
+    private let inode: Inode
 
     /// Returns nil if there is no file. Does not follow a symbolic link.
     public init?(_ path: String) throws(SystemError) {
-        let status: clinux_status
         do throws(SystemError) {
-            status = try Status.of(path)
+            self.init(try FileSystem.status(of: path, followingLink: false))
         } catch {
             if error.errno == .noSuchFileOrDirectory || error.errno == .notDirectory { return nil }
             throw error
         }
-        device = status.device
+    }
+
+    package init(_ status: Stat) {
+        device = status.deviceID
         inode = status.inode
     }
 }
@@ -178,6 +171,11 @@ struct OwnedDescriptor: ~Copyable, Sendable {
     }
 
     var descriptor: FileDescriptor { FileDescriptor(rawValue: number) }
+
+    /// - Parameter path: only for the error message.
+    func status(path: String) throws(SystemError) -> Stat {
+        try checked("stat", path) { try descriptor.stat() }
+    }
 
     deinit { clinux_close(number) }
 }

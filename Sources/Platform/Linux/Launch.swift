@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import CLinux
-internal import Glibc
+package import SystemPackage
 
 /// Starts a program, found in `$PATH` as in a shell. A program that cannot be run ends with 127 or
 /// 126.
@@ -58,20 +58,32 @@ package struct Launch {
     /// Starts the program with a pipe as its standard output. The caller must close `output`.
     package func startWithPipe() throws(SystemError) -> (process: Int32, output: Int32) {
         let pipe = try Self.pipe()
-        defer { close(pipe.write) }
+        defer { try? pipe.write.close() }
         var launch = self
-        launch.streams.output = pipe.write
-        do { return (try launch.start(), pipe.read) } catch {
-            close(pipe.read)
+        launch.streams.output = pipe.write.rawValue
+        do { return (try launch.start(), pipe.read.rawValue) } catch {
+            try? pipe.read.close()
             throw error
         }
     }
 
-    /// The caller must close both ends.
-    package static func pipe() throws(SystemError) -> (read: Int32, write: Int32) {
-        var ends: [Int32] = [-1, -1]
-        try checked(unsafe clinux_pipe(&ends), "pipe")
-        return (ends[0], ends[1])
+    /// Runs the program to its end, and returns its standard output; nil if it has failed.
+    package func captureOutput() -> [UInt8]? {
+        guard let (child, output) = try? startWithPipe() else { return nil }
+        let pipe = FileDescriptor(rawValue: output)
+        defer { try? pipe.close() }
+        let bytes = try? pipe.readToEnd()
+        return (Children.wait(for: child) ?? 0) == 0 ? bytes : nil
+    }
+
+    /// Creates a pipe that programs do not inherit. The caller must close both ends.
+    package static func pipe(_ options: FileDescriptor.PipeOptions = []) throws(SystemError) -> (
+        read: FileDescriptor, write: FileDescriptor
+    ) {
+        let ends = try checked("pipe") {
+            try FileDescriptor.pipe(options: [options, .closeOnExec])
+        }
+        return (ends.readEnd, ends.writeEnd)
     }
 
     /// Opens a pipe of another process for writing without blocking. The caller must close it.

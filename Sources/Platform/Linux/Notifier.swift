@@ -29,13 +29,11 @@ public final class Notifier {
 
     /// - Parameter mayBeWrapped: whether the main process of the service may be a script around this one.
     public convenience init(mayBeWrapped: Bool = false) {
-        func variable(_ name: String) -> String? {
-            unsafe getenv(name).map { unsafe String(cString: $0) }
-        }
-        let isOurs = mayBeWrapped || [nil, "\(getpid())"].contains(variable("WATCHDOG_PID"))
-        let microseconds = variable("WATCHDOG_USEC").flatMap { UInt64($0) } ?? 0
+        let isOurs =
+            mayBeWrapped || [nil, "\(getpid())"].contains(ProcessEnvironment["WATCHDOG_PID"])
+        let microseconds = ProcessEnvironment["WATCHDOG_USEC"].flatMap { UInt64($0) } ?? 0
         self.init(
-            path: variable("NOTIFY_SOCKET"),
+            path: ProcessEnvironment["NOTIFY_SOCKET"],
             watchdog: isOurs && microseconds > 0 ? .microseconds(microseconds) : nil
         )
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import CLinux
+internal import Glibc
 
 /// What /proc/PID/status says about a process or one of its threads (proc(5)).
 package struct ProcessStatus: Equatable, Sendable {
@@ -33,6 +34,15 @@ package struct ProcessStatus: Equatable, Sendable {
     }
 
     package var waitingText: String { "process \(process) (\(name)) waits in the kernel" }
+
+    /// Whether a process has this ID, even one that /proc hides from this user.
+    package static func exists(_ process: Int32) -> Bool { kill(process, 0) == 0 || errno == EPERM }
+
+    /// The process group; nil if the process has ended.
+    package static func group(of process: Int32) -> Int32? {
+        let group = getpgid(process)
+        return group < 0 ? nil : group
+    }
 
     /// The descendants of a process, or all processes.
     package static func all(below process: Int32? = nil) -> [ProcessStatus] {

@@ -32,3 +32,14 @@ func checked<Number: SignedInteger>(
     guard result < 0 else { return result }
     throw SystemError(operation, subject(), Errno(rawValue: Int32(-result)))
 }
+
+/// Calls swift-system, and adds the operation and its subject to the errno that it throws.
+func checked<Value>(
+    _ operation: String,
+    _ subject: @autoclosure () -> String = "",
+    calling call: () throws -> Value
+) throws(SystemError) -> Value {
+    do { return try call() } catch {
+        throw SystemError(operation, subject(), error as? Errno ?? .ioError)
+    }
+}

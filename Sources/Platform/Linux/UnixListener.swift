@@ -44,7 +44,7 @@ public struct UnixListener: ~Copyable {
     private let owned: OwnedDescriptor
 
     /// The file to remove at the end; nil if the socket was inherited.
-    private let file: (path: String, device: UInt64, inode: UInt64)?
+    private let file: (path: String, identity: FileIdentity)?
 
     /// As many as electd serves at once, because a client that does not block is refused when the
     /// backlog is full. The kernel lowers it to `net.core.somaxconn`.
@@ -58,14 +58,14 @@ public struct UnixListener: ~Copyable {
             try Self.clear(path)
             let bound = unsafe clinux_unix_bind(path)
             let socket = OwnedDescriptor(try checked(bound, "bind", path))
-            let status: clinux_status
+            let status: Stat
             do throws(SystemError) {
                 status = try Self.open(path, mode, group, socket.number)
             } catch {
                 _ = unsafe clinux_unlink(Int32(CLINUX_CWD), path)
                 throw error
             }
-            file = (path, status.device, status.inode)
+            file = (path, FileIdentity(status))
             owned = socket
         } catch {
             throw switch error.errno {
@@ -82,13 +82,13 @@ public struct UnixListener: ~Copyable {
         _ mode: UInt32,
         _ group: UInt32?,
         _ socket: Int32
-    ) throws(SystemError) -> clinux_status {
+    ) throws(SystemError) -> Stat {
         if let group {
             try checked(unsafe clinux_set_path_group(path, group), "chgrp", path)
         }
         try checked(unsafe clinux_set_path_mode(path, mode), "chmod", path)
         try checked(clinux_listen(socket, backlog), "listen", path)
-        return try Status.of(path)
+        return try FileSystem.status(of: path, followingLink: false)
     }
 
     /// Takes over a socket from socket activation; its file stays.
@@ -106,20 +106,19 @@ public struct UnixListener: ~Copyable {
 
     deinit {
         // Another process may have replaced the file by its own.
-        guard let file, let found = try? Status.of(file.path) else { return }
-        guard found.device == file.device, found.inode == file.inode else { return }
+        guard let file, (try? FileIdentity(file.path)) == file.identity else { return }
         _ = unsafe clinux_unlink(Int32(CLINUX_CWD), file.path)
     }
 
     private static func clear(_ path: String) throws(SystemError) {
-        let status: clinux_status
+        let status: Stat
         do throws(SystemError) {
-            status = try Status.of(path)
+            status = try FileSystem.status(of: path, followingLink: false)
         } catch {
             if error.errno == .noSuchFileOrDirectory { return }
             throw error
         }
-        guard status.kind == CLINUX_KIND_SOCKET else {
+        guard status.type == .socket else {
             throw SystemError("bind", path, .notSocket)
         }
         let answer = unsafe clinux_unix_connect(path, 0)

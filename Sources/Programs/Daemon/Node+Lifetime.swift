@@ -4,7 +4,6 @@ import Systemd
 internal import Config
 internal import Control
 internal import Election
-internal import Glibc
 internal import JobRules
 internal import Linux
 internal import Paxos
@@ -123,7 +122,7 @@ extension Node {
             of: me.name,
             by: replica.view(at: .now()).decree,
             survivor: survivor?.name,
-            time: timestamp(unixSeconds: time(nil))
+            time: timestamp(unixSeconds: WallClock.seconds)
         )
         do throws(SystemError) {
             try tombstone.write(in: state.directory)

@@ -4,7 +4,6 @@
 // must not run.
 
 public import Election
-internal import Glibc
 public import Linux
 internal import Paxos
 internal import RecordFormat
@@ -55,7 +54,7 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
     }
     let state: ClusterState
     do throws(RootError) {
-        let now = wallClockMilliseconds()
+        let now = WallClock.milliseconds
         state = try record.root(keeping: kept, after: decided, above: above, wallClock: now)
     } catch {
         throw .root(error)
@@ -118,12 +117,6 @@ extension Memory {
 
 extension Record {
     var isWholeCluster: Bool { decided?.state.voters == [node] }
-}
-
-private func wallClockMilliseconds() -> UInt64 {
-    var now = timespec()
-    unsafe clock_gettime(CLOCK_REALTIME, &now)
-    return UInt64(clamping: now.tv_sec) * 1000 + UInt64(now.tv_nsec) / 1_000_000
 }
 
 private func locked(_ path: String) throws(RecoveringError) -> Directory {

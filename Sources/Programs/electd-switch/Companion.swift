@@ -62,7 +62,7 @@ struct Companion: ~Copyable {
 
     /// SIGTERM stops the units first; SIGUSR1 leaves them running.
     mutating func run() throws(SystemError) {
-        try files.write(.pid, CompanionProcess(id: getpid()))
+        try files.write(.pid, CompanionProcess(id: CurrentProcess.id))
         notifier.finishTurn()
         while true {
             while let signal = try signals.next() {
@@ -103,7 +103,7 @@ struct Companion: ~Copyable {
         readHold()
         invariant(hold != nil || seen.hold == .none, "\(seen.hold) without a connection")
         seen.stopRequest = StopRequest(in: runtime)
-        seen.isJobAllowed = unsafe access("\(runtime)/\(JobBlock.fileName)", F_OK) != 0
+        seen.isJobAllowed = !FileSystem.exists("\(runtime)/\(JobBlock.fileName)")
         lease.learnNames(follows: !seen.set.follower.units.isEmpty)
         seen.lease = lease.times()
         seen.environments = lease.environments(seen.lease)

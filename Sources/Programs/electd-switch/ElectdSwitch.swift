@@ -11,6 +11,7 @@ import Control
 import Glibc
 import JobRules
 import Linux
+import SystemPackage
 
 /// The `main` of the companion, the guard and the generator.
 package func runSwitch() { ElectdSwitch.main() }
@@ -116,9 +117,9 @@ struct ElectdSwitch: ParsableCommand {
 /// Logs a line, with its priority if the journal reads it (sd-daemon(3)).
 func log(_ priority: Priority, _ text: String) {
     let prefix =
-        unsafe getenv("JOURNAL_STREAM") == nil ? "electd-switch: " : "<\(priority.rawValue)>"
+        ProcessEnvironment["JOURNAL_STREAM"] == nil ? "electd-switch: " : "<\(priority.rawValue)>"
     for line in text.split(separator: "\n") {
         let bytes = Array("\(prefix)\(line)\n".utf8)
-        _ = unsafe bytes.withUnsafeBytes { unsafe write(2, $0.baseAddress, $0.count) }
+        FileDescriptor.standardError.writeOnce(bytes)
     }
 }

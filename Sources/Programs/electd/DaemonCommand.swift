@@ -5,6 +5,7 @@ import Control
 import Daemon
 import Glibc
 import Linux
+import SystemPackage
 
 struct DaemonCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -48,8 +49,8 @@ struct DaemonCommand: ParsableCommand {
             let message = fullMessage(for: error)
             let isNamed = message.hasPrefix("Error: ")
             let text = Array("electd: \(message.dropFirst(isNamed ? 7 : 0))\n".utf8)
-            _ = unsafe text.withUnsafeBytes { unsafe write(2, $0.baseAddress, $0.count) }
-            Glibc.exit(2)
+            FileDescriptor.standardError.writeOnce(text)
+            Glibc.exit(Control.ExitCode.usage.rawValue)
         }
         Glibc.exit(command.runToEnd())
     }
@@ -62,9 +63,9 @@ struct DaemonCommand: ParsableCommand {
             checksOnly: checkConfig
         )
         let environment = RunEnvironment(
-            credentialsDirectory: variable("CREDENTIALS_DIRECTORY"),
+            credentialsDirectory: ProcessEnvironment["CREDENTIALS_DIRECTORY"],
             hasJournal: journalReadsStandardError(),
-            bootID: variable("ELECTD_BOOT_ID").flatMap { BootClock.bootID($0) }
+            bootID: ProcessEnvironment["ELECTD_BOOT_ID"].flatMap { BootClock.bootID($0) }
         )
         return runDaemon(options, in: environment)
     }
@@ -72,14 +73,9 @@ struct DaemonCommand: ParsableCommand {
     /// Whether the journal reads standard error. $JOURNAL_STREAM must name this very stream,
     /// because terminals of a desktop inherit the variable too (systemd.exec(5)).
     private func journalReadsStandardError() -> Bool {
-        var status = stat()
-        guard let stream = variable("JOURNAL_STREAM"), unsafe fstat(STDERR_FILENO, &status) == 0
+        guard let stream = ProcessEnvironment["JOURNAL_STREAM"],
+            let status = try? FileDescriptor.standardError.stat()
         else { return false }
-        return stream == "\(status.st_dev):\(status.st_ino)"
-    }
-
-    private func variable(_ name: String) -> String? {
-        guard let value = unsafe getenv(name) else { return nil }
-        return unsafe String(cString: value)
+        return stream == "\(status.deviceID.rawValue):\(status.inode.rawValue)"
     }
 }

@@ -7,6 +7,7 @@ import ElectClient
 import Glibc
 import Linux
 import HealthChecks
+import SystemPackage
 import VirtualIP
 
 /// The two commands of electctl that run as services, with the same command lines.
@@ -63,5 +64,5 @@ struct ServiceCommands: ParsableCommand {
 }
 
 private func log(_ line: String) {
-    _ = unsafe write(STDERR_FILENO, line + "\n", line.utf8.count + 1)
+    FileDescriptor.standardError.writeOnce(Array("\(line)\n".utf8))
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
-import Glibc
+import Linux
 import SystemPackage
 
 /// The arguments of `Electd.lead`, and what happens in place of a callback that was left out.
@@ -23,13 +23,12 @@ struct LeadOptions: Sendable {
                 + "it cannot run on two hosts"
         )
         // exit(3) would run handlers that can block, while the work continues.
-        _exit(ExitCode.lost.rawValue)
+        CurrentProcess.exitImmediately(ExitCode.lost.rawValue)
     }
 
     /// Drops the message if standard error is a full pipe, because the deadlines matter more.
     private func writeToStandardError(_ message: String) {
-        var stream = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
-        guard unsafe poll(&stream, 1, 0) == 1 else { return }
+        guard FileDescriptor.standardError.isWritable else { return }
         _ = try? FileDescriptor.standardError.writeAll("electd: \(message)\n".utf8)
     }
 }

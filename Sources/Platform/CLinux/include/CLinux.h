@@ -147,8 +147,6 @@ int clinux_open(int directory, const char *path, int flags, uint32_t mode);
 /// Opens an unnamed pipe for writing without blocking. Any other file gives EINVAL, and is not opened.
 int clinux_open_pipe(const char *path);
 void clinux_close(int fd);
-int64_t clinux_pread(int fd, void *bytes, size_t count, int64_t offset);
-int64_t clinux_pwrite(int fd, const void *bytes, size_t count, int64_t offset);
 int clinux_sync_data(int fd);
 int clinux_sync(int fd);
 // Drops the page cache, so that the next reads come from the disk. Data that is not written yet
@@ -162,23 +160,6 @@ int clinux_set_mode(int fd, uint32_t mode);
 int clinux_set_owner(int fd, uint32_t uid, uint32_t gid);
 int clinux_set_path_mode(const char *path, uint32_t mode);
 int clinux_set_path_group(const char *path, uint32_t gid);
-enum {
-    CLINUX_KIND_FILE = 1,
-    CLINUX_KIND_DIRECTORY = 2,
-    CLINUX_KIND_SOCKET = 3,
-    CLINUX_KIND_OTHER = 4,
-};
-struct clinux_status {
-    uint64_t device;
-    uint64_t inode;
-    int64_t size;
-    uint32_t kind;
-    uint32_t mode;
-    uint32_t uid;
-    uint32_t gid;
-};
-int clinux_status_of(int fd, struct clinux_status *status);
-int clinux_status_at(int directory, const char *path, int follow, struct clinux_status *status);
 int clinux_is_in_memory(int fd);
 // Maps the file as shared memory, or new memory if `fd` is -1.
 int clinux_map(int fd, size_t count, int writable, void **mapping);
@@ -229,7 +210,6 @@ struct clinux_launch_settings {
 // `words` are `count` arguments, each ending with a NUL. `user` is empty for that of this process.
 int clinux_launch(
     const char *words, int count, const char *user, struct clinux_launch_settings launch);
-int clinux_pipe(int *ends);
 
 enum { CLINUX_STOPPED = -1 };
 // Returns the next child that ended or stopped, 0 if there is none yet, or -ECHILD if there is no

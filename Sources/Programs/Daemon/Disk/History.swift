@@ -4,7 +4,6 @@ internal import Config
 internal import Control
 internal import ElectTypes
 internal import Election
-internal import Glibc
 internal import Linux
 internal import Paxos
 
@@ -54,7 +53,7 @@ struct History: ~Copyable {
         guard newest.map({ $0.decree < decided.slot }) ?? true else {
             return needsRewriting ? rewrite() : nil
         }
-        return record(decided, at: time(nil))
+        return record(decided, at: WallClock.seconds)
     }
 
     /// Corrects the times of this run if the wall clock was set: some hosts boot without a clock,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ElectTypes
-internal import Glibc
 internal import JobRules
 internal import Linux
 internal import SystemPackage
@@ -91,7 +90,7 @@ struct CompanionFiles: ~Copyable {
             report,
             isCompanionConnected: connection != nil,
             generatorFoundJob: isFirstDaemon
-                ? Self.exists("/run/systemd/generator/\(SwitchFile.jobMark)") : nil
+                ? FileSystem.exists("/run/systemd/generator/\(SwitchFile.jobMark)") : nil
         )
     }
 
@@ -104,18 +103,15 @@ struct CompanionFiles: ~Copyable {
 
     /// The time of the last write. It is only compared for equality, so a step of the clock is harmless.
     private func version(of file: SwitchFile) -> Int? {
-        var status = stat()
-        guard unsafe stat(path(of: file), &status) == 0 else { return nil }
-        return status.st_mtim.tv_sec &* 1_000_000_000 &+ status.st_mtim.tv_nsec
+        guard let time = try? FileSystem.status(of: path(of: file)).modified else { return nil }
+        return time.seconds &* 1_000_000_000 &+ time.nanoseconds
     }
 
     /// If the directory cannot be searched, units may be running, so a hand-over must wait for them.
     private func has(_ file: SwitchFile) -> Bool {
-        let path = path(of: file)
-        return Self.exists(path) || (errno == EACCES && file == .units)
+        let error = FileSystem.lookupError(path(of: file))
+        return error == nil || (error == .permissionDenied && file == .units)
     }
-
-    private static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
 
     private func path(of file: SwitchFile) -> String { "\(directory)/\(file.rawValue)" }
 }

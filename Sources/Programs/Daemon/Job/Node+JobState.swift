@@ -9,7 +9,6 @@
 import Systemd
 internal import Control
 internal import Election
-internal import Glibc
 internal import JobRules
 internal import Linux
 internal import Paxos
@@ -76,7 +75,7 @@ extension Node {
         let outage = Outage(
             of: period.lack.rawValue,
             milliseconds: UInt64(length.wholeMilliseconds),
-            ended: timestamp(unixSeconds: time(nil) - Int((now - period.end).wholeSeconds)),
+            ended: timestamp(unixSeconds: WallClock.seconds - Int((now - period.end).wholeSeconds)),
             endedBoottime: UInt64(period.end),
             text: "\(lack) for \(length.roundedText), after \(cause)"
         )

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Election
-internal import Glibc
 internal import JobRules
+internal import Linux
 
 /// The contents of the file `timers`.
 struct TimerFile {
@@ -18,7 +18,7 @@ extension Node {
         let known = timerFile.runs ?? reporter.publisher.timerRuns.times.map { .init($0, time: $1) }
         let runs = companion.files.timerRuns(
             with: known + replica.heardTimerRuns,
-            wallClock: UInt64(clamping: time(nil)) * 1_000_000
+            wallClock: UInt64(clamping: WallClock.seconds) * 1_000_000
         )
         if runs != timerFile.runs || !timerFile.isWritten {
             let times = Dictionary(uniqueKeysWithValues: runs.map { ($0.name, $0.time) })

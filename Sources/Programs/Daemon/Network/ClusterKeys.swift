@@ -14,7 +14,6 @@ import Systemd
 internal import Control
 internal import ElectTypes
 internal import Election
-internal import Glibc
 internal import Linux
 internal import Paxos
 internal import Session
@@ -242,10 +241,9 @@ extension Node {
 
     /// Continues `keyChangeInterval` after a change in an earlier run, whose end wrote the file of keys.
     func recallKeyChange() {
-        var file = stat()
         let path = "\(state.directory.path)/\(StoredKeys.file)"
-        guard !replacedKeys.isEmpty, unsafe stat(path, &file) == 0 else { return }
-        let seconds = min(max(0, time(nil) - file.st_mtim.tv_sec), 86_400)
+        guard !replacedKeys.isEmpty, let file = try? FileSystem.status(of: path) else { return }
+        let seconds = min(max(0, WallClock.seconds - file.modified.seconds), 86_400)
         let age = Span.seconds(seconds)
         if age < Self.keyChangeInterval {
             keyIsRecentUntil = .now() + (Self.keyChangeInterval - age)

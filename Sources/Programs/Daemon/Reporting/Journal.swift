@@ -9,6 +9,7 @@ internal import Election
 internal import Glibc
 internal import Linux
 internal import Paxos
+internal import SystemPackage
 internal import Systemd
 
 /// Writes to the journal or to standard error, and drops a line instead of blocking.
@@ -79,8 +80,8 @@ struct JournalLines: ~Copyable {
     }
 
     private mutating func logLine(_ priority: Priority, _ line: String) {
-        var watched = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-        guard unsafe poll(&watched, 1, 0) == 1, watched.revents & Int16(POLLOUT) != 0 else {
+        let stream = FileDescriptor(rawValue: descriptor)
+        guard stream.isWritable else {
             lost += 1
             return
         }
@@ -89,10 +90,7 @@ struct JournalLines: ~Copyable {
         text += prefix(priority) + line
         // A pipe that poll(2) reports as writable takes this much at once.
         let bytes = text.utf8.prefix(4095) + [UInt8(ascii: "\n")]
-        let written = unsafe bytes.withUnsafeBytes { buffer in
-            unsafe Glibc.write(descriptor, buffer.baseAddress, buffer.count)
-        }
-        lost = written == bytes.count ? 0 : lost + 1
+        lost = stream.writeOnce(bytes) ? 0 : lost + 1
     }
 
     private func prefix(_ priority: Priority) -> String {

@@ -3,7 +3,6 @@
 import Systemd
 internal import Control
 internal import Election
-internal import Glibc
 internal import JobRules
 internal import Linux
 internal import Paxos
@@ -153,7 +152,7 @@ extension Node {
     func emit(_ event: Event) {
         var change = ""
         if case .decided(let decree) = event {
-            writer.doAside(reporter.history.record(decree, at: time(nil)))
+            writer.doAside(reporter.history.record(decree, at: WallClock.seconds))
             change = ": \(reporter.history.lastChange)"
         }
         if case .unsure = event, Instant.now() < reporter.sureUntil {

@@ -2,7 +2,7 @@
 
 internal import Control
 internal import Election
-internal import Glibc
+internal import Linux
 internal import Paxos
 
 /// The status that the socket and the files show. It is needed several times a second, usually with
@@ -14,7 +14,7 @@ struct StatusReport {
     let bootID: String
     private let version: String
     /// In Unix seconds.
-    var wallClock = { time(nil) }
+    var wallClock = { WallClock.seconds }
     private var last: CachedAnswer?
     private var known: CachedDecree?
 

@@ -3,7 +3,6 @@
 import Systemd
 internal import Control
 internal import Election
-internal import Glibc
 internal import Linux
 internal import Paxos
 
@@ -42,7 +41,7 @@ extension Node: ControlHost {
     }
 
     func historyBytes(limit: Int) -> [UInt8] {
-        if let job = reporter.history.correct(by: time(nil)) { writer.doAside(job) }
+        if let job = reporter.history.correct(by: WallClock.seconds) { writer.doAside(job) }
         return HistoryReply.reply(of: reporter.history.lines.suffix(limit))
     }
 

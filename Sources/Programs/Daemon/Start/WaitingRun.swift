@@ -3,7 +3,6 @@
 internal import Config
 internal import Control
 internal import Election
-internal import Glibc
 internal import JobRules
 internal import Linux
 internal import SystemPackage
@@ -16,7 +15,7 @@ final class WaitingRun {
     private let configuration: Configuration
     private let bootID: String
     private let since = Instant.now()
-    private let sinceText = timestamp(unixSeconds: time(nil))
+    private let sinceText = timestamp(unixSeconds: WallClock.seconds)
     private var control: ControlServer?
     /// It takes no step, because this host cannot lead yet.
     var jobs = JobControl(holdLimit: .zero)

@@ -3,20 +3,11 @@
 // What `run` and `sandbox` need to wrap the user's command.
 
 import Glibc
+import Linux
 
 /// The last `count` arguments as bytes, because a `String` replaces those that are not UTF-8.
 func exactCommand(count: Int) -> [[CChar]] {
-    let all = (0..<Int(CommandLine.argc)).map { index -> [CChar] in
-        guard let word = unsafe CommandLine.unsafeArgv[index] else { return [0] }
-        return unsafe Array(UnsafeBufferPointer(start: word, count: strlen(word) + 1))
-    }
-    return Array(all.suffix(count))
-}
-
-func unblockSignals() {
-    var none = sigset_t()
-    unsafe sigemptyset(&none)
-    unsafe sigprocmask(SIG_SETMASK, &none, nil)
+    Array(CurrentProcess.rawArguments.suffix(count))
 }
 
 /// Whether the parent wants a signal ignored, as nohup(1) does. signalfd(2) would still report it.
@@ -29,9 +20,8 @@ func isIgnored(signal number: Int32) -> Bool {
 /// Ends this process by a signal that it has intercepted. An exit status would not do: bash
 /// continues a script after Ctrl-C unless its child has died of SIGINT.
 func die(of number: Int32) -> Never {
-    signal(number, SIG_DFL)
-    raise(number)
-    unblockSignals()
+    Signals.raiseWithDefaultAction(number)
+    Signals.unblockAll()
     // The first process of a container survives its own signals.
     exit(128 + number)
 }

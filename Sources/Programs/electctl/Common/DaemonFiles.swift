@@ -7,7 +7,7 @@ import Config
 import Control
 import ElectClient
 import FoundationEssentials
-import Glibc
+import Linux
 
 extension Configuration {
     /// Whether there is evidence that the socket belongs to another daemon. A different path is not
@@ -17,7 +17,7 @@ extension Configuration {
         let directory = other.lastIndex(of: "/").map { String(other[...$0]) } ?? "./"
         if Self.isSameFile(directory, runtimeDirectory) { return false }
         // The status file outlasts its daemon.
-        if unsafe access("\(runtimeDirectory)/status.json", F_OK) == 0 { return true }
+        if FileSystem.exists("\(runtimeDirectory)/status.json") { return true }
         guard let text = HostProbe.file(directory + "status.json"),
             let status = try? JSONDecoder().decode(Status.self, from: Data(text.utf8))
         else { return false }
@@ -36,11 +36,11 @@ extension Configuration {
     }
 
     private static func isSameFile(_ one: String, _ other: String) -> Bool {
-        var first = stat()
-        var second = stat()
-        guard unsafe stat(one, &first) == 0, unsafe stat(other, &second) == 0 else {
+        guard let first = try? FileSystem.status(of: one),
+            let second = try? FileSystem.status(of: other)
+        else {
             return one == other
         }
-        return (first.st_dev, first.st_ino) == (second.st_dev, second.st_ino)
+        return FileIdentity(first) == FileIdentity(second)
     }
 }

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Control
-import Glibc
 import Linux
 import SystemPackage
 
 /// The unprivileged user that the daemon runs as. When electctl runs as root, it must not trust
 /// paths that this user could have manipulated.
 struct DaemonUser {
-    private let user: uid_t
-    private let group: gid_t
+    private let user: UInt32
+    private let group: UInt32
 
     /// Takes the owner of the socket's directory. Returns nil unless root talks to another user.
     init?(socket: String) {
-        var found = stat()
         let directory = FilePath(socket).removingLastComponent().appending(".").string
-        guard geteuid() == 0, unsafe stat(directory, &found) == 0, found.st_uid != 0 else {
+        guard effectiveUser() == 0, let found = try? FileSystem.status(of: directory),
+            found.userID.rawValue != 0
+        else {
             return nil
         }
-        user = found.st_uid
-        group = found.st_gid
+        user = found.userID.rawValue
+        group = found.groupID.rawValue
     }
 
     func owns(directory: String) -> Bool {
@@ -34,10 +34,11 @@ struct DaemonUser {
 
     /// Whether this user can change the file or directory at this path, or redirect the path.
     func controls(_ path: FilePath) -> Bool {
-        var found = stat()
-        guard unsafe stat(path.string, &found) == 0 else { return true }
-        let writable = found.st_gid == group ? S_IWGRP | S_IWOTH : S_IWOTH
-        return found.st_uid == user || found.st_mode & writable != 0 || controls(pathTo: path)
+        guard let found = try? FileSystem.status(of: path.string) else { return true }
+        let writable: FilePermissions =
+            found.groupID.rawValue == group ? [.groupWrite, .otherWrite] : .otherWrite
+        return found.userID.rawValue == user || !found.permissions.isDisjoint(with: writable)
+            || controls(pathTo: path)
     }
 
     /// Whether this user can make the path lead to another file. Each link of a chain counts.
@@ -53,9 +54,8 @@ struct DaemonUser {
 
     /// Acts as this user for the rest of this process.
     func become() throws(Failure) {
-        guard setgroups(0, nil) == 0, setegid(group) == 0, seteuid(user) == 0 else {
-            let error = Errno(rawValue: errno)
-            throw Failure("cannot act as the user of electd: \(error); name the key file")
+        do { try CurrentProcess.setEffective(user: user, group: group) } catch {
+            throw Failure("cannot act as the user of electd: \(error.errno); name the key file")
         }
     }
 }

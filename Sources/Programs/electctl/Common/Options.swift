@@ -7,6 +7,7 @@ import ElectClient
 import ElectTypes
 import Glibc
 import Linux
+import SystemPackage
 
 /// `--socket`, for the commands that talk to a running daemon.
 struct SocketOption: ParsableArguments {
@@ -183,7 +184,7 @@ struct ForceOptions: ParsableArguments {
 }
 
 func ask(_ risk: String, _ who: String) throws(Failure) {
-    guard isatty(STDIN_FILENO) == 1 else {
+    guard FileDescriptor.standardInput.isTerminal else {
         throw Failure(
             .usage,
             "\(who) needs a confirmation, and there is no terminal: add --yes"

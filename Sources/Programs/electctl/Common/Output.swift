@@ -2,6 +2,8 @@
 
 import Control
 import Glibc
+import Linux
+import SystemPackage
 
 // Each reply is a single write. So a reader that closes the pipe early has seen all of it or
 // nothing, and the exit status stays the same: `electctl status | grep -q db1`.
@@ -11,7 +13,7 @@ func standardOutput(_ line: String) {
 }
 
 func standardOutput(_ bytes: [UInt8]) {
-    write(bytes + [UInt8(ascii: "\n")], to: STDOUT_FILENO)
+    write(bytes + [UInt8(ascii: "\n")], to: .standardOutput)
 }
 
 func standardOutput(lines: [String]) {
@@ -21,66 +23,41 @@ func standardOutput(lines: [String]) {
 /// Folds lines to the width of the terminal. A file or a pipe gets each line whole, so that a
 /// search finds a word beside its label.
 func standardOutput(page lines: [String]) {
-    let width = terminalWidth()
+    let width = FileDescriptor.standardOutput.terminalWidth
     standardOutput(lines: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
 }
 
-private func terminalWidth() -> Int? {
-    var size = winsize()
-    guard unsafe ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else {
-        return nil
-    }
-    return Int(size.ws_col)
-}
-
 func standardError(_ line: String) {
-    write(line, to: STDERR_FILENO)
+    write(line, to: .standardError)
 }
 
 /// The user can disable colour (no-color.org).
 func wantsColour() -> Bool {
-    isatty(STDOUT_FILENO) == 1 && variable("NO_COLOR").isEmpty && variable("TERM") != "dumb"
+    FileDescriptor.standardOutput.isTerminal && variable("NO_COLOR").isEmpty
+        && variable("TERM") != "dumb"
 }
 
 /// Ends as a write would, if the reader of standard output has exited, as after `| head -n 1`.
 func endIfOutputIsClosed() {
-    var output = pollfd(fd: STDOUT_FILENO, events: 0, revents: 0)
-    guard unsafe poll(&output, 1, 0) > 0, output.revents & Int16(POLLERR) != 0 else { return }
+    guard FileDescriptor.standardOutput.isBrokenPipe else { return }
     // The parent may have ignored it, as the service manager does.
-    signal(SIGPIPE, SIG_DFL)
-    raise(SIGPIPE)
+    Signals.raiseWithDefaultAction(SIGPIPE)
 }
 
 private func variable(_ name: String) -> String {
-    unsafe getenv(name).map { unsafe String(cString: $0) } ?? ""
+    ProcessEnvironment[name] ?? ""
 }
 
-private func write(_ line: String, to descriptor: Int32) {
+private func write(_ line: String, to descriptor: FileDescriptor) {
     write(Array(line.utf8) + [UInt8(ascii: "\n")], to: descriptor)
 }
 
-private func write(_ bytes: [UInt8], to descriptor: Int32) {
-    // Ignore SIGPIPE only during the write, because child processes would inherit that.
-    let previous = signal(SIGPIPE, SIG_IGN)
-    defer { _ = signal(SIGPIPE, previous) }
-    var rest = bytes[...]
-    while !rest.isEmpty {
-        let count = unsafe rest.withUnsafeBytes {
-            unsafe Glibc.write(descriptor, $0.baseAddress, $0.count)
-        }
-        if count > 0 {
-            rest.removeFirst(count)
-        } else if errno == EAGAIN {
-            // Another program has made the pipe non-blocking.
-            var output = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-            _ = unsafe poll(&output, 1, -1)
-        } else if errno != EINTR {
-            // Ignore EPIPE, since the reader has exited. Report every other error.
-            guard descriptor == STDOUT_FILENO, errno != EPIPE else { return }
-            let reason = unsafe String(cString: strerror(errno))
-            standardError("electctl: cannot write to standard output: \(reason)")
-            exit(1)
-        }
+private func write(_ bytes: [UInt8], to descriptor: FileDescriptor) {
+    do { try descriptor.writeBlocking(bytes) } catch {
+        // Ignore EPIPE, since the reader has exited. Report every other error.
+        guard descriptor == .standardOutput, error.errno != .brokenPipe else { return }
+        standardError("electctl: cannot write to standard output: \(error.errno)")
+        exit(1)
     }
 }
 

@@ -3,7 +3,8 @@
 import Config
 import Control
 import ElectTypes
-import Glibc
+import Linux
+import SystemPackage
 
 /// An electd.conf that is invalid, or contradicts the running cluster.
 enum ConfigurationFinding: Finding, Equatable {
@@ -64,7 +65,7 @@ func examine(
     switch configuration {
     case .failure(let error):
         let problems = error.problems.map { problem in
-            let isHidden = unsafe access(problem.place.file, R_OK) != 0 && errno == EACCES
+            let isHidden = FileSystem.deniesReading(problem.place.file)
             return isHidden
                 ? ConfigurationFinding.hidden(path: problem.place.file)
                 : .wrong(problem.description)
@@ -165,10 +166,9 @@ struct KeySnapshot {
     init(reading file: KeyFile) {
         let path = file.path
         self.path = path
-        allowedOwners = [0, geteuid()]
+        allowedOwners = [0, effectiveUser()]
         if let user = HostProbe.user(named: "electd") { allowedOwners.append(user) }
-        var status = stat()
-        owner = unsafe stat(path, &status) == 0 && !file.isSecret ? status.st_uid : nil
+        owner = file.isSecret ? nil : try? FileSystem.status(of: path).userID.rawValue
         isHidden = false
         do {
             let key = try file.read()
@@ -177,7 +177,7 @@ struct KeySnapshot {
             let used = try? ClusterKey(path: "/", credentialsDirectory: directory)
             isChanged = used != nil && used != key
         } catch {
-            isHidden = unsafe access(path, R_OK) != 0 && errno == EACCES
+            isHidden = FileSystem.deniesReading(path)
             readError = error.description
         }
     }

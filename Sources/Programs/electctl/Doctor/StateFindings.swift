@@ -3,7 +3,6 @@
 import Control
 import ElectClient
 import Election
-import Glibc
 import Linux
 import StateStore
 import SystemPackage
@@ -113,7 +112,7 @@ struct StateSnapshot {
 /// The files that a running electd has open and others may have removed.
 func examine(filesOf setup: Setup) -> Examination {
     let paths = ["\(setup.stateDirectory)/record", "\(setup.runtimeDirectory)/lease"]
-    let gone = paths.filter { unsafe access($0, F_OK) != 0 && errno == ENOENT }
+    let gone = paths.filter { FileSystem.lookupError($0) == .noSuchFileOrDirectory }
     var findings = gone.map { StateFinding.gone(path: $0) }
     // The machine id may have changed since the start.
     if let directory = try? Directory.open(setup.stateDirectory),
@@ -176,7 +175,7 @@ extension StateSnapshot {
 
 enum HostProbe {
     /// Whether systemd manages this host, as in sd_booted(3).
-    static var hasSystemd: Bool { unsafe access("/run/systemd/system", F_OK) == 0 }
+    static var hasSystemd: Bool { FileSystem.exists("/run/systemd/system") }
 
     static func file(_ path: String) -> String? {
         guard let bytes = try? File.contents(path, limit: 1 << 16) else { return nil }
@@ -192,23 +191,7 @@ enum HostProbe {
         let script = "PATH=$PATH:/usr/sbin:/sbin exec timeout 5 \"$@\""
         var launch = Launch(["sh", "-c", script, "sh"] + words)
         launch.streams = (nil, nil, nil)
-        guard let (child, output) = try? launch.startWithPipe() else { return nil }
-        defer { close(output) }
-        let bytes = readAll(output)
-        var status: Int32 = 0
-        while unsafe waitpid(child, &status, 0) < 0, errno == EINTR {}
-        return status == 0 ? String(decoding: bytes, as: UTF8.self) : nil
-    }
-
-    private static func readAll(_ descriptor: Int32) -> [UInt8] {
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 4096)
-        while true {
-            let count = unsafe read(descriptor, &chunk, chunk.count)
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { return bytes }
-            bytes += chunk[..<count]
-        }
+        return launch.captureOutput().map { String(decoding: $0, as: UTF8.self) }
     }
 
     static func mainProcess(of unit: String) -> Int32? {

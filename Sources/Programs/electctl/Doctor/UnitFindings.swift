@@ -3,7 +3,6 @@
 import Config
 import Control
 import ElectTypes
-import Glibc
 import JobRules
 import Linux
 
@@ -189,7 +188,7 @@ extension UnitReport {
         let companion = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap {
             CompanionProcess(text: $0).id
         }
-        let isAlive = companion.map { kill($0, 0) == 0 || errno == EPERM } ?? false
+        let isAlive = companion.map(ProcessStatus.exists) ?? false
         let bytes = try? File.contents(SwitchFile.report.path(runtime: runtime), limit: 1 << 20)
         self.init(text: isAlive ? String(decoding: bytes ?? [], as: UTF8.self) : "")
     }

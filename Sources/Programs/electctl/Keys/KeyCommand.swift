@@ -5,7 +5,6 @@ import Config
 import Control
 import ElectClient
 import ElectTypes
-import Glibc
 import Linux
 import SystemPackage
 
@@ -92,7 +91,7 @@ extension KeyCommand {
             // The new key stays here until electd has it, even if this run is interrupted.
             let next = KeyFile(file.target + ".next")
             do {
-                let isResumed = unsafe access(next.path, F_OK) == 0
+                let isResumed = FileSystem.exists(next.path)
                 if !isResumed {
                     let reply = try send(file, to: &electd)
                     if reply.isChange { return printResult(reply) }
@@ -107,7 +106,7 @@ extension KeyCommand {
                     // Without a reply, electd may have taken the key.
                     if error.status == .unreachable { throw error }
                     if isResumed { throw keeping(next, after: error) }
-                    unsafe unlink(next.path)
+                    FileSystem.removeFile(next.path)
                     throw error
                 }
                 do throws(SystemError) {
@@ -117,7 +116,7 @@ extension KeyCommand {
                         "\(error): electd has the new key of \(next.path); move it to \(file.path)"
                     )
                 }
-                unsafe unlink(next.path)
+                FileSystem.removeFile(next.path)
                 if !reply.without.isEmpty { try demandOneChange(&electd) }
                 printResult(reply, written: file.path)
             } catch let error as SystemError {
@@ -190,7 +189,7 @@ extension KeyCommand {
             let name = path.lastComponent?.string ?? ""
             let copy = try directory.createAside(name, mode: 0o600)
             let aside = copy.path
-            defer { unsafe unlink(aside) }
+            defer { FileSystem.removeFile(aside) }
             try copy.write(File.contents(source, limit: 4096), at: 0)
             try copy.copyOwner(of: directory.open(name))
             try copy.sync()

@@ -3,7 +3,6 @@
 import Config
 import Control
 import ElectTypes
-import Glibc
 import Linux
 
 /// The file from which electd takes the cluster key at its next start.
@@ -20,9 +19,9 @@ struct KeyFile {
 
     /// The credential of this process, which in a container is that of electd too.
     private static var ownCredential: String? {
-        guard let directory = unsafe getenv("CREDENTIALS_DIRECTORY") else { return nil }
-        let path = unsafe String(cString: directory) + "/cluster.key"
-        return unsafe access(path, F_OK) == 0 ? path : nil
+        guard let directory = ProcessEnvironment["CREDENTIALS_DIRECTORY"] else { return nil }
+        let path = directory + "/cluster.key"
+        return FileSystem.exists(path) ? path : nil
     }
 
     init(_ path: String, copy: String? = nil) {
@@ -85,7 +84,7 @@ extension Configuration {
     var keySource: String {
         guard runtimeDirectory == SwitchFile.defaultRuntime, HostProbe.hasSystemd,
             let source = KeyFile.credentialSource(of: "electd.service"),
-            unsafe access(source, F_OK) == 0
+            FileSystem.exists(source)
         else { return clusterKeyPath }
         return source
     }

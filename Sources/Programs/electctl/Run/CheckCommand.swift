@@ -30,9 +30,10 @@ struct CheckCommand: ParsableCommand {
         guard once else { return try Checker(log: standardError).run(read: file.read) }
         let configuration = try file.read()
         if configuration.ready.checks.isEmpty { return standardError(Checker.nothingToCheck) }
-        let ownUser = HostProbe.program("id", "-un")?.split(separator: "\n").first ?? "\(geteuid())"
-        if unsafe getenv(Self.mark) != nil {
-            unsafe unsetenv(Self.mark)
+        let ownUser =
+            HostProbe.program("id", "-un")?.split(separator: "\n").first ?? "\(effectiveUser())"
+        if ProcessEnvironment[Self.mark] != nil {
+            ProcessEnvironment[Self.mark] = nil
         } else if effectiveUser() == 0, HostProbe.hasSystemd {
             if let hasPassed = runWithDropIns() {
                 if hasPassed { return }
@@ -72,9 +73,8 @@ struct CheckCommand: ParsableCommand {
             ["systemd-run", "--quiet", "--pipe", "--collect"]
             + (settings + ["Environment=\(Self.mark)=1"]).map { "--property=\($0)" }
             + [SymbolicLink.resolve("/proc/self/exe"), "check", "--once", "--config", absolute]
-        var status: Int32 = -1
-        if let child = try? Launch(words).start() { _ = unsafe waitpid(child, &status, 0) }
-        if status == 0 || status == Control.ExitCode.no.rawValue << 8 { return status == 0 }
+        let status = (try? Launch(words).start()).flatMap(Children.wait)
+        if status == 0 || status == Control.ExitCode.no.rawValue { return status == 0 }
         standardError("warning: this run lacks the lines of \(paths.joined(separator: ", "))")
         return nil
     }
@@ -106,12 +106,12 @@ struct CheckCommand: ParsableCommand {
                 separator: "\n"
             )
         else { throw Failure(.failure, "cannot ask systemd for the environment of its services") }
-        clearenv()
+        ProcessEnvironment.removeAll()
         for parts in variables.map({ $0.split(separator: "=", maxSplits: 1) }) where !parts.isEmpty
         {
-            unsafe setenv(String(parts[0]), parts.dropFirst().joined(), 1)
+            ProcessEnvironment[String(parts[0])] = parts.dropFirst().joined()
         }
-        umask(0o022)
+        CurrentProcess.setUmask(0o022)
     }
 }
 

@@ -20,7 +20,7 @@ struct GroupSignals {
         {
             pending |= seen
             sleeper = Self.startSleeper()
-            kill(old, SIGKILL)
+            Signals.send(SIGKILL, to: old)
         }
         let bit = UInt64(1) << UInt64(signal - 1)
         defer { pending &= ~bit }
@@ -37,9 +37,9 @@ struct GroupSignals {
 
     /// The sleeper may have been reaped unnoticed, and its number may then be another program's.
     mutating func close() {
-        guard let process = sleeper.take(), waitpid(process, nil, WNOHANG) == 0 else { return }
-        kill(process, SIGKILL)
-        waitpid(process, nil, 0)
+        guard let process = sleeper.take(), Children.isRunning(process) else { return }
+        Signals.send(SIGKILL, to: process)
+        Children.wait(for: process)
     }
 
     mutating func recordEnd(of process: Int32) {

@@ -75,7 +75,7 @@ struct JobWatch: ~Copyable {
     /// end a descendant.
     private var killDelay = Backoff.repeatedKill.first
 
-    private let callerGroup = getpgrp()
+    private let callerGroup = CurrentProcess.group
     /// With a terminal, the command stays in the process group of the caller, so that keys and job
     /// control reach the whole pipeline, such as a pager after the command.
     private let hasTerminal = Children.haveTerminal
@@ -119,7 +119,7 @@ struct JobWatch: ~Copyable {
         do throws(SystemError) {
             try Children.adoptOrphans()
             lockMemory()
-            let electctl = getpid()
+            let electctl = CurrentProcess.id
             let guardian = try Children.fork()
             if guardian == 0 {
                 try standGuard(for: electctl)
@@ -175,7 +175,7 @@ struct JobWatch: ~Copyable {
         try endInTime(for: electctl)
         try? addresses.removeLeftovers()
         hold?.letGo()
-        if hasTerminal, getppid() == electctl { kill(electctl, SIGCONT) }
+        if hasTerminal, CurrentProcess.parent == electctl { Signals.send(SIGCONT, to: electctl) }
     }
 
     /// Returns when the guard has ended and nothing of the command is left. The result is the exit
@@ -185,7 +185,7 @@ struct JobWatch: ~Copyable {
             let hasStarted = record.process != 0 || record.status != nil
             if hasStarted { try passSignals() }
             // This wakes the guard, which limits the time that the command takes to react.
-            if record.exitSignal != 0 { kill(guardian, SIGCHLD) }
+            if record.exitSignal != 0 { Signals.send(SIGCHLD, to: guardian) }
             // In a container electctl may be process 1, which has other children as well.
             while let news = try Children.next() {
                 if news.status != nil { groupSignals?.recordEnd(of: news.process) }
@@ -208,7 +208,7 @@ struct JobWatch: ~Copyable {
                     let tolerance = tenure.cause == .handOver ? .seconds(1) : tenure.tolerance
                     due = min(due, tenure.endingSince + tolerance)
                 }
-                if now >= due { kill(guardian, SIGKILL) }
+                if now >= due { Signals.send(SIGKILL, to: guardian) }
                 try wait(until: max(due, now + .milliseconds(5)), hasStarted)
             }
         }
@@ -234,7 +234,7 @@ struct JobWatch: ~Copyable {
                 lingerUntil = min(lingerUntil, now + (tenure.grace ?? Tenure.timeToStop))
             }
             if now >= lingerUntil { tenure.end(.leftBehind, at: now) }
-            if let electctl, getppid() != electctl { tenure.end(.unguarded, at: now) }
+            if let electctl, CurrentProcess.parent != electctl { tenure.end(.unguarded, at: now) }
             switch tenure.decide(at: now) {
             case .run(let until): try wait(until: min(until, lingerUntil))
             case .end(let killAt):
@@ -260,7 +260,11 @@ struct JobWatch: ~Copyable {
     }
 
     private func signalAll(_ signal: Int32) throws(SystemError) -> Bool {
-        try Children.signalAll(signal, group: record.group, shared: [getpgrp(), callerGroup])
+        try Children.signalAll(
+            signal,
+            group: record.group,
+            shared: [CurrentProcess.group, callerGroup]
+        )
     }
 
     /// Collects the descendants that have ended or stopped. Returns whether any is left.
@@ -273,7 +277,7 @@ struct JobWatch: ~Copyable {
                     record.status = status
                 } else if hasTerminal, let electctl {
                     // The shell gets the terminal back when electctl stops too.
-                    kill(electctl, SIGSTOP)
+                    Signals.send(SIGSTOP, to: electctl)
                 }
             }
             return true
@@ -297,8 +301,9 @@ struct JobWatch: ~Copyable {
             let process = record.process
             guard signal != SIGCHLD, process != 0 else { continue }
             let hasArrived =
-                groupSignals?.wasSentToGroup(signal) == true && getpgid(process) == callerGroup
-            if !isKey, !hasArrived { kill(process, signal) }
+                groupSignals?.wasSentToGroup(signal) == true
+                && ProcessStatus.group(of: process) == callerGroup
+            if !isKey, !hasArrived { Signals.send(signal, to: process) }
         }
     }
 

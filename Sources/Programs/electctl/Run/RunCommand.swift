@@ -56,9 +56,9 @@ struct RunCommand: ParsableCommand {
 
     func run() throws {
         // A process inherits blocked signals from its parent.
-        unblockSignals()
+        Signals.unblockAll()
         // It also inherits ignored ones. Without SIGCHLD, no exit status could be read.
-        signal(SIGCHLD, SIG_DFL)
+        Signals.restoreDefault(SIGCHLD)
         ignoreReloads()
         guard Children.canBeFound else {
             throw Failure(
@@ -72,8 +72,7 @@ struct RunCommand: ParsableCommand {
     /// A signal that reloads the job is sent on all hosts, and must not end a standby.
     private func ignoreReloads() {
         for number in [SIGUSR1, SIGUSR2] + (Children.haveTerminal ? [] : [SIGHUP]) {
-            // The command would inherit SIG_IGN, but not a handler. Keep that of nohup(1).
-            if let inherited = signal(number, { _ in }) { signal(number, inherited) }
+            Signals.ignoreUntilExec(number)
         }
     }
 
@@ -97,7 +96,7 @@ struct RunCommand: ParsableCommand {
         while true {
             do { return try runOnce(readiness) } catch {
                 guard error.status == .lost else { throw error }
-                unblockSignals()
+                Signals.unblockAll()
                 standardError("electctl: \(error.message); waiting to run it again")
             }
         }
@@ -210,9 +209,9 @@ struct RunCommand: ParsableCommand {
         _ hold: consuming Hold,
         _ readiness: ReadyReporter
     ) throws(Failure) -> Int32 {
-        unsafe setenv("ELECTD_EPOCH", "\(epoch)", 1)
-        unsafe setenv("ELECTD_LEADER", status.selfName, 1)
-        unsafe setenv("ELECTD_CLUSTER", status.cluster, 1)
+        ProcessEnvironment["ELECTD_EPOCH"] = "\(epoch)"
+        ProcessEnvironment["ELECTD_LEADER"] = status.selfName
+        ProcessEnvironment["ELECTD_CLUSTER"] = status.cluster
         let tenure = Tenure(epoch: epoch, grace: grace)
         let arguments = exactCommand(count: command.count)
         var watch: JobWatch

@@ -27,7 +27,7 @@ struct Sandbox: ~Copyable {
 
     init() throws(SystemError) {
         // If SIGCHLD were inherited as ignored, no exit status could be read.
-        signal(SIGCHLD, SIG_DFL)
+        Signals.restoreDefault(SIGCHLD)
         let wanted = [SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM].filter { !isIgnored(signal: $0) }
         let signals = try SignalSource(wanted)
         directory = try Self.createDirectory()
@@ -67,7 +67,7 @@ struct Sandbox: ~Copyable {
             "ELECTD_SANDBOX_SOCKETS": hosts.map(\.socket),
             "ELECTD_SANDBOX_PIDS": hosts.map { "\($0.process)" },
         ]
-        for (name, values) in variables { unsafe setenv(name, values.joined(separator: " "), 1) }
+        for (name, values) in variables { ProcessEnvironment[name] = values.joined(separator: " ") }
         var launch = Launch(bytes: command)
         launch.signalAtParentEnd = SIGTERM
         let process = try launch.start()
@@ -79,7 +79,7 @@ struct Sandbox: ~Copyable {
                 // The terminal sends the signal for a key such as Ctrl-C to the command too, so do
                 // not forward it.
                 let isKey = isFromKernel && [SIGINT, SIGQUIT].contains(signal)
-                if signal != SIGCHLD, !isKey { kill(process, signal) }
+                if signal != SIGCHLD, !isKey { Signals.send(signal, to: process) }
             }
             guard let status = reap()[process] else { continue }
             if wasInterrupted, status == 128 + SIGINT { throw Interruption(signal: SIGINT) }
@@ -99,8 +99,8 @@ struct Sandbox: ~Copyable {
     /// Uses SIGKILL, because no state is worth a hand-over, and a test may have frozen a daemon.
     func remove() {
         for host in hosts where host.isRunning {
-            kill(host.process, SIGKILL)
-            waitpid(host.process, nil, 0)
+            Signals.send(SIGKILL, to: host.process)
+            Children.wait(for: host.process)
         }
         do { try FileManager.default.removeItem(atPath: directory) } catch {
             standardError("electctl: cannot remove \(directory): \(error)")
@@ -111,10 +111,10 @@ struct Sandbox: ~Copyable {
         let inherited = ProcessInfo.processInfo.environment
         let hidden = inherited.filter { Self.serviceVariables.contains($0.key) }
         for name in inherited.keys where name.hasPrefix("ELECTD_") || hidden[name] != nil {
-            unsafe unsetenv(name)
+            ProcessEnvironment[name] = nil
         }
         for index in hosts.indices { try hosts[index].start() }
-        for (name, value) in hidden { unsafe setenv(name, value, 1) }
+        for (name, value) in hidden { ProcessEnvironment[name] = value }
     }
 
     /// If another host has won the first election, this asks it to hand over, so that a program
@@ -155,10 +155,6 @@ struct Sandbox: ~Copyable {
             preferred.hasPrefix("/") && preferred.utf8.count <= 60
             && preferred.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
         let parent = FilePath(isUsable ? preferred : "/tmp").string
-        var path = Array("\(parent)/electd-sandbox.XXXXXX".utf8CString)
-        guard unsafe mkdtemp(&path) != nil else {
-            throw SystemError("create a directory in", parent, Errno(rawValue: errno))
-        }
-        return String(decoding: path.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)
+        return try FileSystem.createTemporaryDirectory(named: "electd-sandbox", in: parent)
     }
 }

@@ -66,6 +66,6 @@ struct SandboxHost {
     private static var daemon: String {
         let directory = FilePath(SymbolicLink.resolve("/proc/self/exe")).removingLastComponent()
         let candidates = ["\(directory)/electd", "\(directory)/../sbin/electd"]
-        return candidates.first { unsafe access($0, X_OK) == 0 } ?? "electd"
+        return candidates.first(where: FileSystem.isExecutable) ?? "electd"
     }
 }

@@ -5,7 +5,6 @@ import Control
 import ElectClient
 import ElectTypes
 import Election
-import Glibc
 import Linux
 import StateStore
 import SystemPackage
@@ -249,7 +248,7 @@ extension Configuration {
 
     /// The keys that electd would read; nil if there is no key file.
     func clusterKeys() throws(Failure) -> [ClusterKey]? {
-        let passed = unsafe getenv("CREDENTIALS_DIRECTORY").map { unsafe String(cString: $0) }
+        let passed = ProcessEnvironment["CREDENTIALS_DIRECTORY"]
         do { return try ClusterKey.all(path: keySource, credentialsDirectory: passed) } catch {
             if (try? FileIdentity(error.problems[0].place.file)) == nil { return nil }
             throw Failure(error)

@@ -216,34 +216,29 @@ struct JoinCommand: ParsableCommand {
     /// The shell would run the text that was pasted after the token. A long paste arrives in
     /// pieces, so this waits for a pause.
     private static func discardInput(of source: FileDescriptor) {
-        var more = pollfd(fd: source.rawValue, events: Int16(POLLIN), revents: 0)
-        while tcflush(source.rawValue, TCIFLUSH) == 0, unsafe poll(&more, 1, 300) > 0 {}
+        while source.discardTerminalInput(), source.isReadable(within: .milliseconds(300)) {}
         // A line without its end does not wake poll(2).
-        tcflush(source.rawValue, TCIFLUSH)
+        source.discardTerminalInput()
     }
 
     /// Stops reading at the end of the token, so that a person need not end the input.
     private func readToken(from source: FileDescriptor) throws -> Token {
         var fault = Token.Fault.missing
-        do {
-            let isTerminal = isatty(source.rawValue) == 1
+        do throws(SystemError) {
+            let isTerminal = source.isTerminal
             if isTerminal { standardError("paste the token, and press Enter:") }
             var input: [UInt8] = []
-            var chunk = [UInt8](repeating: 0, count: 4096)
             while fault != .damaged, input.count < 1 << 16 {
-                let count = try unsafe chunk.withUnsafeMutableBytes {
-                    try unsafe source.read(into: $0)
-                }
-                if count == 0 { break }
-                input += chunk[..<count]
+                let chunk = try source.read(upTo: 4096)
+                if chunk.isEmpty { break }
+                input += chunk
                 do throws(Token.Fault) { return try Token(in: input) } catch { fault = error }
-                var more = pollfd(fd: source.rawValue, events: Int16(POLLIN), revents: 0)
-                if isTerminal, fault != .damaged, unsafe poll(&more, 1, 2000) == 0 {
+                if isTerminal, fault != .damaged, !source.isReadable(within: .seconds(2)) {
                     standardError("\(fault.rawValue): paste the rest and press Enter, or Ctrl-C")
                 }
             }
         } catch {
-            throw Failure(.failure, "cannot read \(tokenFile ?? "the token"): \(error)")
+            throw Failure(.failure, "cannot read \(tokenFile ?? "the token"): \(error.errno)")
         }
         throw Failure(
             .refused,

@@ -26,9 +26,8 @@ struct Service {
             launch.signalAtParentEnd = SIGTERM
             child = try launch.start()
         } catch { throw Failure(error) }
-        var result: Int32 = 0
         // If SIGCHLD is ignored there is no result, and the next step shows a failure.
-        _ = unsafe waitpid(child, &result, 0)
+        let result = Children.wait(for: child) ?? 0
         if result == 0 { return }
         throw Failure(
             .failure,

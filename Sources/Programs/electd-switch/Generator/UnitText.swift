@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Glibc
 import JobRules
+import Linux
 
 /// The assignments in a unit file and its drop-ins (systemd.syntax(7)). Sections are ignored,
 /// because the keys that electd reads are unique.
@@ -27,22 +27,12 @@ struct UnitText {
     }
 
     private mutating func read(_ path: String) {
-        // A pipe or a device in a unit directory must not block the boot.
-        var status = stat()
-        guard unsafe stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
-            let file = unsafe fopen(path, "re")
-        else { return }
-        var buffer: UnsafeMutablePointer<CChar>?
-        var capacity = 0
-        defer {
-            unsafe free(buffer)
-            unsafe fclose(file)
-        }
         var line = ""
-        while unsafe getline(&buffer, &capacity, file) > 0, let start = unsafe buffer {
-            let part = unsafe String(cString: start + strspn(start, " \t"))
+        // A pipe or a device in a unit directory must not block the boot.
+        for text in FileSystem.lines(ofRegularFile: path) {
+            let part = text.drop { $0 == " " || $0 == "\t" }
             if part.hasPrefix("#") || part.hasPrefix(";") { continue }
-            line += trimmed(part[...])
+            line += trimmed(part)
             if line.hasSuffix("\\") {
                 line = "\(line.dropLast()) "
                 continue

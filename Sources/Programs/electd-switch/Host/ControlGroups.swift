@@ -89,7 +89,7 @@ struct ControlGroups {
                 continue
             }
             killed.insert(unit)
-            if overwrite("\(path)/cgroup.kill", with: "1") { continue }
+            if FileSystem.overwrite("\(path)/cgroup.kill", with: "1") { continue }
             // Linux before 5.14 has no cgroup.kill. Repeat this, because processes may fork.
             for _ in 0..<20 { send(SIGKILL, to: processes(below: path)) }
         }
@@ -110,7 +110,7 @@ struct ControlGroups {
 
     private func send(_ signal: Int32, to processes: [pid_t]) {
         // A process of another PID namespace is shown as 0.
-        for process in processes where process > 0 { _ = Glibc.kill(process, signal) }
+        for process in processes where process > 0 { Signals.send(signal, to: process) }
     }
 
     private func processes(below path: String) -> [pid_t] {

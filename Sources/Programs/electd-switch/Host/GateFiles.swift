@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Systemd
-import Glibc
 import JobRules
 import Linux
 
@@ -32,8 +31,10 @@ struct GateFiles {
         var hasChanged = false
         for directory in directories {
             for unit in units(with: Self.name, in: directory) where gates[unit] == nil {
-                if unsafe unlink("\(directory)/\(unit).d/\(Self.name)") == 0 { hasChanged = true }
-                _ = unsafe rmdir("\(directory)/\(unit).d")
+                if FileSystem.removeFile("\(directory)/\(unit).d/\(Self.name)") {
+                    hasChanged = true
+                }
+                FileSystem.removeDirectoryIfEmpty("\(directory)/\(unit).d")
             }
         }
         for (unit, text) in gates {
@@ -75,7 +76,7 @@ struct GateFiles {
     }
 
     private func units(with file: String, in directory: String) -> [UnitName] {
-        entries(of: directory).filter { unsafe access("\(directory)/\($0)/\(file)", F_OK) == 0 }
+        entries(of: directory).filter { FileSystem.exists("\(directory)/\($0)/\(file)") }
             .map { UnitName($0.stem) }
     }
 }

@@ -3,6 +3,7 @@
 import Glibc
 import JobRules
 import Linux
+import SystemPackage
 
 /// Notices when the daemon of an init script dies and leaves children, such as one for each client.
 /// systemd calls such a service running, because it does not know the main process.
@@ -113,9 +114,10 @@ struct ScriptWatch {
 
     /// Nil if the file is missing, or if every user can write to it.
     private static func owner(of path: String) -> uid_t? {
-        var status = stat()
-        guard unsafe lstat(path, &status) == 0, status.st_mode & S_IWOTH == 0 else { return nil }
-        return status.st_uid
+        guard let status = try? FileSystem.status(of: path, followingLink: false),
+            !status.permissions.contains(.otherWrite)
+        else { return nil }
+        return status.userID.rawValue
     }
 
     private static func process(in file: String) -> pid_t? {

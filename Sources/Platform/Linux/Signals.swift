@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Glibc
+
+/// Sends signals, and sets how this process reacts to them. `SignalSource` receives them in a loop.
+package enum Signals {
+    /// Ignores errors, because the process may have just ended.
+    package static func send(_ number: Int32, to process: Int32) { kill(process, number) }
+
+    /// Undoes a handler, or an "ignore" that this process has inherited from its parent.
+    package static func restoreDefault(_ number: Int32) { signal(number, SIG_DFL) }
+
+    /// Sends a signal to this thread, and lets it have its default effect.
+    package static func raiseWithDefaultAction(_ number: Int32) {
+        restoreDefault(number)
+        raise(number)
+    }
+
+    /// Ignores a signal in this process, without changing its effect on the programs that it starts.
+    package static func ignoreUntilExec(_ number: Int32) {
+        // A program would inherit SIG_IGN, but not a handler. Keep the SIG_IGN of nohup(1).
+        if let inherited = signal(number, { _ in }) { signal(number, inherited) }
+    }
+
+    package static func unblockAll() {
+        var none = sigset_t()
+        unsafe sigemptyset(&none)
+        unsafe sigprocmask(SIG_SETMASK, &none, nil)
+    }
+}
