@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Linux
+
+/// Finds out facts about this host from its files and from programs such as systemctl(1).
+enum HostProbe {
+    /// Whether systemd manages this host, as in sd_booted(3).
+    static var hasSystemd: Bool { FileSystem.exists("/run/systemd/system") }
+
+    static func file(_ path: String) -> String? {
+        guard let bytes = try? File.contents(path, limit: 1 << 16) else { return nil }
+        let text = String(decoding: bytes, as: UTF8.self)
+        return text.hasSuffix("\n") ? String(text.dropLast()) : text
+    }
+
+    /// Returns nil if the program fails or takes more than five seconds.
+    static func program(_ words: String...) -> String? { program(words) }
+
+    static func program(_ words: [String]) -> String? {
+        // The PATH of users may lack the programs of administrators.
+        let script = "PATH=$PATH:/usr/sbin:/sbin exec timeout 5 \"$@\""
+        var launch = Launch(["sh", "-c", script, "sh"] + words)
+        launch.streams = (nil, nil, nil)
+        return launch.captureOutput().map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    static func mainProcess(of unit: String) -> Int32? {
+        let text = program("systemctl", "show", "-P", "MainPID", unit) ?? ""
+        return Int32(text.filter(\.isNumber)).flatMap { $0 > 0 ? $0 : nil }
+    }
+
+    /// This program is static, and the NSS modules that getpwnam(3) loads would crash it. So it
+    /// uses getent(1).
+    static func user(named name: String) -> UInt32? {
+        let fields = program("getent", "passwd", name)?.split(
+            separator: ":",
+            omittingEmptySubsequences: false
+        )
+        return fields.flatMap { $0.count > 2 ? UInt32($0[2]) : nil }
+    }
+
+    /// Finds `Key: value` or `Key=value`, as /proc and systemctl print them.
+    static func value(_ key: String, in text: String, _ separator: Character = ":") -> String? {
+        for line in text.split(separator: "\n") where line.hasPrefix("\(key)\(separator)") {
+            let rest = line.dropFirst(key.count + 1)
+            return String(rest.drop { $0 == " " || $0 == "\t" })
+        }
+        return nil
+    }
+}
