@@ -237,5 +237,5 @@ public struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvert
 }
 
 extension Configuration {
-    package var socket: String { "\(runtimeDirectory)/electd.sock" }
+    package var socket: String { RuntimeFile.socket.path(in: runtimeDirectory) }
 }

@@ -7,6 +7,5 @@ import Linux
 /// Check this before starting work under a new hold. A restarted electd grants every hold at first,
 /// because it takes the caller for one whose work is still running.
 package func areJobsBlocked(beside socket: String) -> Bool {
-    let directory = socket.lastIndex(of: "/").map { socket[...$0] } ?? ""
-    return FileSystem.exists("\(directory)blocked")
+    FileSystem.exists(RuntimeFile.blocked.path(beside: socket))
 }

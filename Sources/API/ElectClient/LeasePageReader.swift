@@ -30,7 +30,7 @@ public struct LeasePageReader: ~Copyable {
     public static var usualPath: String { path(beside: Electd.socket) }
 
     package static func path(beside socket: String) -> String {
-        "\(socket.lastIndex(of: "/").map { socket[...$0] } ?? "")lease"
+        RuntimeFile.lease.path(beside: socket)
     }
 
     private let path: String
@@ -155,8 +155,9 @@ public struct LeasePageReader: ~Copyable {
         guard effectiveUser() == 0, path == self.path(beside: path) else {
             return try File.open(path)
         }
-        let directory = try Directory.open("\(path.dropLast("lease".count)).")
-        return try directory.open("lease")
+        let name = RuntimeFile.lease.rawValue
+        let directory = try Directory.open("\(path.dropLast(name.count)).")
+        return try directory.open(name)
     }
 
     private static func map(

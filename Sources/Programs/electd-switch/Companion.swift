@@ -51,7 +51,7 @@ struct Companion: ~Copyable {
         self.runtime = runtime
         self.files = files
         self.signals = signals
-        socket = "\(runtime)/electd.sock"
+        socket = RuntimeFile.socket.path(in: runtime)
         timers = TimerStamps(runtime: runtime)
         readiness = HostReadiness(socket: socket, moveAfter: configuration.moveAfter)
         writesGates = target == Side.leader.target && runtime == SwitchFile.defaultRuntime

@@ -125,7 +125,7 @@ extension Containers: FileContents {
 }
 
 extension JobBlock: FileContents {
-    package static let fileName = "blocked"
+    package static let fileName = RuntimeFile.blocked.rawValue
 
     package init(text: String) { self = text.isEmpty ? .stopped : .stopping }
     package var text: String { self == .stopping ? "stopping\n" : "" }

@@ -55,11 +55,11 @@ struct WatchedFile: Sendable {
 extension WatchedFile {
     static func ofRun(state: String, runtime: String) -> [WatchedFile] {
         let page = WatchedFile(
-            "\(runtime)/lease",
+            RuntimeFile.lease.path(in: runtime),
             whenGone: "programs of this host cannot see who leads; restart electd"
         )
         let socket = WatchedFile(
-            "\(runtime)/electd.sock",
+            RuntimeFile.socket.path(in: runtime),
             whenGone: "programs of this host cannot ask electd; restart it"
         )
         let record = WatchedFile(

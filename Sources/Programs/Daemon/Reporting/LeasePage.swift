@@ -29,7 +29,7 @@ struct LeasePage: ~Copyable {
     let identity: Identity
     private var last: Answer?
 
-    static let fileName = "lease"
+    static let fileName = RuntimeFile.lease.rawValue
 
     /// A valid page stays unchanged, because the lease of the last run may still be valid.
     ///

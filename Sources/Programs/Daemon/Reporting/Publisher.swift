@@ -202,7 +202,9 @@ struct StatusFile {
     /// The contents of the file `members`; nil before they were read.
     private var members: [UInt8]?
 
-    static let names = (json: "status.json", environment: "status.env", members: "members")
+    static let names = (
+        json: RuntimeFile.status.rawValue, environment: "status.env", members: "members"
+    )
 
     init() {}
 

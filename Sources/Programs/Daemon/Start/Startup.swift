@@ -99,7 +99,7 @@ struct Startup {
     private func listen() throws(StartupError) -> UnixListener {
         do throws(ListenError) {
             if let inherited = try inheritedListener() { return inherited }
-            let path = "\(configuration.runtimeDirectory)/electd.sock"
+            let path = RuntimeFile.socket.path(in: configuration.runtimeDirectory)
             return try UnixListener(path: path, mode: 0o660)
         } catch {
             throw .failed(error.description)

@@ -17,8 +17,8 @@ extension Configuration {
         let directory = other.lastIndex(of: "/").map { String(other[...$0]) } ?? "./"
         if Self.isSameFile(directory, runtimeDirectory) { return false }
         // The status file outlasts its daemon.
-        if FileSystem.exists("\(runtimeDirectory)/status.json") { return true }
-        guard let text = HostProbe.file(directory + "status.json"),
+        if FileSystem.exists(RuntimeFile.status.path(in: runtimeDirectory)) { return true }
+        guard let text = HostProbe.file(RuntimeFile.status.path(beside: other)),
             let status = try? JSONDecoder().decode(Status.self, from: Data(text.utf8))
         else { return false }
         return status.cluster != clusterName

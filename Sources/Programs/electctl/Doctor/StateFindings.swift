@@ -111,7 +111,9 @@ struct StateSnapshot {
 
 /// The files that a running electd has open and others may have removed.
 func examine(filesOf setup: Setup) -> Examination {
-    let paths = ["\(setup.stateDirectory)/record", "\(setup.runtimeDirectory)/lease"]
+    let paths = [
+        "\(setup.stateDirectory)/record", RuntimeFile.lease.path(in: setup.runtimeDirectory),
+    ]
     let gone = paths.filter { FileSystem.lookupError($0) == .noSuchFileOrDirectory }
     var findings = gone.map { StateFinding.gone(path: $0) }
     // The machine id may have changed since the start.

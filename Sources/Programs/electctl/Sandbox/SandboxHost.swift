@@ -16,7 +16,7 @@ struct SandboxHost {
     private(set) var process: Int32 = 0
     var isRunning = false
 
-    var socket: String { "\(directory)/electd.sock" }
+    var socket: String { RuntimeFile.socket.path(in: directory) }
     var log: String { HostProbe.file("\(directory)/electd.log") ?? "" }
 
     /// Nil if the daemon does not answer.

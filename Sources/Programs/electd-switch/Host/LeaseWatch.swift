@@ -29,7 +29,7 @@ struct LeaseWatch: ~Copyable {
 
     /// Returns nil if this host has no lease or the page is unreadable.
     mutating func times() -> LeaseTimes? {
-        if page == nil { page = try? LeasePageReader(path: "\(runtime)/lease") }
+        if page == nil { page = try? LeasePageReader(path: RuntimeFile.lease.path(in: runtime)) }
         // `lease()` opens a replaced page again, and checks boot and clock.
         guard page?.lease() != nil, let fields = page?.read() else { return nil }
         return LeaseTimes(fields, stopGuard: stopGuard, now: .now())
@@ -43,7 +43,7 @@ struct LeaseWatch: ~Copyable {
         else { return }
         let isOld = status?.answer.decree != fields.decree || status?.answer.leader != fields.leader
         guard clusterID != fields.clusterID || (follows && fields.answer == .follower && isOld),
-            var electd = try? Electd(socket: "\(runtime)/electd.sock")
+            var electd = try? Electd(socket: RuntimeFile.socket.path(in: runtime))
         else { return }
         electd.timeout = Duration(UnitWatch.limit)
         if let new = try? electd.status() {
