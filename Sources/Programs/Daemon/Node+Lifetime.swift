@@ -44,7 +44,7 @@ extension Node {
         reporter.counters.begin(decided)
         for remark in state.remarks + network.remarks { warn(remark) }
         if let remark = reporter.history.remark { warn(remark) }
-        if let job = reporter.history.begin(decided) { writer.doAside(job) }
+        if let job = reporter.history.begin(decided) { writer.submit(.history, job) }
         var recovered = recovered
         recovered.versions = settings.versions
         step(.started(recovered), at: .now())
@@ -141,7 +141,7 @@ extension Node {
         else { return }
         state.outlived = survivors
         let path = state.directory.path
-        writer.doAside { () throws(SystemError) in
+        writer.submit(.outlivedSurvivors) { () throws(SystemError) in
             try OutlivedSurvivors.write(survivors, of: cluster, in: Directory.open(path))
         }
     }
@@ -153,7 +153,7 @@ extension Node {
         state.hasAskedToLeave = hasAsked
         let path = state.directory.path
         let me = me
-        writer.doAside { () throws(SystemError) in
+        writer.submit(.leaveRequest) { () throws(SystemError) in
             try LeaveRequest.write(hasAsked, by: me, in: Directory.open(path))
         }
     }

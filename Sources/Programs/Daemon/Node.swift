@@ -145,7 +145,7 @@ final class Node {
         guard let bytes = network.book.takeFile() else { return }
         let path = state.directory.path
         // A sync would delay the next record, and a lost file costs only a lookup.
-        writer.doAside { () throws(SystemError) in
+        writer.submit(.addressBook) { () throws(SystemError) in
             try Directory.open(path)
                 .replace(AddressBook.fileName, with: bytes, mode: 0o600, durable: false)
         }
@@ -163,26 +163,38 @@ final class Node {
                 )
                 step(.storageFailed, at: now)
                 lifetime.end(with: .failure)
-            case .lost(let error) where error.subject.contains(StoredKeys.file):
-                warn(
-                    "\(error): cannot store the old cluster key; do not restart electd here until "
-                        + "'electctl status' names no host without the new one"
-                )
-            case .lost(let error) where error.subject.contains(AddressBook.fileName):
-                if network.book.loseFile(at: now) {
-                    warn(
-                        "\(error): cannot store the addresses of names; a restart needs a name server"
-                    )
-                }
-            case .lost(let error) where error.subject.contains(OutlivedSurvivors.file):
-                warn("\(error): if all hosts restart together, they give way to the recovered host")
-            case .lost(let error) where error.subject.contains(LeaveRequest.file):
-                warn("\(error): if electd restarts before it learns of its removal, it may rejoin")
-            case .lost(let error):
-                if reporter.history.lose() {
-                    warn("\(error): cannot write the history; everything else keeps running")
-                }
+            case .backgroundTaskFailed(let task, let error): warn(ofFailed: task, error, at: now)
             }
+        }
+    }
+
+    private func warn(
+        ofFailed task: RecordWriter.BackgroundTask,
+        _ error: SystemError,
+        at now: Instant
+    ) {
+        switch task {
+        case .clusterKeys:
+            warn(
+                "\(error): cannot store the old cluster key; do not restart electd here until "
+                    + "'electctl status' names no host without the new one"
+            )
+        case .addressBook:
+            if network.book.loseFile(at: now) {
+                warn(
+                    "\(error): cannot store the addresses of names; a restart needs a name server"
+                )
+            }
+        case .outlivedSurvivors:
+            warn("\(error): if all hosts restart together, they give way to the recovered host")
+        case .leaveRequest:
+            warn("\(error): if electd restarts before it learns of its removal, it may rejoin")
+        case .history:
+            if reporter.history.lose() {
+                warn("\(error): cannot write the history; everything else keeps running")
+            }
+        // `FileWatcher` collects its own warnings.
+        case .fileCheck: break
         }
     }
 

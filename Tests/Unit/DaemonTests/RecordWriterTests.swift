@@ -76,9 +76,11 @@ struct RecordWriterTests {
     func aside() throws {
         let failure = SystemError("write", "history", .noSpace)
         var writer = try RecordWriter(to: disk)
-        writer.doAside { () throws(SystemError) in throw failure }
-        #expect(try outcomes(&writer) == [.lost(failure)])
-        writer.doAside {}
+        for task in RecordWriter.BackgroundTask.allCases {
+            writer.submit(task) { () throws(SystemError) in throw failure }
+            #expect(try outcomes(&writer) == [.backgroundTaskFailed(task, failure)])
+        }
+        writer.submit(.history) {}
         #expect(try outcomes(&writer).isEmpty, "a job that succeeds is not reported")
         writer.write(record(2))
         #expect(try outcomes(&writer) == [.stored(RecordID(2))])

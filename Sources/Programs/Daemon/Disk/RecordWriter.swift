@@ -23,12 +23,21 @@ protocol RecordPlace: AnyObject, Sendable {
 ///      loop     write #7 ───────────────── stored #7 ─── 15 ms delay ─── mirror
 ///      worker      └── copy A, sync ──────────┘                             └── copy B, sync
 struct RecordWriter: ~Copyable {
+    /// Work on the disk that no record depends on. The daemon continues if it fails.
+    enum BackgroundTask: UInt64, CaseIterable {
+        case history, clusterKeys, addressBook, outlivedSurvivors, leaveRequest, fileCheck
+
+        /// Counted from the top, because the job of a record has the record's number.
+        fileprivate var jobID: UInt64 { .max - rawValue }
+
+        fileprivate init?(jobID: UInt64) { self.init(rawValue: .max - jobID) }
+    }
+
     enum Outcome: Equatable {
         case stored(RecordID)
         /// A write or a sync failed. It is never retried.
         case failed(SystemError)
-        /// A job on which no record depends has failed.
-        case lost(SystemError)
+        case backgroundTaskFailed(BackgroundTask, SystemError)
     }
 
     private let worker: Worker
@@ -39,7 +48,6 @@ struct RecordWriter: ~Copyable {
 
     static let quiet = Span.milliseconds(15)
     private static let mirrorJob: UInt64 = 0
-    private static let asideJob = UInt64.max
 
     init(to place: any RecordPlace) throws(SystemError) {
         worker = try Worker()
@@ -77,16 +85,19 @@ struct RecordWriter: ~Copyable {
     }
 
     /// Runs a job on which no record depends, after the jobs that are waiting.
-    func doAside(_ job: @escaping Worker.Job) { worker.submit(id: Self.asideJob, job) }
+    func submit(_ task: BackgroundTask, _ job: @escaping Worker.Job) {
+        worker.submit(id: task.jobID, job)
+    }
 
     mutating func takeOutcomes() -> [Outcome] {
         var outcomes: [Outcome] = []
         for completion in worker.completions() {
-            if let error = completion.error {
-                let isAside = completion.id == Self.asideJob
-                outcomes.append(isAside ? .lost(error) : .failed(error))
-            } else if completion.id == Self.asideJob {
-                continue
+            if let task = BackgroundTask(jobID: completion.id) {
+                if let error = completion.error {
+                    outcomes.append(.backgroundTaskFailed(task, error))
+                }
+            } else if let error = completion.error {
+                outcomes.append(.failed(error))
             } else if completion.id != Self.mirrorJob {
                 outcomes.append(.stored(RecordID(completion.id)))
                 underWay = nil

@@ -87,7 +87,7 @@ final class Server {
     /// There is no timer for this, because heartbeats wake the loop often enough.
     private func checkFiles(at now: Instant) {
         for remark in files.takeWarnings() { node.warn(remark) }
-        if let job = files.poll(at: now) { node.writer.doAside(job) }
+        if let job = files.poll(at: now) { node.writer.submit(.fileCheck, job) }
     }
 
     var wasToldToEnd: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }

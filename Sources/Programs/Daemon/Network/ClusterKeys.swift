@@ -306,6 +306,8 @@ extension Node {
         connect(at: .now())
         // The disk may be slow, so the worker writes.
         let path = state.directory.path
-        writer.doAside { () throws(SystemError) in try keys.write(in: Directory.open(path)) }
+        writer.submit(.clusterKeys) { () throws(SystemError) in
+            try keys.write(in: Directory.open(path))
+        }
     }
 }

@@ -152,7 +152,7 @@ extension Node {
     func emit(_ event: Event) {
         var change = ""
         if case .decided(let decree) = event {
-            writer.doAside(reporter.history.record(decree, at: WallClock.seconds))
+            writer.submit(.history, reporter.history.record(decree, at: WallClock.seconds))
             change = ": \(reporter.history.lastChange)"
         }
         if case .unsure = event, Instant.now() < reporter.sureUntil {

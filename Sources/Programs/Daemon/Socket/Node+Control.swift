@@ -41,7 +41,9 @@ extension Node: ControlHost {
     }
 
     func historyBytes(limit: Int) -> [UInt8] {
-        if let job = reporter.history.correct(by: WallClock.seconds) { writer.doAside(job) }
+        if let job = reporter.history.correct(by: WallClock.seconds) {
+            writer.submit(.history, job)
+        }
         return HistoryReply.reply(of: reporter.history.lines.suffix(limit))
     }
 
