@@ -8,6 +8,11 @@ import SystemPackage
 extension ClusterKey {
     public var base64Text: String { base64(bytes) }
 
+    /// The file in which a service manager passes the key, given `$CREDENTIALS_DIRECTORY`.
+    package static func credentialPath(in directory: String) -> String {
+        "\(directory)/cluster.key"
+    }
+
     public init(
         path: String,
         credentialsDirectory: String?
@@ -25,7 +30,7 @@ extension ClusterKey {
         var file = path
         var result = Result { () throws(KeyFault) in try all(in: file, isOurs: true) }
         if let credentialsDirectory {
-            let credential = credentialsDirectory + "/cluster.key"
+            let credential = credentialPath(in: credentialsDirectory)
             // systemd protects credentials with an ACL, which stat(2) shows as a mode that the
             // group can read.
             let passed = Result { () throws(KeyFault) in
@@ -66,7 +71,7 @@ extension ClusterKey {
 
     private static func all(contents: [UInt8]) throws(KeyFault) -> [ClusterKey] {
         let text = utf8(contents) ?? contents
-        let words = text.split { [0x20, 0x09, 0x0A, 0x0D].contains($0) }
+        let words = text.split { " \t\n\r".utf8.contains($0) }
         if words.isEmpty { throw .wrongLength(0) }
         var keys: [ClusterKey] = []
         for word in words {

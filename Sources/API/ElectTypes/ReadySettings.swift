@@ -21,6 +21,9 @@ public struct ReadySettings: Hashable, Sendable {
         /// The name in SetReady. A program's name cannot contain `=`.
         public var name: String { kind == .program ? value : "\(kind.rawValue)=\(value)" }
 
+        /// Whether a name in SetReady is that of a health check, and not that of a program.
+        package static func isCheck(named name: String) -> Bool { name.contains("=") }
+
         /// Every user can read the status, so the rest of a command, perhaps a password, is left out.
         public var description: String {
             let words = value.split(whereSeparator: \.isWhitespace)

@@ -34,23 +34,18 @@ public enum Memory<Hash: RecordHash>: Hashable, Sendable {
     case unreadable(Unreadable)
 }
 
-private let identityName = "identity"
-private let recordName = "record"
-/// The cluster that a new identity must join. It is set aside with that identity.
-public let wantedClusterName = "joins"
-
 extension StateDirectory where Self: ~Copyable {
     /// Reads the identity and the record, and changes nothing. A copy of the record that cannot be
     /// read, as with a bad sector, counts as damaged. If both cannot be read, this throws.
     public func recall<Hash: RecordHash>(_ hash: Hash.Type) throws(Failure) -> Memory<Hash> {
-        switch (try contains(identityName), try contains(recordName)) {
+        switch (try contains(StateFile.identity), try contains(StateFile.record)) {
         case (false, false): return .none
         case (true, false): return .lost(.noRecord)
         case (false, true): return .lost(.noIdentity)
         case (true, true): break
         }
         // A longer file is not a valid identity, so read one byte more.
-        let file = try read(identityName, at: 0, count: Identity.fileLength + 1)
+        let file = try read(StateFile.identity, at: 0, count: Identity.fileLength + 1)
         let identity: Identity
         do throws(Unreadable) {
             guard let found = try Identity(file, hash) else { return .lost(.brokenIdentity) }
@@ -77,9 +72,9 @@ extension StateDirectory where Self: ~Copyable {
     }
 
     private func area(_ side: Side) throws(Failure) -> [UInt8] {
-        let head = try read(recordName, at: side.offset, count: RecordCopy.headLength)
+        let head = try read(StateFile.record, at: side.offset, count: RecordCopy.headLength)
         guard let length = RecordCopy.length(head: head) else { return head }
-        return try read(recordName, at: side.offset, count: length)
+        return try read(StateFile.record, at: side.offset, count: length)
     }
 
     /// Creates `identity` first. A crash before `record` is complete leaves an identity that has
@@ -97,8 +92,8 @@ extension StateDirectory where Self: ~Copyable {
             file.replaceSubrange(side.offset..<side.offset + copy.count, with: copy)
         }
         let mode = Identity.fileMode
-        try replace(identityName, with: identity.encoded(hash), mode: mode, durable: true)
-        try replace(recordName, with: file, mode: mode, durable: true)
+        try replace(StateFile.identity, with: identity.encoded(hash), mode: mode, durable: true)
+        try replace(StateFile.record, with: file, mode: mode, durable: true)
         return RecordSlots(a: record.id, b: record.id)
     }
 
@@ -107,7 +102,8 @@ extension StateDirectory where Self: ~Copyable {
     public func setAside() throws(Failure) -> String {
         var count = 1
         while try isTaken("lost.\(count)") { count += 1 }
-        for name in [identityName, recordName, wantedClusterName] where try contains(name) {
+        for name in [StateFile.identity, StateFile.record, StateFile.wantedCluster]
+        where try contains(name) {
             try rename(name, to: "\(name).lost.\(count)")
         }
         try sync()
@@ -115,8 +111,8 @@ extension StateDirectory where Self: ~Copyable {
     }
 
     private func isTaken(_ ending: String) throws(Failure) -> Bool {
-        if try contains("\(identityName).\(ending)") { return true }
-        return try contains("\(recordName).\(ending)")
+        if try contains("\(StateFile.identity).\(ending)") { return true }
+        return try contains("\(StateFile.record).\(ending)")
     }
 }
 
@@ -157,7 +153,7 @@ public struct Identity: Hashable, Sendable {
         else { return nil }
         guard Array(bytes[8..<12]) == Self.format else {
             let format = bytes[8..<12].reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
-            throw .format("identity", format)
+            throw .format(StateFile.identity, format)
         }
         guard bytes.count == 76, let key = PublicKey(bytes[44..<76]) else { return nil }
         self.init(privateKey: Array(bytes[12..<44]), publicKey: key)

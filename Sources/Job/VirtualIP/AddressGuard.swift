@@ -11,6 +11,9 @@ import SystemPackage
 package struct AddressGuard {
     /// The name of the process that calls `export`.
     package static let processName = "run-guard"
+    /// The environment variable in which holders find the pipes.
+    private static let variable = "ELECTD_RUN"
+
     /// Both ends stay open until `close`.
     private let pipe: (read: FileDescriptor, write: FileDescriptor)
 
@@ -25,14 +28,14 @@ package struct AddressGuard {
 
     /// The pipe of each `run` above this process, as `PID:DESCRIPTOR`.
     private static var inheritedPipes: [String] {
-        (ProcessEnvironment["ELECTD_RUN"] ?? "").split(separator: ",").map(String.init)
+        (ProcessEnvironment[Self.variable] ?? "").split(separator: ",").map(String.init)
     }
 
     /// Tells the future children of this process where the pipe is. An outer `run` must learn of their
     /// addresses too, because it may kill this one.
     package func export() {
         let pipes = Self.inheritedPipes + ["\(CurrentProcess.id):\(pipe.write.rawValue)"]
-        ProcessEnvironment["ELECTD_RUN"] = pipes.joined(separator: ",")
+        ProcessEnvironment[Self.variable] = pipes.joined(separator: ",")
     }
 
     package func removeLeftovers() throws(SystemError) {

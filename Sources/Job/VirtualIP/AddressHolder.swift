@@ -14,6 +14,11 @@ import Linux
 /// If this process is killed or stopped, electd-guard.service or an `AddressGuard` removes the
 /// address. The last resort is the kernel, which can only count in whole seconds.
 struct AddressHolder: ~Copyable {
+    /// The sources of events in the poller.
+    private enum Token: UInt64 {
+        case signals, interfaceChanges, timer
+    }
+
     private let place: InterfaceAddress
     private let pagePath: String
     /// For hosts without systemd. Otherwise electd-switch watches the carrier.
@@ -45,9 +50,9 @@ struct AddressHolder: ~Copyable {
         let changes = try InterfaceChanges()
         let timer = try BootTimer()
         let poller = try Poller()
-        try poller.add(signals.descriptor, .readable, token: 0)
-        try poller.add(changes.descriptor, .readable, token: 1)
-        try poller.add(timer.descriptor, .readable, token: 2)
+        try poller.add(signals.descriptor, .readable, token: Token.signals.rawValue)
+        try poller.add(changes.descriptor, .readable, token: Token.interfaceChanges.rawValue)
+        try poller.add(timer.descriptor, .readable, token: Token.timer.rawValue)
         self.place = place
         self.log = log
         pagePath = LeasePageReader.path(beside: socket)
@@ -78,14 +83,14 @@ struct AddressHolder: ~Copyable {
             notifier.finishTurn(at: now, extraTime: leaseLeft(now))
             try timer.arm(at: min(due, notifier.due, presence?.due ?? .never))
             for ready in try poller.wait() {
-                switch ready.token {
-                case 0: return
-                case 1:
+                switch Token(rawValue: ready.token) {
+                case .signals: return
+                case .interfaceChanges:
                     if try changes.concern(place.index) {
                         announced = 0
                         pollAt = now
                     }
-                default: timer.acknowledge()
+                case .timer, nil: timer.acknowledge()
                 }
             }
         }

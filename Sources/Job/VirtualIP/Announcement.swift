@@ -6,8 +6,12 @@ import ElectTypes
 /// section 3) or an unsolicited neighbour advertisement (RFC 4861, section 7.2.6).
 struct Announcement {
     let payload: [UInt8]
+    /// The EtherType of the frame.
     let type: UInt16
     let destination: [UInt8]
+
+    private static let arpType: UInt16 = 0x0806
+    private static let ipv6Type: UInt16 = 0x86dd
 
     /// - Parameter isRouter: clients drop their routes through a host that denies being a router.
     init(of address: SocketAddress, at sender: [UInt8], isRouter: Bool = false) {
@@ -16,7 +20,7 @@ struct Announcement {
             // Ethernet, IPv4, their lengths, request; sender, and target as in RFC 5227.
             payload =
                 [0, 1, 8, 0, 6, 4, 0, 1] + sender + host + [0, 0, 0, 0, 0, 0] + host
-            type = 0x0806
+            type = Self.arpType
             destination = [UInt8](repeating: 0xff, count: 6)
             return
         }
@@ -31,7 +35,7 @@ struct Announcement {
         message.replaceSubrange(2..<4, with: [UInt8(sum >> 8), UInt8(sum & 0xff)])
         // Version 6, the length, next header ICMPv6, hop limit 255.
         payload = [0x60, 0, 0, 0] + length + [58, 255] + host + allNodes + message
-        type = 0x86dd
+        type = Self.ipv6Type
         destination = [0x33, 0x33, 0, 0, 0, 1]
     }
 }

@@ -47,7 +47,7 @@ public struct Directory: ~Copyable, Sendable {
     public static func create(_ path: String, mode: UInt32) throws(SystemError) -> Directory {
         let made = unsafe clinux_make_directory(Int32(CLINUX_CWD), path, mode)
         if made == -Errno.fileExists.rawValue { return try open(path) }
-        try checked(made, "mkdir", path)
+        try checked(made, SystemError.makeDirectory, path)
         // Do not follow a link that another user has put there since.
         let new = try open(in: Int32(CLINUX_CWD), path, CLINUX_NO_FOLLOW, path: path)
         let pathAbove = path + "/.."

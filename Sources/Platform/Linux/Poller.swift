@@ -204,7 +204,6 @@ public struct SignalSource: ~Copyable {
 
 /// Makes a write to a closed pipe or socket fail with an error instead of ending the process.
 public func ignoreSIGPIPE() {
-    // SIGPIPE is 13 on every platform of Swift.
-    let ignored = clinux_signal_ignore(13)
+    let ignored = clinux_signal_ignore(SIGPIPE)
     precondition(ignored == 0, "SIGPIPE cannot be ignored: \(Errno(rawValue: -ignored))")
 }

@@ -29,7 +29,8 @@ package struct ProcessStatus: Equatable, Sendable {
         // A process chooses its name, and the kernel does not escape a terminal's control codes.
         name = value("Name").filter { (" "..."~").contains($0) }
         isWaiting = value("State").hasPrefix("D")
-        mayConfigureNetwork = (UInt64(value("CapEff"), radix: 16) ?? 0) & (1 << 12) != 0
+        let netAdminCapability: UInt64 = 1 << 12
+        mayConfigureNetwork = (UInt64(value("CapEff"), radix: 16) ?? 0) & netAdminCapability != 0
         switches = value("voluntary_ctxt_switches")
     }
 

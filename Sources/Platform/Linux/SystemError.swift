@@ -17,6 +17,11 @@ public struct SystemError: Error, Equatable, Sendable, CustomStringConvertible {
         self.errno = errno
     }
 
+    /// Operations for which callers give specific advice. All others only appear in messages.
+    package static let bind = "bind"
+    package static let connect = "connect"
+    package static let makeDirectory = "mkdir"
+
     public var description: String {
         subject.isEmpty ? "\(operation): \(errno)" : "\(operation) \(subject): \(errno)"
     }

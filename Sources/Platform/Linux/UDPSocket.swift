@@ -61,7 +61,7 @@ public struct UDPSocket: ~Copyable {
             Int32(clamping: receiveBufferBytes),
             evenIfAbsent ? 1 : 0
         )
-        let socket = OwnedDescriptor(try checked(opened, "bind", "\(address)"))
+        let socket = OwnedDescriptor(try checked(opened, SystemError.bind, "\(address)"))
         var bound = clinux_address()
         let named = unsafe clinux_udp_local(socket.number, &bound)
         try checked(named, "getsockname", "\(address)")
@@ -73,7 +73,7 @@ public struct UDPSocket: ~Copyable {
     /// usually still arrive at `first`, but the kernel reports an error at any socket of the port.
     public init(beside first: borrowing UDPSocket) throws(SystemError) {
         let opened = clinux_udp_open_beside(first.owned.number, Int32(Self.receiveBufferBytes))
-        let socket = OwnedDescriptor(try checked(opened, "bind", "\(first.local)"))
+        let socket = OwnedDescriptor(try checked(opened, SystemError.bind, "\(first.local)"))
         owned = socket
         local = first.local
     }

@@ -57,7 +57,7 @@ public struct UnixListener: ~Copyable {
         do throws(SystemError) {
             try Self.clear(path)
             let bound = unsafe clinux_unix_bind(path)
-            let socket = OwnedDescriptor(try checked(bound, "bind", path))
+            let socket = OwnedDescriptor(try checked(bound, SystemError.bind, path))
             let status: Stat
             do throws(SystemError) {
                 status = try Self.open(path, mode, group, socket.number)
@@ -71,7 +71,7 @@ public struct UnixListener: ~Copyable {
             throw switch error.errno {
             case .addressInUse: .inUse(path)
             case .notSocket: .notASocket(path)
-            case .permissionDenied where error.operation == "connect": .notOurs(path)
+            case .permissionDenied where error.operation == SystemError.connect: .notOurs(path)
             default: .system(error)
             }
         }
@@ -119,17 +119,17 @@ public struct UnixListener: ~Copyable {
             throw error
         }
         guard status.type == .socket else {
-            throw SystemError("bind", path, .notSocket)
+            throw SystemError(SystemError.bind, path, .notSocket)
         }
         let answer = unsafe clinux_unix_connect(path, 0)
         if answer >= 0 { clinux_close(answer) }
         // Without permission to connect, it is unknown whether a process listens.
         guard answer != -Errno.permissionDenied.rawValue else {
-            throw SystemError("connect", path, .permissionDenied)
+            throw SystemError(SystemError.connect, path, .permissionDenied)
         }
         // Any other result, such as a full queue, means that a process listens.
         guard answer == -Errno.connectionRefused.rawValue else {
-            throw SystemError("bind", path, .addressInUse)
+            throw SystemError(SystemError.bind, path, .addressInUse)
         }
         try checked(unsafe clinux_unlink(Int32(CLINUX_CWD), path), "unlink", path)
     }

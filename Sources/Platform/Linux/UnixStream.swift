@@ -38,7 +38,7 @@ public struct UnixStream: ~Copyable, Sendable {
         until deadline: Instant? = nil
     ) throws(SystemError) -> UnixStream {
         let connected = unsafe clinux_unix_connect(path, timeout(until: deadline))
-        return UnixStream(OwnedDescriptor(try checked(connected, "connect", path)))
+        return UnixStream(OwnedDescriptor(try checked(connected, SystemError.connect, path)))
     }
 
     public var descriptor: FileDescriptor { owned.descriptor }

@@ -62,7 +62,9 @@ public func prepareToFound(
     name: String,
     list: InitialList
 ) throws(FoundingError) -> Founding {
-    if let point = MountPoint.missing(above: path), (try? FileIdentity("\(path)/record")) == nil {
+    if let point = MountPoint.missing(above: path),
+        (try? FileIdentity("\(path)/\(StateFile.record)")) == nil
+    {
         throw .notMounted(path: path, point: point)
     }
     let directory: Directory
@@ -108,7 +110,7 @@ public func prepareToFound(
     }
     do throws(SystemError) {
         // A failed join, or a daemon that was started before `init`, has left these files.
-        for name in ["record", "identity", wantedClusterName] {
+        for name in [StateFile.record, StateFile.identity, StateFile.wantedCluster] {
             try directory.removeIfPresent(name)
         }
         try list.write(in: directory)
@@ -192,7 +194,7 @@ extension Directory {
         } catch {
             // No other host knows this identity, so remove it. One file without the other would
             // look like a damaged state.
-            for name in ["record", "identity"] { try? removeIfPresent(name) }
+            for name in [StateFile.record, StateFile.identity] { try? removeIfPresent(name) }
             throw error
         }
     }

@@ -13,7 +13,8 @@ public struct HostState: Sendable {
     ///
     /// - Parameter evenIfRemoved: whether to read the record beside a tombstone, instead of throwing.
     public init?(at path: String, evenIfRemoved: Bool = false) throws(FoundingError) {
-        if (try? FileIdentity("\(path)/record")) == nil, let point = MountPoint.missing(above: path)
+        if (try? FileIdentity("\(path)/\(StateFile.record)")) == nil,
+            let point = MountPoint.missing(above: path)
         {
             throw .notMounted(path: path, point: point)
         }
@@ -69,8 +70,8 @@ public struct HostState: Sendable {
     /// Sets an identity without a record aside. A process that is killed between the two files
     /// leaves one.
     public static func setAsideUnfinished(at path: String) throws(SystemError) {
-        guard try FileIdentity("\(path)/identity") != nil else { return }
+        guard try FileIdentity("\(path)/\(StateFile.identity)") != nil else { return }
         let directory = try Directory.open(path)
-        if try !directory.contains("record") { _ = try directory.setAside() }
+        if try !directory.contains(StateFile.record) { _ = try directory.setAside() }
     }
 }

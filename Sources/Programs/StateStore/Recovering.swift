@@ -61,7 +61,7 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
     }
     let root = Decree(state, digest: SHA256Digest.self)
     do throws(SystemError) {
-        let file = try directory.open("record", .readWrite)
+        let file = try directory.open(StateFile.record, .readWrite)
         _ = try file.renew(record.recovered(by: root), &slots)
     } catch {
         throw .system(error)

@@ -89,19 +89,24 @@ public struct Tombstone: Hashable, Sendable {
 /// the address of a former member, and its new identity would take the first decree that arrives.
 public enum WantedCluster {
     public static func read(in directory: borrowing Directory) -> ClusterID? {
-        (try? directory.contents(wantedClusterName, limit: 64)).flatMap { ClusterID($0) }
+        (try? directory.contents(StateFile.wantedCluster, limit: 64)).flatMap { ClusterID($0) }
     }
 
     /// Does nothing on a host that had no earlier identity. So a token from before a recovery still
     /// admits new hosts.
     public static func write(_ cluster: ClusterID?, at path: String) throws(SystemError) {
-        let earlier = ["identity.lost.1", "identity.left.1"]
+        let earlier = [StateFile.firstLostIdentity, StateFile.firstLeftIdentity]
         guard earlier.contains(where: { (try? FileIdentity("\(path)/\($0)")) != nil }) else {
             return
         }
         let directory = try Directory.open(path)
-        guard let cluster else { return try directory.removeIfPresent(wantedClusterName) }
-        try directory.replace(wantedClusterName, with: cluster.bytes, mode: 0o600, durable: true)
+        guard let cluster else { return try directory.removeIfPresent(StateFile.wantedCluster) }
+        try directory.replace(
+            StateFile.wantedCluster,
+            with: cluster.bytes,
+            mode: 0o600,
+            durable: true
+        )
     }
 }
 

@@ -70,7 +70,7 @@ struct OpenedState: ~Copyable {
             )
         }
         do throws(SystemError) {
-            let file = try directory.open("record", .readWrite)
+            let file = try directory.open(StateFile.record, .readWrite)
             record = try file.renew(record, &slots)
             place = RecordFile(file, slots)
         } catch {

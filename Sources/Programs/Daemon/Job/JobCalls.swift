@@ -23,7 +23,8 @@ extension ControlServer {
         )
         let reply = SetReadyReply(
             counts: host.jobs.readiness.counts(call.name),
-            configuredAt: call.name.contains("=") ? UInt64(host.jobs.readiness.configuredAt) : nil
+            configuredAt: ReadySettings.Condition.isCheck(named: call.name)
+                ? UInt64(host.jobs.readiness.configuredAt) : nil
         )
         if !reply.counts, let name = try? OperatorValue.name(call.name) { warnOfUnlisted(name) }
         send(reply.reply(), to: connection)

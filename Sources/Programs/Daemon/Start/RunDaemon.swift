@@ -168,14 +168,15 @@ extension StartupError {
 extension SystemError {
     fileprivate var step: String? {
         switch (operation, errno) {
-        case ("bind", .addressInUse): "another program has that port, see 'ss -lunp'"
-        case ("bind", .addressNotAvailable): "this host has no such address, see Listen="
-        case ("bind", .operationNotSupportedByDevice):
+        case (SystemError.bind, .addressInUse): "another program has that port, see 'ss -lunp'"
+        case (SystemError.bind, .addressNotAvailable): "this host has no such address, see Listen="
+        case (SystemError.bind, .operationNotSupportedByDevice):
             "this host has no such interface, or not yet, see Listen="
-        case ("bind", .permissionDenied): "take a port above 1023"
+        case (SystemError.bind, .permissionDenied): "take a port above 1023"
         case (_, .permissionDenied), (_, .notPermitted):
             "it must belong to the user that electd runs as"
-        case ("mkdir", .noSuchFileOrDirectory): "the directory above it must exist"
+        case (SystemError.makeDirectory, .noSuchFileOrDirectory):
+            "the directory above it must exist"
         case (_, .readOnlyFileSystem):
             "if the disk is writable, the sandbox of the service forbids it: run 'systemctl edit "
                 + "electd' and add the lines '[Service]' and 'ReadWritePaths=\(directory)'"
@@ -184,6 +185,7 @@ extension SystemError {
     }
 
     private var directory: String {
-        operation == "mkdir" ? subject : FilePath(subject).removingLastComponent().string
+        operation == SystemError.makeDirectory
+            ? subject : FilePath(subject).removingLastComponent().string
     }
 }

@@ -140,7 +140,7 @@ final class Reload {
         }
         let old = settings.configuration
         let current = read.configuration
-        let credential = environment.credentialsDirectory.map { "\($0)/cluster.key" }
+        let credential = environment.credentialsDirectory.map(ClusterKey.credentialPath)
         let isOtherFile = read.key != settings.key
         settings = read
         let later = current.changesNeedingRestart(from: started)

@@ -266,14 +266,20 @@ struct Startup {
         var addresses: [SocketAddress] = []
         for endpoint in configuration.listen {
             guard let address = SocketAddress(numericHost: endpoint.host, port: endpoint.port)
-            else { throw SystemError("bind", endpoint.description, .operationNotSupportedByDevice) }
+            else {
+                throw SystemError(
+                    SystemError.bind,
+                    endpoint.description,
+                    .operationNotSupportedByDevice
+                )
+            }
             addresses.append(address)
         }
         return addresses
     }
 
     private var setup: Setup {
-        let credential = environment.credentialsDirectory.map { "\($0)/cluster.key" }
+        let credential = environment.credentialsDirectory.map(ClusterKey.credentialPath)
         let isPassed = Prerequisite.hasKey(credential)
         var setup = Setup(
             configuration: options.configuration ?? Configuration.defaultPath,

@@ -5,6 +5,8 @@ internal import Control
 internal import Election
 internal import JobRules
 internal import Linux
+internal import RecordFormat
+internal import StateStore
 internal import SystemPackage
 
 /// Runs while a prerequisite is missing, and answers `unsure` on the socket. When something
@@ -160,7 +162,7 @@ enum Prerequisite: Equatable {
 
     /// Returns nil if electd can start.
     init?(missingFor configuration: Configuration, credentialsDirectory: String?) {
-        if !Self.hasKey(credentialsDirectory.map { "\($0)/cluster.key" }) {
+        if !Self.hasKey(credentialsDirectory.map(ClusterKey.credentialPath)) {
             let path = configuration.clusterKeyPath
             do throws(SystemError) {
                 guard try Self.isKey(path) else {
@@ -175,7 +177,9 @@ enum Prerequisite: Equatable {
             }
         }
         let state = configuration.stateDirectory
-        guard Self.lacks(["identity", "record", "tombstone"], in: state) else { return nil }
+        guard Self.lacks([StateFile.identity, StateFile.record, Tombstone.name], in: state) else {
+            return nil
+        }
         if let point = MountPoint.missing(above: state) {
             self = .fileSystem(point: point, state: state)
         } else if configuration.join.isEmpty, Self.lacks([Self.lostIdentity], in: state) {
@@ -203,7 +207,7 @@ enum Prerequisite: Equatable {
     }
 
     /// A host with such a file was a member. The others find it at its address.
-    private static let lostIdentity = "identity.lost.1"
+    private static let lostIdentity = StateFile.firstLostIdentity
 
     private static func lacks(_ names: [String], in path: String) -> Bool {
         do throws(SystemError) {

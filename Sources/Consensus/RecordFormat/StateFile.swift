@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The names of the files that belong to one identity of a host (FILES in electd-protocol(7)).
+public enum StateFile {
+    public static let identity = "identity"
+    public static let record = "record"
+    /// The cluster that a new identity must join. It is set aside with that identity.
+    public static let wantedCluster = "joins"
+
+    /// Exists once `setAside` has given up an identity, which shows that this host had one before.
+    public static let firstLostIdentity = "identity.lost.1"
+    /// The same after `electctl leave`.
+    public static let firstLeftIdentity = "identity.left.1"
+}
