@@ -28,13 +28,13 @@ extension ClusterKey {
         credentialsDirectory: String?
     ) throws(ConfigurationError) -> [ClusterKey] {
         var file = path
-        var result = Result { () throws(KeyFault) in try all(in: file, isOurs: true) }
+        var result = Result { () throws(KeyFileError) in try all(in: file, checksMode: true) }
         if let credentialsDirectory {
             let credential = credentialPath(in: credentialsDirectory)
             // systemd protects credentials with an ACL, which stat(2) shows as a mode that the
             // group can read.
-            let passed = Result { () throws(KeyFault) in
-                try all(in: credential, isOurs: false)
+            let passed = Result { () throws(KeyFileError) in
+                try all(in: credential, checksMode: false)
             }
             switch passed {
             // No credential, or the empty one that the unit passes for a missing file.
@@ -48,28 +48,29 @@ extension ClusterKey {
         do {
             return try result.get()
         } catch {
-            throw ConfigurationError(file: file, error.sentence(file))
+            throw ConfigurationError(file: file, error.message(file))
         }
     }
 
-    private static func all(in file: String, isOurs: Bool) throws(KeyFault) -> [ClusterKey] {
+    private static func all(in file: String, checksMode: Bool) throws(KeyFileError) -> [ClusterKey]
+    {
         let contents: [UInt8]
         do {
             let opened = try File.open(file)
             let status = try opened.status()
             let mode = status.permissions.rawValue
-            if status.type != .regular { throw KeyFault.notAFile }
-            if isOurs, mode & 0o077 != 0 { throw KeyFault.tooOpen(mode) }
+            if status.type != .regular { throw KeyFileError.notAFile }
+            if checksMode, mode & 0o077 != 0 { throw KeyFileError.tooOpen(mode) }
             contents = try opened.readToEnd(limit: 4096)
         } catch let error as SystemError {
             throw .system(error.errno)
         } catch {
-            throw error as? KeyFault ?? .system(.ioError)
+            throw error as? KeyFileError ?? .system(.ioError)
         }
         return try all(contents: contents)
     }
 
-    private static func all(contents: [UInt8]) throws(KeyFault) -> [ClusterKey] {
+    private static func all(contents: [UInt8]) throws(KeyFileError) -> [ClusterKey] {
         let text = utf8(contents) ?? contents
         let words = text.split { " \t\n\r".utf8.contains($0) }
         if words.isEmpty { throw .wrongLength(0) }
@@ -83,14 +84,14 @@ extension ClusterKey {
     }
 }
 
-private enum KeyFault: Error {
+private enum KeyFileError: Error {
     case system(Errno)
     case notAFile
     case tooOpen(UInt32)
     case notBase64
     case wrongLength(Int)
 
-    func sentence(_ file: String) -> String {
+    func message(_ file: String) -> String {
         switch self {
         case .system(.noSuchFileOrDirectory):
             """

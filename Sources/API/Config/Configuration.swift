@@ -68,7 +68,7 @@ public struct Configuration: Hashable, Sendable {
     /// At most a day; zero means never.
     public var moveAfter = Span.zero
     /// The line that last set each key. Keys that no file sets are missing.
-    public internal(set) var places: [ConfigurationKey: Place] = [:]
+    public internal(set) var places: [ConfigurationKey: ConfigurationLocation] = [:]
 
     public static let defaultPath = "/etc/electd/electd.conf"
 
@@ -189,7 +189,7 @@ public enum ConfigurationKey: String, CaseIterable, Hashable, Sendable, CustomSt
 }
 
 /// Editors and terminals open `file:line` on a click.
-public struct Place: Hashable, Sendable, CustomStringConvertible {
+public struct ConfigurationLocation: Hashable, Sendable, CustomStringConvertible {
     public var file: String
     /// Counted from 1; 0 is the whole file.
     public var line: Int
@@ -203,15 +203,15 @@ public struct Place: Hashable, Sendable, CustomStringConvertible {
 }
 
 public struct ConfigurationProblem: Hashable, Sendable, CustomStringConvertible {
-    public var place: Place
-    public var sentence: String
+    public var place: ConfigurationLocation
+    public var message: String
 
-    public init(place: Place, sentence: String) {
+    public init(place: ConfigurationLocation, message: String) {
         self.place = place
-        self.sentence = sentence
+        self.message = message
     }
 
-    public var description: String { "\(place): \(sentence)" }
+    public var description: String { "\(place): \(message)" }
 }
 
 /// All problems of a configuration, so that one start shows every mistake.
@@ -225,9 +225,12 @@ public struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvert
         self.problems = problems
     }
 
-    public init(file: String, _ sentence: String) {
+    public init(file: String, _ message: String) {
         self.init(problems: [
-            ConfigurationProblem(place: Place(file: file, line: 0), sentence: sentence)
+            ConfigurationProblem(
+                place: ConfigurationLocation(file: file, line: 0),
+                message: message
+            )
         ])
     }
 

@@ -41,11 +41,12 @@ struct ConfigurationReader {
             guard ConfigurationKey.sections.contains(assignment.section) else { continue }
             let name = "\(assignment.section).\(assignment.key)"
             guard let key = ConfigurationKey(rawValue: name) else {
-                let homes = ConfigurationKey.allCases.filter { $0.name == assignment.key }
+                let sameName = ConfigurationKey.allCases.filter { $0.name == assignment.key }
                 let advice =
-                    homes.isEmpty
+                    sameName.isEmpty
                     ? "its keys are \(list(ConfigurationKey.names(in: assignment.section)))"
-                    : "it belongs in " + homes.map { "[\($0.section)]" }.joined(separator: " or ")
+                    : "it belongs in "
+                        + sameName.map { "[\($0.section)]" }.joined(separator: " or ")
                 report(
                     assignment.place,
                     "unknown key \(assignment.key)= in [\(assignment.section)]; \(advice)"
@@ -64,7 +65,7 @@ struct ConfigurationReader {
     }
 
     private mutating func set(_ key: ConfigurationKey, _ text: String) throws(OperatorValueError) {
-        let standard = Configuration()
+        let defaults = Configuration()
         let isReset = text.isEmpty
         // The parts of lists and labels have their own quotes.
         let value = key.isList || key == .label ? text : try unquoted(text[...])
@@ -73,13 +74,13 @@ struct ConfigurationReader {
         case .nodeName: configuration.nodeName = isReset ? "" : try OperatorValue.name(value)
         case .clusterKey:
             configuration.clusterKeyPath =
-                isReset ? standard.clusterKeyPath : try OperatorValue.path(value)
+                isReset ? defaults.clusterKeyPath : try OperatorValue.path(value)
         case .state:
             configuration.stateDirectory =
-                isReset ? standard.stateDirectory : try OperatorValue.path(value)
+                isReset ? defaults.stateDirectory : try OperatorValue.path(value)
         case .runtime:
             configuration.runtimeDirectory =
-                isReset ? standard.runtimeDirectory : try runtimePath(value)
+                isReset ? defaults.runtimeDirectory : try runtimePath(value)
         case .join:
             let added = try OperatorValue.endpoints(value)
             configuration.join = isReset ? [] : configuration.join + added
@@ -94,42 +95,42 @@ struct ConfigurationReader {
                 )
             }
             let before = isListenGiven ? configuration.listen : []
-            configuration.listen = isReset ? standard.listen : before + added
+            configuration.listen = isReset ? defaults.listen : before + added
             isListenGiven = !isReset
         case .role:
-            configuration.role = isReset ? standard.role : try OperatorValue.choice(value, "role")
+            configuration.role = isReset ? defaults.role : try OperatorValue.choice(value, "role")
         case .priority:
             configuration.priority =
                 isReset
-                ? standard.priority
+                ? defaults.priority
                 : Int(try OperatorValue.number(value, OperatorValue.priorities))
         case .label: try setLabel(isReset ? nil : value)
         case .lease:
             configuration.lease =
                 isReset
-                ? standard.lease
+                ? defaults.lease
                 : try OperatorValue.span(value, .milliseconds(20) ... .seconds(60))
         case .heartbeat:
             configuration.heartbeat =
                 isReset
-                ? standard.heartbeat
+                ? defaults.heartbeat
                 : try OperatorValue.span(value, .milliseconds(1) ... .seconds(20))
             isHeartbeatGiven = !isReset
         case .admission:
             configuration.admission =
-                isReset ? standard.admission : try OperatorValue.choice(value, "rule of admission")
+                isReset ? defaults.admission : try OperatorValue.choice(value, "rule of admission")
         case .autoReplace:
             configuration.autoReplace =
-                isReset ? standard.autoReplace : try OperatorValue.boolean(value)
+                isReset ? defaults.autoReplace : try OperatorValue.boolean(value)
         case .maxVoters:
             configuration.maxVoters =
-                isReset ? standard.maxVoters : try OperatorValue.number(value, 1...31)
+                isReset ? defaults.maxVoters : try OperatorValue.number(value, 1...31)
         case .preemptAfter:
             configuration.preemptAfter =
                 isReset
-                ? standard.preemptAfter : try OperatorValue.span(value, .zero ... .seconds(86_400))
+                ? defaults.preemptAfter : try OperatorValue.span(value, .zero ... .seconds(86_400))
         case .restartGrace:
-            configuration.restartGrace = isReset ? standard.restartGrace : try upToAMinute(value)
+            configuration.restartGrace = isReset ? defaults.restartGrace : try upToAMinute(value)
         case .readyUnit: try configuration.ready.add(.unit, value)
         case .readyLink: try configuration.ready.add(.link, value)
         case .readyCommand: try configuration.ready.add(.command, value)
@@ -137,18 +138,18 @@ struct ConfigurationReader {
         case .readyInterval:
             configuration.ready.interval =
                 isReset
-                ? standard.ready.interval
+                ? defaults.ready.interval
                 : try OperatorValue.span(value, .milliseconds(100) ... .seconds(60))
         case .readyFailures:
             configuration.ready.failures =
-                isReset ? standard.ready.failures : try OperatorValue.number(value, 1...100)
+                isReset ? defaults.ready.failures : try OperatorValue.number(value, 1...100)
         case .readyUser: configuration.ready.user = isReset ? nil : value
         case .readyStrict:
             configuration.ready.isStrict = isReset ? false : try OperatorValue.boolean(value)
         case .holdLimit:
             configuration.holdLimit =
                 isReset
-                ? standard.holdLimit : try OperatorValue.span(value, .zero ... .seconds(3_600))
+                ? defaults.holdLimit : try OperatorValue.span(value, .zero ... .seconds(3_600))
         case .fence:
             let added = try words(of: value)
             if let other = added.first(where: { !$0.hasSuffix(".service") || $0.contains("/") }) {
@@ -162,7 +163,7 @@ struct ConfigurationReader {
         case .moveAfter:
             configuration.moveAfter =
                 isReset
-                ? standard.moveAfter : try OperatorValue.span(value, .zero ... .seconds(86_400))
+                ? defaults.moveAfter : try OperatorValue.span(value, .zero ... .seconds(86_400))
         }
     }
 
@@ -185,9 +186,10 @@ struct ConfigurationReader {
         let plain: String
         if let equals = text.firstIndex(of: "="), !text.hasPrefix("\""), !text.hasPrefix("'") {
             let value = text[text.index(after: equals)...]
-            let isBehindBlank = value.first.map(isBlank) ?? false
+            let followsWhitespace = value.first.map(isBlank) ?? false
             plain =
-                text[...equals] + (try unquoted(trimmed(value), isBehindBlank: isBehindBlank))
+                text[...equals]
+                + (try unquoted(trimmed(value), followsWhitespace: followsWhitespace))
         } else {
             plain = try unquoted(text[...])
         }
@@ -200,7 +202,7 @@ struct ConfigurationReader {
     }
 
     private mutating func finish(main: String, hostName: String) {
-        let top = Place(file: main, line: 0)
+        let top = ConfigurationLocation(file: main, line: 0)
         if configuration.places[.clusterName] == nil, configuration.clusterName.isEmpty {
             report(
                 top,
@@ -242,8 +244,8 @@ struct ConfigurationReader {
         }
     }
 
-    private mutating func report(_ place: Place, _ sentence: String) {
-        problems.append(ConfigurationProblem(place: place, sentence: sentence))
+    private mutating func report(_ place: ConfigurationLocation, _ message: String) {
+        problems.append(ConfigurationProblem(place: place, message: message))
     }
 }
 
@@ -266,14 +268,14 @@ extension Configuration {
         } catch {
             let isOptional = clusterName != nil || main == Self.defaultPath && !variables.isEmpty
             guard isOptional, error == .noSuchFileOrDirectory else {
-                throw ConfigurationError(file: main, sentence(error, isDefault: path == nil))
+                throw ConfigurationError(file: main, message(error, isDefault: path == nil))
             }
         }
         for file in try dropIns(of: main) {
             do {
                 files.append(ConfigurationText(try contents(of: file), file: file))
             } catch {
-                throw ConfigurationError(file: file, sentence(error, isDefault: false))
+                throw ConfigurationError(file: file, message(error, isDefault: false))
             }
         }
         self = try ConfigurationReader.read(
@@ -301,7 +303,7 @@ func contents(of path: String, limit: Int = 1 << 20) throws(Errno) -> [UInt8] {
     do { return try File.contents(ofFileOrPipe: path, limit: limit) } catch { throw error.errno }
 }
 
-private func sentence(_ error: Errno, isDefault: Bool) -> String {
+private func message(_ error: Errno, isDefault: Bool) -> String {
     if error == .noSuchFileOrDirectory && isDefault {
         return """
             the file does not exist: run 'electctl create' or 'electctl join', or name another file \
@@ -316,7 +318,7 @@ private func dropIns(of main: String) throws(ConfigurationError) -> [String] {
     let names: [String]
     do { names = try FileSystem.entries(of: directory) } catch {
         if error.errno == .noSuchFileOrDirectory { return [] }
-        throw ConfigurationError(file: directory, sentence(error.errno, isDefault: false))
+        throw ConfigurationError(file: directory, message(error.errno, isDefault: false))
     }
     return names.filter { $0.hasSuffix(".conf") && !$0.hasPrefix(".") }
         .sorted { Array($0.utf8).lexicographicallyPrecedes(Array($1.utf8)) }

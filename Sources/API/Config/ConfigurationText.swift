@@ -10,12 +10,12 @@ struct Assignment: Equatable {
     var section: String
     var key: String
     var value: String
-    var place: Place
+    var place: ConfigurationLocation
 }
 
 struct SectionHeader: Equatable {
     var name: String
-    var place: Place
+    var place: ConfigurationLocation
 }
 
 /// An invalid line becomes a problem, and the next line is read.
@@ -25,9 +25,9 @@ struct ConfigurationText {
     private(set) var problems: [ConfigurationProblem] = []
 
     init(_ bytes: [UInt8], file: String) {
-        var unfinished: (text: String, place: Place)?
+        var unfinished: (text: String, place: ConfigurationLocation)?
         for (index, bytes) in lines(utf8(bytes) ?? bytes).enumerated() {
-            let place = Place(file: file, line: index + 1)
+            let place = ConfigurationLocation(file: file, line: index + 1)
             guard let line = String(validating: bytes, as: UTF8.self), !bytes.contains(0) else {
                 report(place, "this line is not UTF-8 text: save the file as UTF-8")
                 continue
@@ -54,7 +54,7 @@ struct ConfigurationText {
     /// Reads `ELECTD_CONF_SECTION_KEY=value`. Each line of the value is one assignment.
     init(variable: [UInt8]) {
         let name = variable.prefix { $0 != UInt8(ascii: "=") }
-        let place = Place(file: String(decoding: name, as: UTF8.self), line: 0)
+        let place = ConfigurationLocation(file: String(decoding: name, as: UTF8.self), line: 0)
         let all = ConfigurationKey.allCases
         guard let key = all.first(where: { $0.variable == place.file }) else {
             let near = all.filter { place.file.hasPrefix($0.variable.dropLast($0.name.count)) }
@@ -73,7 +73,7 @@ struct ConfigurationText {
         }
     }
 
-    private mutating func parseLine(_ joined: String, _ place: Place) {
+    private mutating func parseLine(_ joined: String, _ place: ConfigurationLocation) {
         let text = trimmed(joined[...])
         if text.isEmpty { return }
         if text.hasPrefix("[") {
@@ -100,8 +100,8 @@ struct ConfigurationText {
         assignments.append(Assignment(section: section.name, key: key, value: value, place: place))
     }
 
-    private mutating func report(_ place: Place, _ sentence: String) {
-        problems.append(ConfigurationProblem(place: place, sentence: sentence))
+    private mutating func report(_ place: ConfigurationLocation, _ message: String) {
+        problems.append(ConfigurationProblem(place: place, message: message))
     }
 }
 
@@ -122,13 +122,13 @@ private func lines(_ text: [UInt8]) -> [ArraySlice<UInt8>] {
 ///   comment.
 func unquoted(
     _ text: Substring,
-    isBehindBlank: Bool = true
+    followsWhitespace: Bool = true
 ) throws(OperatorValueError) -> String {
     if let mark = text.first, isQuote(mark) {
         let (inner, rest) = try quotation(text)
         if rest.isEmpty { return inner }
     }
-    var follows = isBehindBlank
+    var follows = followsWhitespace
     for character in text {
         if follows, isCommentMark(character) { throw .comment }
         follows = isBlank(character)

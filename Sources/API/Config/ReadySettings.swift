@@ -44,7 +44,7 @@ extension Configuration {
         else { return nil }
         return ConfigurationProblem(
             place: place,
-            sentence:
+            message:
                 "/etc/passwd has no user \(user.quoted): create it, or change User= in [Ready]"
         )
     }

@@ -94,7 +94,7 @@ public struct LeasePageReader: ~Copyable {
     /// would make an expired lease look valid.
     public mutating func lease(guard nanoseconds: Int64 = 0) -> Lease? {
         precondition(nanoseconds >= 0, "a guard of \(nanoseconds) ns would lengthen the lease")
-        guard let seen = steady({ Glance($0) }) else { return nil }
+        guard let seen = readConsistently({ LeaseSnapshot($0) }) else { return nil }
         let now = Instant.now()
         let isForeign = !seen.clock.agrees(with: clock)
         let isOurs =
@@ -112,7 +112,7 @@ public struct LeasePageReader: ~Copyable {
 
     /// Returns all fields of the page, or nil if it cannot be read within 10 ms.
     public func read() -> LeaseFields? {
-        steady { page in
+        readConsistently { page in
             let start = LeasePageLayout.wordsOffset
             let words = (0..<LeasePageLayout.wordCount).map {
                 page.load64(at: start + 8 * $0, .relaxed)
@@ -124,7 +124,7 @@ public struct LeasePageReader: ~Copyable {
 
     /// Reads under the sequence lock: a result counts if the sequence was even before, and
     /// unchanged after.
-    private func steady<Seen>(_ read: (borrowing SharedMapping) -> Seen) -> Seen? {
+    private func readConsistently<Seen>(_ read: (borrowing SharedMapping) -> Seen) -> Seen? {
         var giveUpAt: Instant?
         while true {
             let before = page.load32(at: LeasePageLayout.sequenceOffset, .acquire)
@@ -175,7 +175,7 @@ public struct LeasePageReader: ~Copyable {
 }
 
 /// The fields that decide whether this host leads.
-private struct Glance {
+private struct LeaseSnapshot {
     var answer: UInt32
     var bootID: (UInt64, UInt64)
     var epoch: UInt64

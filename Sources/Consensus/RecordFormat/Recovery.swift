@@ -10,7 +10,7 @@ public import Paxos
 public enum Recovery<Hash: RecordHash>: Hashable, Sendable {
     /// Call `renew` before anything else.
     case recovered(Record, RecordSlots<Hash>)
-    case lost(LostMemory)
+    case lost(StateLoss)
     case unreadable(Unreadable)
 
     public init(a: [UInt8], b: [UInt8], of key: PublicKey) {
@@ -160,7 +160,7 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
 ///
 /// A voter that has forgotten its promises must never start with an empty record. The daemon takes
 /// a new identity (R2, identity), and joins again (R20, who may found).
-public enum LostMemory: Hashable, Sendable, CustomStringConvertible {
+public enum StateLoss: Hashable, Sendable, CustomStringConvertible {
     case noRecord
     case noIdentity
     case brokenIdentity

@@ -24,12 +24,12 @@ public protocol StateDirectory: ~Copyable {
     func sync() throws(Failure)
 }
 
-public enum Memory<Hash: RecordHash>: Hashable, Sendable {
+public enum StoredState<Hash: RecordHash>: Hashable, Sendable {
     case none
     /// Call `renew` before anything else.
     case whole(Identity, Record, RecordSlots<Hash>)
     /// Call `setAside`, then make a new identity.
-    case lost(LostMemory)
+    case lost(StateLoss)
     /// Another release wrote the files. Do not touch them.
     case unreadable(Unreadable)
 }
@@ -37,7 +37,8 @@ public enum Memory<Hash: RecordHash>: Hashable, Sendable {
 extension StateDirectory where Self: ~Copyable {
     /// Reads the identity and the record, and changes nothing. A copy of the record that cannot be
     /// read, as with a bad sector, counts as damaged. If both cannot be read, this throws.
-    public func recall<Hash: RecordHash>(_ hash: Hash.Type) throws(Failure) -> Memory<Hash> {
+    public func loadState<Hash: RecordHash>(_ hash: Hash.Type) throws(Failure) -> StoredState<Hash>
+    {
         switch (try contains(StateFile.identity), try contains(StateFile.record)) {
         case (false, false): return .none
         case (true, false): return .lost(.noRecord)

@@ -18,7 +18,7 @@ struct Fragment: Equatable {
 
     let number: UInt64
     let messageBytes: Int
-    let place: Int
+    let index: Int
     let chunk: ArraySlice<UInt8>
 
     static func count(messageBytes: Int) -> Int {
@@ -33,27 +33,27 @@ struct Fragment: Equatable {
         }
         number = plaintext.littleEndian(at: 0, as: UInt64.self)
         messageBytes = Int(length)
-        place = Int(plaintext.littleEndian(at: 12, as: UInt16.self))
+        index = Int(plaintext.littleEndian(at: 12, as: UInt16.self))
         chunk = plaintext[Self.headerBytes...]
-        guard chunk.count == min(Self.chunkBytes, messageBytes - place * Self.chunkBytes) else {
+        guard chunk.count == min(Self.chunkBytes, messageBytes - index * Self.chunkBytes) else {
             return nil
         }
     }
 
     static func split(_ message: [UInt8], number: UInt64) -> [[UInt8]] {
         (0..<count(messageBytes: message.count)).map {
-            plaintext(of: message, number: number, place: $0)
+            plaintext(of: message, number: number, index: $0)
         }
     }
 
-    static func plaintext(of message: [UInt8], number: UInt64, place: Int) -> [UInt8] {
-        let start = place * chunkBytes
+    static func plaintext(of message: [UInt8], number: UInt64, index: Int) -> [UInt8] {
+        let start = index * chunkBytes
         let chunk = message[start..<min(start + chunkBytes, message.count)]
         var plaintext: [UInt8] = []
         plaintext.reserveCapacity(headerBytes + chunk.count)
         plaintext.append(littleEndian: number)
         plaintext.append(littleEndian: UInt32(message.count))
-        plaintext.append(littleEndian: UInt16(place))
+        plaintext.append(littleEndian: UInt16(index))
         plaintext.append(contentsOf: chunk)
         return plaintext
     }
@@ -75,11 +75,11 @@ struct Reassembly: Sendable, Equatable {
         var missing: [Bool]
         var missingCount: Int
 
-        mutating func place(_ fragment: Fragment) {
-            guard missing[fragment.place] else { return }
-            missing[fragment.place] = false
+        mutating func insert(_ fragment: Fragment) {
+            guard missing[fragment.index] else { return }
+            missing[fragment.index] = false
             missingCount -= 1
-            let start = fragment.place * Fragment.chunkBytes
+            let start = fragment.index * Fragment.chunkBytes
             bytes.replaceSubrange(start..<(start + fragment.chunk.count), with: fragment.chunk)
         }
     }
@@ -112,7 +112,7 @@ struct Reassembly: Sendable, Equatable {
             }
             partial = Self.begin(fragment, at: now)
         }
-        partial.place(fragment)
+        partial.insert(fragment)
         guard partial.missingCount > 0 else { return .complete(partial.bytes) }
         partials.append(partial)
         return .waiting
@@ -120,13 +120,13 @@ struct Reassembly: Sendable, Equatable {
 
     /// The receipt for a fragment that has just been added. A message that is no longer here is complete.
     func receipt(for fragment: Fragment) -> Receipt {
-        var places = UInt128.max
+        var receivedBits = UInt128.max
         if let partial = partials.last, partial.number == fragment.number {
-            for place in partial.missing.indices where partial.missing[place] {
-                places ^= 1 << place
+            for index in partial.missing.indices where partial.missing[index] {
+                receivedBits ^= 1 << index
             }
         }
-        return Receipt(number: fragment.number, places: places)
+        return Receipt(number: fragment.number, receivedBits: receivedBits)
     }
 
     private mutating func removeFirst(while isOld: (Partial) -> Bool) -> UInt64 {

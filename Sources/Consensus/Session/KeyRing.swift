@@ -74,7 +74,7 @@ public struct KeyRing: Sendable, Equatable {
 }
 
 /// The cluster keys of a peer, as far as its handshakes have shown them.
-public struct KeyStanding: Hashable, Sendable {
+public struct PeerKeyStatus: Hashable, Sendable {
     /// Whether the peer has this host's newest key.
     public internal(set) var hasNewest: Bool
     /// Whether the peer has a newer key than this host.

@@ -13,7 +13,7 @@ struct LiveSession: Sendable {
     private let receiveKey: CipherKey
 
     /// The HMAC of message 1, by which the responder recognises a late copy.
-    let question: [UInt8]
+    let message1Proof: [UInt8]
     /// The responder recognises a copy by it. The initiator sends it with each datagram until the
     /// first reply.
     private(set) var message3: [UInt8]
@@ -24,7 +24,7 @@ struct LiveSession: Sendable {
     var replaced: Instant?
     /// When the session ends even if it is in use; nil if there is no such time.
     var endsAt: Instant?
-    var helloAsked: Instant
+    var helloRequestedAt: Instant
 
     init(
         description: EstablishedSession,
@@ -32,7 +32,7 @@ struct LiveSession: Sendable {
         remoteIndex: UInt32,
         clusterKey: ClusterKey,
         keys: (send: CipherKey, receive: CipherKey),
-        question: [UInt8],
+        message1Proof: [UInt8],
         message3: [UInt8]
     ) {
         self.description = description
@@ -40,10 +40,10 @@ struct LiveSession: Sendable {
         self.remoteIndex = remoteIndex
         self.clusterKey = clusterKey
         (sendKey, receiveKey) = keys
-        self.question = question
+        self.message1Proof = message1Proof
         self.message3 = message3
         lastHeard = description.established
-        helloAsked = description.established
+        helloRequestedAt = description.established
     }
 
     private var preface: [UInt8] { description.role == .initiator ? message3 : [] }

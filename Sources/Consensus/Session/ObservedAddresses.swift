@@ -7,31 +7,31 @@
 ///     n1 sends from 9    not an address of n1    elsewhere
 ///     n1 sends from 9    reported already
 ///     n1 sends from 8    an address of n1        found
-public struct ObservedAddresses<Node: Hashable & Sendable, Place: Hashable & Sendable>: Sendable {
-    public enum News: Hashable, Sendable {
+public struct ObservedAddresses<Node: Hashable & Sendable, Address: Hashable & Sendable>: Sendable {
+    public enum Change: Hashable, Sendable {
         case elsewhere
         case found
     }
 
-    @usableFromInline struct Sighting: Sendable {
+    @usableFromInline struct Observation: Sendable {
         @usableFromInline let node: Node
-        @usableFromInline let place: Place
+        @usableFromInline let address: Address
         /// Whether `elsewhere` was the last report about this member; nil before the first one.
         @usableFromInline let isElsewhere: Bool?
 
-        @usableFromInline init(node: Node, place: Place, isElsewhere: Bool?) {
+        @usableFromInline init(node: Node, address: Address, isElsewhere: Bool?) {
             self.node = node
-            self.place = place
+            self.address = address
             self.isElsewhere = isElsewhere
         }
     }
 
-    @usableFromInline var sightings: [Sighting] = []
+    @usableFromInline var observations: [Observation] = []
 
     public init() {}
 
     /// Must be called when the addresses of members have changed.
-    public mutating func judgeAnew() { sightings = [] }
+    public mutating func reset() { observations = [] }
 
     /// Notes the source of an authenticated datagram. Returns a change that the owner does not
     /// know.
@@ -39,24 +39,24 @@ public struct ObservedAddresses<Node: Hashable & Sendable, Place: Hashable & Sen
     /// - Parameter known: returns, for each name in the member's entry, the addresses to which it
     ///   resolves; nil if the node is not a member. While a name is not resolved, `elsewhere` is
     ///   not reported.
-    @inlinable public mutating func news(
-        _ place: Place,
+    @inlinable public mutating func observe(
+        _ address: Address,
         of node: Node,
-        known: () -> [[Place]]?
-    ) -> News? {
-        let last = sightings.firstIndex { $0.node == node }
-        if let last, sightings[last].place == place { return nil }
+        known: () -> [[Address]]?
+    ) -> Change? {
+        let last = observations.firstIndex { $0.node == node }
+        if let last, observations[last].address == address { return nil }
         guard let known = known() else { return nil }
-        let told = last.flatMap { sightings[$0].isElsewhere }
-        let isListed = known.joined().contains(place)
+        let reported = last.flatMap { observations[$0].isElsewhere }
+        let isListed = known.joined().contains(address)
         let isUnclear = !isListed && known.contains(where: \.isEmpty)
-        let sighting = Sighting(
+        let observation = Observation(
             node: node,
-            place: place,
-            isElsewhere: isUnclear ? told : !isListed
+            address: address,
+            isElsewhere: isUnclear ? reported : !isListed
         )
-        if let last { sightings[last] = sighting } else { sightings.append(sighting) }
+        if let last { observations[last] = observation } else { observations.append(observation) }
         if isUnclear { return nil }
-        return isListed ? (told == false ? nil : .found) : .elsewhere
+        return isListed ? (reported == false ? nil : .found) : .elsewhere
     }
 }

@@ -26,7 +26,7 @@ public struct PeerIdentity: Hashable, Sendable {
 /// ```
 ///   0  1  oldest version        1  1  newest version
 ///   2  1  length of the name    3  63 name, padded with zeros
-///  65  1  the sender's cluster keys, see `KeyNote`; a name of 63 bytes ends here
+///  65  1  the sender's cluster keys, see `KeyFlags`; a name of 63 bytes ends here
 /// ```
 ///
 /// The length is fixed, so that datagrams of one kind have the same length.
@@ -34,18 +34,18 @@ struct Introduction: Equatable {
     static let bytesCount = 66
     static let nameBytesMax = HostName.lengthLimit
 
-    struct KeyNote: OptionSet {
+    struct KeyFlags: OptionSet {
         let rawValue: UInt8
         /// The sender can keep an old key beside a new one. Releases before 0.2.0 cannot,
         /// and send 0.
-        static let keepsSeveral = KeyNote(rawValue: 1)
+        static let keepsSeveral = KeyFlags(rawValue: 1)
         /// The sender has a newer key than that of this handshake.
-        static let hasNewer = KeyNote(rawValue: 2)
+        static let hasNewer = KeyFlags(rawValue: 2)
     }
 
     let name: String
     let versions: VersionRange
-    var keys: KeyNote = []
+    var keys: KeyFlags = []
 
     init(name: String, versions: VersionRange) {
         precondition(
@@ -65,7 +65,7 @@ struct Introduction: Equatable {
         let name = bytes[3..<(3 + Int(bytes[2]))]
         guard HostName.isValid(name) else { return nil }
         self.init(name: String(decoding: name, as: UTF8.self), versions: versions)
-        if name.count < Self.nameBytesMax { keys = KeyNote(rawValue: bytes[65]) }
+        if name.count < Self.nameBytesMax { keys = KeyFlags(rawValue: bytes[65]) }
     }
 
     var bytes: [UInt8] {
@@ -93,16 +93,16 @@ struct PeerState: Sendable {
     var sessions: [LiveSession] = []
     var reassembly = Reassembly()
     /// The session of the peer's newest datagram.
-    var speaksOn: UInt32?
+    var lastUsedSession: UInt32?
     /// The session for the next datagram only: its initiator has heard nothing there, and sends
     /// message 3 until it does. It may be an older one, because message 3 can be overtaken.
-    var replyOn: UInt32?
+    var replySession: UInt32?
     /// Its cluster keys; nil before the first handshake.
-    var keys: KeyStanding?
+    var keys: PeerKeyStatus?
     /// When to check again whether the peer has the newest cluster key.
-    var keyTrialAt = Instant.never
+    var keyProbeAt = Instant.never
     /// No suspicion starts a handshake before this time.
-    var trustedUntil = Instant.zero
+    var nextHandshakeAllowedAt = Instant.zero
 
     init(key: PublicKey) { self.key = key }
 
@@ -112,13 +112,13 @@ struct PeerState: Sendable {
     mutating func configure(_ endpoints: [SocketAddress]) {
         guard configured != endpoints else { return }
         configured = endpoints
-        trustedUntil = .zero
+        nextHandshakeAllowedAt = .zero
         updateTargets()
     }
 
     /// The session that ends when a new one needs its place: the oldest that the peer does not use.
-    var dispensable: Int? {
-        sessions.firstIndex { $0.localIndex != speaksOn }
+    var sessionToEvict: Int? {
+        sessions.firstIndex { $0.localIndex != lastUsedSession }
     }
 
     /// Notes the source of the peer's newest datagram as one more address. It never replaces the
@@ -141,24 +141,24 @@ struct PeerState: Sendable {
         paths.replace(by: targets)
     }
 
-    var keyTrial: Instant {
-        isMember && !sessions.isEmpty && keys?.hasNewest == false ? keyTrialAt : .never
+    var keyProbeDeadline: Instant {
+        isMember && !sessions.isEmpty && keys?.hasNewest == false ? keyProbeAt : .never
     }
 
     var lastHeard: Instant? { sessions.map(\.lastHeard).max() }
 }
 
 /// A handshake that this host started. It waits for message 2.
-struct Opening: Sendable {
+struct OutgoingHandshake: Sendable {
     /// Message 1 goes to all addresses at once, because any of them may be unreachable.
     var endpoints: [SocketAddress]
     /// The peer at these addresses; nil if its key is unknown. The session with any other peer that
     /// replies is kept, and reported to the owner.
     let expected: PublicKey?
     /// Whether to give up after the current message 1, because the peer may be gone.
-    var isOnce: Bool
+    var isSingleAttempt: Bool
     /// Whether this handshake only checks that the peer has the newest cluster key.
-    var isTrial = false
+    var isKeyProbe = false
 
     struct Attempt: Sendable {
         let localIndex: UInt32
@@ -171,7 +171,7 @@ struct Opening: Sendable {
     var retryAt: Instant
     var retryDelay: Span
 
-    mutating func startOver() {
+    mutating func resetBackoff() {
         retryAt = .zero
         retryDelay = .zero
     }

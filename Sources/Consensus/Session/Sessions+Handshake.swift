@@ -31,19 +31,20 @@ extension Sessions {
                 all.append(endpoint)
             }
         }
-        let underWay = openings.indices.filter {
-            !openings[$0].isTrial
+        let underWay = outgoingHandshakes.indices.filter {
+            !outgoingHandshakes[$0].isKeyProbe
                 && (expected != nil
-                    ? openings[$0].expected == expected : openings[$0].endpoints == endpoints)
+                    ? outgoingHandshakes[$0].expected == expected
+                    : outgoingHandshakes[$0].endpoints == endpoints)
         }
-        for number in underWay {
-            if !all.isEmpty { openings[number].endpoints = all }
-            openings[number].isOnce = false
+        for index in underWay {
+            if !all.isEmpty { outgoingHandshakes[index].endpoints = all }
+            outgoingHandshakes[index].isSingleAttempt = false
         }
         guard underWay.isEmpty else { return SessionEffects() }
         guard !all.isEmpty else { return SessionEffects() }
         return SessionEffects(
-            outgoing: open(all, expecting: expected, isOnce: false, at: now, &random)
+            outgoing: open(all, expecting: expected, isSingleAttempt: false, at: now, &random)
         )
     }
 
@@ -57,14 +58,14 @@ extension Sessions {
         guard let known = position(of: peer), peers[known].isMember, peers[known].sessions.isEmpty
         else { return SessionEffects() }
         return SessionEffects(
-            outgoing: beginOnSuspicion(known, isOnce: true, at: now, &random) ?? []
+            outgoing: beginOnSuspicion(known, isSingleAttempt: true, at: now, &random) ?? []
         )
     }
 
     /// Stops the handshakes with unknown peers at these endpoints, and forgets which peers were
     /// found there.
     public mutating func abandon(_ endpoints: [SocketAddress]) {
-        openings.removeAll { $0.expected == nil && $0.endpoints == endpoints }
+        outgoingHandshakes.removeAll { $0.expected == nil && $0.endpoints == endpoints }
         for known in peers.indices where peers[known].found == endpoints {
             peers[known].found = []
         }
@@ -84,20 +85,20 @@ extension Sessions {
     /// Returns nil if a handshake is running already, or if the last one was started too recently.
     mutating func beginOnSuspicion(
         _ known: Int,
-        isOnce: Bool = false,
+        isSingleAttempt: Bool = false,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing]? {
         let peer = peers[known]
         guard !peer.knownAddresses.isEmpty,
-            !openings.contains(where: { $0.expected == peer.key && !$0.isTrial }),
-            peer.trustedUntil <= now
+            !outgoingHandshakes.contains(where: { $0.expected == peer.key && !$0.isKeyProbe }),
+            peer.nextHandshakeAllowedAt <= now
         else { return nil }
-        peers[known].trustedUntil = now + limits.suspicionInterval
+        peers[known].nextHandshakeAllowedAt = now + limits.suspicionInterval
         return open(
             peer.knownAddresses,
             expecting: peer.key,
-            isOnce: isOnce || !peer.isMember,
+            isSingleAttempt: isSingleAttempt || !peer.isMember,
             at: now,
             &random
         )
@@ -107,20 +108,20 @@ extension Sessions {
     mutating func open(
         _ endpoints: [SocketAddress],
         expecting expected: PublicKey?,
-        isOnce: Bool,
+        isSingleAttempt: Bool,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing] {
         ring.handshakeKeys.flatMap { key in
-            let opening = Opening(
+            let opening = OutgoingHandshake(
                 endpoints: endpoints,
                 expected: expected,
-                isOnce: isOnce,
+                isSingleAttempt: isSingleAttempt,
                 attempt: makeAttempt(under: key, at: now, &random),
                 retryAt: now + limits.retryFirst,
                 retryDelay: limits.retryFirst
             )
-            openings.append(opening)
+            outgoingHandshakes.append(opening)
             return Self.message1(of: opening)
         }
     }
@@ -133,19 +134,26 @@ extension Sessions {
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing] {
         let peer = peers[known]
-        peers[known].keyTrialAt = now + limits.keyTrialInterval
-        guard !peer.knownAddresses.isEmpty, !openings.contains(where: { $0.expected == peer.key })
+        peers[known].keyProbeAt = now + limits.keyProbeInterval
+        guard !peer.knownAddresses.isEmpty,
+            !outgoingHandshakes.contains(where: { $0.expected == peer.key })
         else {
             return []
         }
-        return open(peer.knownAddresses, expecting: peer.key, isOnce: true, at: now, &random)
+        return open(
+            peer.knownAddresses,
+            expecting: peer.key,
+            isSingleAttempt: true,
+            at: now,
+            &random
+        )
     }
 
     mutating func makeAttempt(
         under handshakeKey: HandshakeKey,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
-    ) -> Opening.Attempt {
+    ) -> OutgoingHandshake.Attempt {
         let index = freeIndex(&random)
         var noise = handshake(isInitiator: true, under: handshakeKey, &random)
         var datagram = [datagramVersion, DatagramKind.message1.rawValue]
@@ -157,7 +165,7 @@ extension Sessions {
             preconditionFailure("message 1 uses no key of others, yet: \(error)")
         }
         handshakeKey.addProof(to: &datagram)
-        return Opening.Attempt(
+        return OutgoingHandshake.Attempt(
             localIndex: index,
             handshakeKey: handshakeKey,
             noise: noise,
@@ -166,7 +174,7 @@ extension Sessions {
         )
     }
 
-    static func message1(of opening: Opening) -> [Outgoing] {
+    static func message1(of opening: OutgoingHandshake) -> [Outgoing] {
         opening.endpoints.map { Outgoing(datagram: opening.attempt.message1, endpoint: $0) }
     }
 
@@ -188,8 +196,8 @@ extension Sessions {
     func freeIndex(_ random: inout some RandomNumberGenerator) -> UInt32 {
         while true {
             let index = UInt32(truncatingIfNeeded: random.next())
-            if place(ofSession: index) == nil,
-                !openings.contains(where: { $0.attempt.localIndex == index }),
+            if position(ofSession: index) == nil,
+                !outgoingHandshakes.contains(where: { $0.attempt.localIndex == index }),
                 !halfOpen.contains(where: { $0.localIndex == index })
             {
                 return index
@@ -228,9 +236,10 @@ extension Sessions {
             return nil
         }
         guard let handshakeKey = ring.key(proving: datagram) else { return .badProof }
-        let question = Self.proof(of: datagram)
-        guard !peers.contains(where: { $0.sessions.contains { $0.question == question } }),
-            !unfinished.contains(question)
+        let message1Proof = Self.proof(of: datagram)
+        guard
+            !peers.contains(where: { $0.sessions.contains { $0.message1Proof == message1Proof } }),
+            !unfinished.contains(message1Proof)
         else { return .duplicate }
         guard makeRoom(for: source, at: now) else { return .tooManyHalfOpen }
 
@@ -265,7 +274,7 @@ extension Sessions {
     /// The initiator makes a new message 1 by then, so the old one can only be a recording when it
     /// comes again.
     private mutating func forgetHalfOpen(at now: Instant) {
-        while let oldest = halfOpen.first, now - oldest.begun >= limits.halfOpenLife {
+        while let oldest = halfOpen.first, now - oldest.begun >= limits.halfOpenLifetime {
             recordUnfinished(halfOpen.removeFirst())
         }
     }
@@ -300,10 +309,11 @@ extension Sessions {
     ) -> DropCause? {
         guard datagram.count == DatagramSize.message2 else { return .malformed }
         let index = datagram.littleEndian(at: DatagramSize.prefix, as: UInt32.self)
-        guard let known = openings.firstIndex(where: { $0.attempt.localIndex == index }) else {
-            return place(ofSession: index) == nil ? .noHandshake : .duplicate
+        guard let known = outgoingHandshakes.firstIndex(where: { $0.attempt.localIndex == index })
+        else {
+            return position(ofSession: index) == nil ? .noHandshake : .duplicate
         }
-        let attempt = openings[known].attempt
+        let attempt = outgoingHandshakes[known].attempt
         guard attempt.handshakeKey.proves(datagram) else { return .badProof }
 
         var noise = attempt.noise
@@ -323,32 +333,39 @@ extension Sessions {
             return .handshake
         }
         attempt.handshakeKey.addProof(to: &message3)
-        guard let met = Introduction(bytes: payload), let remote = noise.remoteStatic else {
+        guard let peerIntroduction = Introduction(bytes: payload), let remote = noise.remoteStatic
+        else {
             return .handshake
         }
-        let expected = openings[known].expected
-        let found = expected == nil ? openings[known].endpoints : []
+        let expected = outgoingHandshakes[known].expected
+        let found = expected == nil ? outgoingHandshakes[known].endpoints : []
         if let expected, expected != remote {
-            effects.outgoing += goOn(known, without: source, at: now, &random)
+            effects.outgoing += continueHandshake(known, without: source, at: now, &random)
         } else {
-            openings.remove(at: known)
+            outgoingHandshakes.remove(at: known)
         }
         guard remote != key else {
             effects.events.append(.reachedOurselves(source))
             return .ourselves
         }
         let session = LiveSession(
-            description: describe(met, of: remote, as: .initiator, begun: attempt.begun, at: now),
+            description: describe(
+                peerIntroduction,
+                of: remote,
+                as: .initiator,
+                begun: attempt.begun,
+                at: now
+            ),
             localIndex: index,
             remoteIndex: remoteIndex,
             clusterKey: attempt.handshakeKey.clusterKey,
             keys: noise.split(),
-            question: [],
+            message1Proof: [],
             message3: message3
         )
         return establish(
             session,
-            met,
+            peerIntroduction,
             expected: expected,
             foundAt: found,
             from: source,
@@ -359,22 +376,22 @@ extension Sessions {
 
     /// Another host has replied at `source`. The handshake continues at the other addresses of the
     /// peer.
-    private mutating func goOn(
+    private mutating func continueHandshake(
         _ known: Int,
         without source: SocketAddress,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) -> [Outgoing] {
-        var places = openings[known].endpoints
-        places.removeAll { $0 == source }
-        guard !places.isEmpty, places.count < openings[known].endpoints.count else {
-            openings.remove(at: known)
+        var endpoints = outgoingHandshakes[known].endpoints
+        endpoints.removeAll { $0 == source }
+        guard !endpoints.isEmpty, endpoints.count < outgoingHandshakes[known].endpoints.count else {
+            outgoingHandshakes.remove(at: known)
             return []
         }
-        openings[known].endpoints = places
-        openings[known].isOnce = true
+        outgoingHandshakes[known].endpoints = endpoints
+        outgoingHandshakes[known].isSingleAttempt = true
         restart(known, at: now, &random)
-        return Self.message1(of: openings[known])
+        return Self.message1(of: outgoingHandshakes[known])
     }
 
     mutating func receiveMessage3(
@@ -392,9 +409,9 @@ extension Sessions {
             isRepeated = false
             let refused = finish(known, with: message3, from: source, at: now, &effects)
             if let refused { return refused }
-        } else if let place = place(ofSession: index) {
+        } else if let location = position(ofSession: index) {
             // Compare the bytes, so that a forged message costs nothing more.
-            let session = peers[place.peer].sessions[place.session]
+            let session = peers[location.peer].sessions[location.session]
             guard session.description.role == .responder, session.message3 == message3 else {
                 return .noHandshake
             }
@@ -435,7 +452,7 @@ extension Sessions {
         var noise = half.noise
         guard
             let payload = try? noise.read(Self.noisePart(of: message3, after: DatagramSize.index)),
-            let met = Introduction(bytes: payload), let remote = noise.remoteStatic
+            let peerIntroduction = Introduction(bytes: payload), let remote = noise.remoteStatic
         else { return .handshake }
         halfOpen.remove(at: known)
         guard remote != key else {
@@ -443,15 +460,21 @@ extension Sessions {
             return .ourselves
         }
         let session = LiveSession(
-            description: describe(met, of: remote, as: .responder, begun: half.begun, at: now),
+            description: describe(
+                peerIntroduction,
+                of: remote,
+                as: .responder,
+                begun: half.begun,
+                at: now
+            ),
             localIndex: half.localIndex,
             remoteIndex: half.remoteIndex,
             clusterKey: half.handshakeKey.clusterKey,
             keys: noise.split(),
-            question: Self.proof(of: half.message1),
+            message1Proof: Self.proof(of: half.message1),
             message3: message3
         )
-        return establish(session, met, expected: nil, from: source, at: now, &effects)
+        return establish(session, peerIntroduction, expected: nil, from: source, at: now, &effects)
     }
 
     /// The initiator still sends message 3, so it has not received a Hello.
@@ -460,11 +483,11 @@ extension Sessions {
         at now: Instant,
         _ effects: inout SessionEffects
     ) {
-        guard let place = place(ofSession: index) else { return }
-        let session = peers[place.peer].sessions[place.session]
-        guard now - session.helloAsked >= limits.helloInterval else { return }
-        peers[place.peer].sessions[place.session].helloAsked = now
-        peers[place.peer].replyOn = index
+        guard let location = position(ofSession: index) else { return }
+        let session = peers[location.peer].sessions[location.session]
+        guard now - session.helloRequestedAt >= limits.helloInterval else { return }
+        peers[location.peer].sessions[location.session].helloRequestedAt = now
+        peers[location.peer].replySession = index
         effects.events.append(.repeatHello(session.description))
     }
 
@@ -481,7 +504,7 @@ extension Sessions {
 
 extension Sessions {
     mutating func describe(
-        _ met: Introduction,
+        _ peerIntroduction: Introduction,
         of remote: PublicKey,
         as role: HandshakeRole,
         begun: Instant,
@@ -489,7 +512,11 @@ extension Sessions {
     ) -> EstablishedSession {
         generation += 1
         return EstablishedSession(
-            peer: PeerIdentity(key: remote, name: met.name, versions: met.versions),
+            peer: PeerIdentity(
+                key: remote,
+                name: peerIntroduction.name,
+                versions: peerIntroduction.versions
+            ),
             role: role,
             generation: generation,
             begun: begun,
@@ -502,7 +529,7 @@ extension Sessions {
     ///   - found: the addresses at which this host tried to find an unknown peer.
     mutating func establish(
         _ session: LiveSession,
-        _ met: Introduction,
+        _ peerIntroduction: Introduction,
         expected: PublicKey?,
         foundAt found: [SocketAddress] = [],
         from source: SocketAddress,
@@ -510,55 +537,58 @@ extension Sessions {
         _ effects: inout SessionEffects
     ) -> DropCause? {
         let peer = session.description.peer.key
-        guard let place = placeForPeer(peer, &effects) else { return .tooManyPeers }
-        for older in peers[place].sessions.indices
-        where peers[place].sessions[older].replaced == nil {
-            peers[place].sessions[older].replaced = now
+        guard let peerIndex = findOrInsertPeer(peer, &effects) else { return .tooManyPeers }
+        for older in peers[peerIndex].sessions.indices
+        where peers[peerIndex].sessions[older].replaced == nil {
+            peers[peerIndex].sessions[older].replaced = now
         }
-        if peers[place].sessions.count >= limits.sessionsPerPeerMax,
-            let dispensable = peers[place].dispensable
+        if peers[peerIndex].sessions.count >= limits.sessionsPerPeerMax,
+            let sessionToEvict = peers[peerIndex].sessionToEvict
         {
-            let ended = peers[place].sessions.remove(at: dispensable)
+            let ended = peers[peerIndex].sessions.remove(at: sessionToEvict)
             effects.events.append(.ended(ended.description))
         }
-        peers[place].sessions.append(session)
-        peers[place].speaksOn = session.localIndex
-        peers[place].heard(from: source)
+        peers[peerIndex].sessions.append(session)
+        peers[peerIndex].lastUsedSession = session.localIndex
+        peers[peerIndex].heard(from: source)
         let isNewestKey = session.clusterKey == ring.first
         // A name of 63 bytes leaves no room for the flags.
-        let hasNoFlags = met.name.utf8.count == Introduction.nameBytesMax
+        let hasNoFlags = peerIntroduction.name.utf8.count == Introduction.nameBytesMax
         // A peer that has taken the newest key back no longer has a newer one than that of the
         // handshake.
-        let mayHaveNewer = hasNoFlags || met.keys.contains(.hasNewer)
-        peers[place].keys = KeyStanding(
-            hasNewest: isNewestKey || mayHaveNewer && peers[place].keys?.hasNewest ?? false,
-            isAhead: isNewestKey && met.keys.contains(.hasNewer),
-            keepsSeveral: hasNoFlags || met.keys.contains(.keepsSeveral),
-            hasNewer: !isNewestKey && met.keys.contains(.hasNewer)
+        let mayHaveNewer = hasNoFlags || peerIntroduction.keys.contains(.hasNewer)
+        peers[peerIndex].keys = PeerKeyStatus(
+            hasNewest: isNewestKey || mayHaveNewer && peers[peerIndex].keys?.hasNewest ?? false,
+            isAhead: isNewestKey && peerIntroduction.keys.contains(.hasNewer),
+            keepsSeveral: hasNoFlags || peerIntroduction.keys.contains(.keepsSeveral),
+            hasNewer: !isNewestKey && peerIntroduction.keys.contains(.hasNewer)
         )
-        peers[place].keyTrialAt = min(peers[place].keyTrialAt, now + limits.keyTrialInterval)
+        peers[peerIndex].keyProbeAt = min(
+            peers[peerIndex].keyProbeAt,
+            now + limits.keyProbeInterval
+        )
         // Other handshakes with this peer are no longer needed, except one with the newest cluster
         // key.
         var found = found
-        for number in openings.indices.reversed() {
-            let opening = openings[number]
+        for index in outgoingHandshakes.indices.reversed() {
+            let opening = outgoingHandshakes[index]
             if opening.expected == nil, opening.endpoints.contains(source) {
                 found = opening.endpoints
             } else if opening.expected != peer {
                 continue
             }
             if isNewestKey || opening.attempt.handshakeKey.clusterKey != ring.first {
-                openings.remove(at: number)
+                outgoingHandshakes.remove(at: index)
             } else {
-                openings[number].isOnce = true
-                openings[number].isTrial = true
+                outgoingHandshakes[index].isSingleAttempt = true
+                outgoingHandshakes[index].isKeyProbe = true
             }
         }
-        if !found.isEmpty { peers[place].found = found }
+        if !found.isEmpty { peers[peerIndex].found = found }
         effects.events.append(.established(session.description, from: source))
         if let expected, expected != peer {
             if let absent = position(of: expected) {
-                peers[absent].trustedUntil = now + limits.mistakenInterval
+                peers[absent].nextHandshakeAllowedAt = now + limits.wrongPeerInterval
             }
             effects.events.append(
                 .unexpectedPeer(expected: expected, found: session.description, from: source)
@@ -569,7 +599,7 @@ extension Sessions {
 
     /// Returns the peer's position, or nil if there is no room. If there are too many peers,
     /// removes the one that is not a member and was silent for the longest time.
-    private mutating func placeForPeer(
+    private mutating func findOrInsertPeer(
         _ peer: PublicKey,
         _ effects: inout SessionEffects
     ) -> Int? {

@@ -53,22 +53,22 @@ extension Sessions {
         guard datagram.count >= DatagramSize.transportMin else { return .malformed }
         let kind = DatagramKind(rawValue: datagram[1])
         let index = datagram.littleEndian(at: DatagramSize.prefix, as: UInt32.self)
-        guard let place = place(ofSession: index) else { return .noSession }
-        let session = peers[place.peer].sessions[place.session].description
+        guard let location = position(ofSession: index) else { return .noSession }
+        let session = peers[location.peer].sessions[location.session].description
         let plaintext: [UInt8]
-        switch peers[place.peer].sessions[place.session].open(datagram, at: now) {
+        switch peers[location.peer].sessions[location.session].open(datagram, at: now) {
         case .dropped(let cause):
             // The slower of two networks delivers only copies. A forged one can only cause more
             // datagrams to an address of the peer.
-            if cause == .replay { peers[place.peer].paths.answered(at: source) }
+            if cause == .replay { peers[location.peer].paths.answered(at: source) }
             return cause
         case .plaintext(let opened, let isNewest):
             plaintext = opened
-            peers[place.peer].speaksOn = index
+            peers[location.peer].lastUsedSession = index
             if isNewest {
-                peers[place.peer].heard(from: source)
+                peers[location.peer].heard(from: source)
             } else {
-                peers[place.peer].paths.answered(at: source)
+                peers[location.peer].paths.answered(at: source)
             }
         }
         if kind == .whole {
@@ -78,15 +78,15 @@ extension Sessions {
         if kind == .receipt {
             guard let receipt = Receipt(plaintext: plaintext) else { return .badFragment }
             acknowledge(receipt, from: session.peer.key, at: now)
-            effects.outgoing += continueTransfers(at: now)
+            effects.outgoing += sendAcknowledgedFragments(at: now)
             return nil
         }
         guard let fragment = Fragment(plaintext: plaintext) else { return .badFragment }
         var dropped: UInt64 = 0
-        let outcome = peers[place.peer].reassembly.add(fragment, at: now, dropped: &dropped)
+        let outcome = peers[location.peer].reassembly.add(fragment, at: now, dropped: &dropped)
         drops[.incomplete] += dropped
         if kind == .trackedFragment, outcome != .contradiction {
-            let receipt = peers[place.peer].reassembly.receipt(for: fragment)
+            let receipt = peers[location.peer].reassembly.receipt(for: fragment)
             effects.outgoing += seal(
                 [receipt.plaintext],
                 as: .receipt,
@@ -103,7 +103,7 @@ extension Sessions {
         }
     }
 
-    func place(ofSession index: UInt32) -> (peer: Int, session: Int)? {
+    func position(ofSession index: UInt32) -> (peer: Int, session: Int)? {
         for peer in peers.indices {
             for session in peers[peer].sessions.indices
             where peers[peer].sessions[session].localIndex == index {
@@ -127,11 +127,11 @@ extension Sessions {
         _ random: inout some RandomNumberGenerator
     ) {
         guard
-            let known = member(at: source),
-            let begun = beginOnSuspicion(known, at: now, &random)
+            let peerIndex = member(at: source),
+            let begun = beginOnSuspicion(peerIndex, at: now, &random)
         else { return }
         effects.outgoing.append(contentsOf: begun)
-        effects.events.append(.undecryptable(from: source, peer: peers[known].key))
+        effects.events.append(.undecryptable(from: source, peer: peers[peerIndex].key))
     }
 }
 
@@ -139,18 +139,22 @@ extension Sessions {
     /// When to call `wake`. Every mutating call can change it.
     public var deadline: Instant? {
         var earliest = Instant.never
-        for opening in openings {
+        for opening in outgoingHandshakes {
             earliest = min(earliest, opening.retryAt)
         }
         for peer in peers {
             for session in peer.sessions {
                 earliest = min(earliest, end(of: session, with: peer))
             }
-            earliest = min(earliest, rekeying(of: peer, by: earliest), departure(of: peer))
-            earliest = min(earliest, peer.keyTrial)
+            earliest = min(earliest, rekeyTime(of: peer, by: earliest), expiry(of: peer))
+            earliest = min(earliest, peer.keyProbeDeadline)
         }
-        for index in longMessages.indices { earliest = min(earliest, longMessages[index].deadline) }
-        for index in transfers.indices { earliest = min(earliest, transfers[index].deadline) }
+        for index in pacedMessages.indices {
+            earliest = min(earliest, pacedMessages[index].deadline)
+        }
+        for index in acknowledgedMessages.indices {
+            earliest = min(earliest, acknowledgedMessages[index].deadline)
+        }
         return earliest == .never ? nil : earliest
     }
 
@@ -161,15 +165,15 @@ extension Sessions {
     ) -> SessionEffects {
         var effects = SessionEffects()
         endSessions(at: now, &effects, &random)
-        for known in peers.indices where rekeying(of: peers[known], by: now) <= now {
-            effects.outgoing += beginOnSuspicion(known, at: now, &random) ?? []
+        for peerIndex in peers.indices where rekeyTime(of: peers[peerIndex], by: now) <= now {
+            effects.outgoing += beginOnSuspicion(peerIndex, at: now, &random) ?? []
         }
-        for known in peers.indices where peers[known].keyTrial <= now {
-            effects.outgoing += tryNewestKey(known, at: now, &random)
+        for peerIndex in peers.indices where peers[peerIndex].keyProbeDeadline <= now {
+            effects.outgoing += tryNewestKey(peerIndex, at: now, &random)
         }
-        retryOpenings(at: now, &effects, &random)
-        effects.outgoing += continueRepetitions(at: now)
-        effects.outgoing += continueTransfers(at: now)
+        retryHandshakes(at: now, &effects, &random)
+        effects.outgoing += sendPacedFragments(at: now)
+        effects.outgoing += sendAcknowledgedFragments(at: now)
         return effects
     }
 
@@ -186,32 +190,32 @@ extension Sessions {
         self.ring = ring
         halfOpen.removeAll { !ring.keys.contains($0.handshakeKey.clusterKey) }
         var effects = SessionEffects()
-        for known in peers.indices {
-            for number in peers[known].sessions.indices
-            where !ring.keys.contains(peers[known].sessions[number].clusterKey)
-                && peers[known].sessions[number].endsAt == nil
+        for peerIndex in peers.indices {
+            for index in peers[peerIndex].sessions.indices
+            where !ring.keys.contains(peers[peerIndex].sessions[index].clusterKey)
+                && peers[peerIndex].sessions[index].endsAt == nil
             {
-                peers[known].sessions[number].endsAt = now + limits.withdrawnKeyLife
+                peers[peerIndex].sessions[index].endsAt = now + limits.removedKeyLifetime
             }
-            peers[known].keys?.isAhead = false
-            peers[known].keys?.hasNewer = false
-            let hasNewest = peers[known].sessions.contains { $0.clusterKey == ring.first }
-            peers[known].keys?.hasNewest = hasNewest && !isTakenBack
-            peers[known].keyTrialAt = now
+            peers[peerIndex].keys?.isAhead = false
+            peers[peerIndex].keys?.hasNewer = false
+            let hasNewest = peers[peerIndex].sessions.contains { $0.clusterKey == ring.first }
+            peers[peerIndex].keys?.hasNewest = hasNewest && !isTakenBack
+            peers[peerIndex].keyProbeAt = now
         }
-        var underWay: [Opening] = []
-        for opening in openings where !opening.isTrial {
-            let isNoted = underWay.contains {
+        var underWay: [OutgoingHandshake] = []
+        for opening in outgoingHandshakes where !opening.isKeyProbe {
+            let isListed = underWay.contains {
                 $0.expected == opening.expected && $0.endpoints == opening.endpoints
             }
-            if !isNoted { underWay.append(opening) }
+            if !isListed { underWay.append(opening) }
         }
-        openings = []
-        for one in underWay {
+        outgoingHandshakes = []
+        for handshake in underWay {
             effects.outgoing += open(
-                one.endpoints,
-                expecting: one.expected,
-                isOnce: one.isOnce,
+                handshake.endpoints,
+                expecting: handshake.expected,
+                isSingleAttempt: handshake.isSingleAttempt,
                 at: now,
                 &random
             )
@@ -227,57 +231,61 @@ extension Sessions {
         _ effects: inout SessionEffects,
         _ random: inout some RandomNumberGenerator
     ) {
-        for known in peers.indices.reversed() {
-            let peer = peers[known]
-            let isDeparted = departure(of: peer) <= now
-            let ended = peer.sessions.filter { isDeparted || end(of: $0, with: peer) <= now }
-            guard isDeparted || !ended.isEmpty else { continue }
+        for peerIndex in peers.indices.reversed() {
+            let peer = peers[peerIndex]
+            let hasExpired = expiry(of: peer) <= now
+            let ended = peer.sessions.filter { hasExpired || end(of: $0, with: peer) <= now }
+            guard hasExpired || !ended.isEmpty else { continue }
             effects.events += ended.map { .ended($0.description) }
-            peers[known].sessions.removeAll { session in
+            peers[peerIndex].sessions.removeAll { session in
                 ended.contains { $0.localIndex == session.localIndex }
             }
-            guard isDeparted else { continue }
-            peers.remove(at: known)
+            guard hasExpired else { continue }
+            peers.remove(at: peerIndex)
             // The owner still wants a session with the host at these addresses.
             let again = begin(at: peer.found, expecting: nil, at: now, using: &random)
             effects.outgoing += again.outgoing
         }
     }
 
-    private mutating func retryOpenings(
+    private mutating func retryHandshakes(
         at now: Instant,
         _ effects: inout SessionEffects,
         _ random: inout some RandomNumberGenerator
     ) {
-        openings.removeAll { $0.isOnce && now - $0.attempt.begun >= limits.openingLife }
-        for number in openings.indices where openings[number].retryAt <= now {
-            if now - openings[number].attempt.begun >= limits.openingLife {
-                renewAttempt(number, at: now, &random)
+        outgoingHandshakes.removeAll {
+            $0.isSingleAttempt && now - $0.attempt.begun >= limits.attemptLifetime
+        }
+        for index in outgoingHandshakes.indices where outgoingHandshakes[index].retryAt <= now {
+            if now - outgoingHandshakes[index].attempt.begun >= limits.attemptLifetime {
+                renewAttempt(index, at: now, &random)
             }
             let backoff = Backoff(from: limits.retryFirst, to: limits.retryMax)
-            openings[number].retryDelay = backoff.delay(after: openings[number].retryDelay)
-            openings[number].retryAt = now + openings[number].retryDelay
-            effects.outgoing += Self.message1(of: openings[number])
+            outgoingHandshakes[index].retryDelay = backoff.delay(
+                after: outgoingHandshakes[index].retryDelay
+            )
+            outgoingHandshakes[index].retryAt = now + outgoingHandshakes[index].retryDelay
+            effects.outgoing += Self.message1(of: outgoingHandshakes[index])
         }
     }
 
     mutating func restart(
-        _ number: Int,
+        _ index: Int,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) {
-        renewAttempt(number, at: now, &random)
-        openings[number].retryDelay = limits.retryFirst
-        openings[number].retryAt = now + limits.retryFirst
+        renewAttempt(index, at: now, &random)
+        outgoingHandshakes[index].retryDelay = limits.retryFirst
+        outgoingHandshakes[index].retryAt = now + limits.retryFirst
     }
 
     private mutating func renewAttempt(
-        _ number: Int,
+        _ index: Int,
         at now: Instant,
         _ random: inout some RandomNumberGenerator
     ) {
-        let handshakeKey = openings[number].attempt.handshakeKey
-        openings[number].attempt = makeAttempt(under: handshakeKey, at: now, &random)
+        let handshakeKey = outgoingHandshakes[index].attempt.handshakeKey
+        outgoingHandshakes[index].attempt = makeAttempt(under: handshakeKey, at: now, &random)
     }
 
     /// The time at which a session ends if no datagram arrives on it.
@@ -286,14 +294,14 @@ extension Sessions {
     /// newest. So a replaced session on which the peer still sends stays, even if it is silent.
     private func end(of session: LiveSession, with peer: PeerState) -> Instant {
         var silent = Instant.never
-        if let replaced = session.replaced, session.localIndex != peer.speaksOn {
+        if let replaced = session.replaced, session.localIndex != peer.lastUsedSession {
             silent = max(replaced, session.lastHeard) + limits.silence
         }
         return min(silent, session.endsAt ?? .never)
     }
 
     /// Returns `never` for a time after `limit`, which saves the search among the handshakes.
-    private func rekeying(of peer: PeerState, by limit: Instant) -> Instant {
+    private func rekeyTime(of peer: PeerState, by limit: Instant) -> Instant {
         guard let session = peer.sessions.last else { return .never }
         let described = session.description
         let grace = described.role == .initiator ? .zero : limits.rekeyGrace
@@ -301,14 +309,15 @@ extension Sessions {
         if session.sealed >= limits.rekeyDatagrams || session.endsAt != nil {
             due = described.established
         }
-        due = max(due, peer.trustedUntil)
-        guard due <= limit, !openings.contains(where: { $0.expected == peer.key && !$0.isTrial })
+        due = max(due, peer.nextHandshakeAllowedAt)
+        guard due <= limit,
+            !outgoingHandshakes.contains(where: { $0.expected == peer.key && !$0.isKeyProbe })
         else { return .never }
         return due
     }
 
-    private func departure(of peer: PeerState) -> Instant {
+    private func expiry(of peer: PeerState) -> Instant {
         guard !peer.isMember else { return .never }
-        return peer.lastHeard.map { $0 + limits.strangerLife } ?? .zero
+        return peer.lastHeard.map { $0 + limits.nonMemberLifetime } ?? .zero
     }
 }

@@ -30,12 +30,12 @@ public struct Sessions: Sendable {
 
     /// Sorted by key, so that the order of all loops is fixed.
     var peers: [PeerState] = []
-    var openings: [Opening] = []
+    var outgoingHandshakes: [OutgoingHandshake] = []
     var halfOpen: [HalfOpen] = []
     /// The proofs of messages 1 whose handshakes were not finished in time.
     var unfinished: [[UInt8]] = []
-    var longMessages: [LongMessage] = []
-    var transfers: [Transfer] = []
+    var pacedMessages: [PacedMessage] = []
+    var acknowledgedMessages: [AcknowledgedMessage] = []
     var generation: UInt64 = 0
     private var nextNumber: UInt64
 
@@ -70,7 +70,7 @@ public struct Sessions: Sendable {
 
     public var clusterKeys: KeyRing { ring }
 
-    public func keyStanding(of peer: PublicKey) -> KeyStanding? {
+    public func keyStatus(of peer: PublicKey) -> PeerKeyStatus? {
         position(of: peer).flatMap { peers[$0].keys }
     }
 
@@ -98,21 +98,21 @@ public struct Sessions: Sendable {
     /// handshake is started.
     public mutating func setEndpoints(_ endpoints: [SocketAddress], of peer: PublicKey) {
         guard peer != key else { return }
-        guard let known = position(of: peer) else {
+        guard let peerIndex = position(of: peer) else {
             if !endpoints.isEmpty { peers[insert(peer)].configure(endpoints) }
             return
         }
-        peers[known].configure(endpoints)
+        peers[peerIndex].configure(endpoints)
         if endpoints.isEmpty {
-            openings.removeAll { $0.expected == peer }
+            outgoingHandshakes.removeAll { $0.expected == peer }
         }
-        for number in openings.indices where openings[number].expected == peer {
-            let targets = peers[known].targets
+        for number in outgoingHandshakes.indices where outgoingHandshakes[number].expected == peer {
+            let targets = peers[peerIndex].targets
             // Try a new address at once, even if the others have been silent for long.
-            if targets.contains(where: { !openings[number].endpoints.contains($0) }) {
-                openings[number].startOver()
+            if targets.contains(where: { !outgoingHandshakes[number].endpoints.contains($0) }) {
+                outgoingHandshakes[number].resetBackoff()
             }
-            openings[number].endpoints = targets
+            outgoingHandshakes[number].endpoints = targets
         }
     }
 
@@ -142,27 +142,27 @@ public struct Sessions: Sendable {
             "a message of \(message.count) bytes"
         )
         var number = number ?? allocateNumber()
-        guard let known = position(of: peer), !peers[known].sessions.isEmpty else {
+        guard let peerIndex = position(of: peer), !peers[peerIndex].sessions.isEmpty else {
             return Sealed(number: number, outgoing: [])
         }
-        if let transfer, message.count > LongMessage.burstBytes {
+        if let transfer, message.count > PacedMessage.burstBytes {
             request(
-                Transfer(message, number: number, to: peer, priority: transfer, at: now),
+                AcknowledgedMessage(message, number: number, to: peer, priority: transfer, at: now),
                 at: now
             )
-            return Sealed(number: number, outgoing: continueTransfers(at: now))
+            return Sealed(number: number, outgoing: sendAcknowledgedFragments(at: now))
         }
-        if let index = recognize(message, number: number, to: peer, at: now) {
-            number = longMessages[index].number
-            guard isUrgent, longMessages[index].hurry() else {
-                longMessages[index].ask(at: now)
-                return Sealed(number: number, outgoing: continueRepetitions(at: now))
+        if let index = findOrRemember(message, number: number, to: peer, at: now) {
+            number = pacedMessages[index].number
+            guard isUrgent, pacedMessages[index].claimImmediateCopy() else {
+                pacedMessages[index].requestRepetition(at: now)
+                return Sealed(number: number, outgoing: sendPacedFragments(at: now))
             }
         }
         let isWhole = message.count <= Self.wholeBytesMax
         let parts = isWhole ? [message] : Fragment.split(message, number: number)
         let kind = isWhole ? DatagramKind.whole : .fragment
-        let targets = endpoint.map { [$0] } ?? (isUrgent ? peers[known].targets : nil)
+        let targets = endpoint.map { [$0] } ?? (isUrgent ? peers[peerIndex].targets : nil)
         return Sealed(
             number: number,
             outgoing: seal(parts, as: kind, to: peer, targets: targets, at: now)
@@ -176,14 +176,18 @@ public struct Sessions: Sendable {
         targets: [SocketAddress]? = nil,
         at now: Instant
     ) -> [Outgoing] {
-        guard let known = position(of: peer), !peers[known].sessions.isEmpty else { return [] }
-        let targets = targets ?? peers[known].paths.choose(lease: lease, at: now)
+        guard let peerIndex = position(of: peer), !peers[peerIndex].sessions.isEmpty else {
+            return []
+        }
+        let targets = targets ?? peers[peerIndex].paths.choose(lease: lease, at: now)
         guard !targets.isEmpty else { return [] }
-        let replyOn = peers[known].replyOn.take().flatMap { place(ofSession: $0)?.session }
-        let chosen = replyOn ?? peers[known].sessions.count - 1
+        let replySession = peers[peerIndex].replySession.take().flatMap {
+            position(ofSession: $0)?.session
+        }
+        let chosen = replySession ?? peers[peerIndex].sessions.count - 1
         var outgoing: [Outgoing] = []
         for plaintext in plaintexts {
-            let datagram = peers[known].sessions[chosen].seal(plaintext, as: kind)
+            let datagram = peers[peerIndex].sessions[chosen].seal(plaintext, as: kind)
             for target in targets {
                 outgoing.append(Outgoing(datagram: datagram, endpoint: target))
             }
@@ -197,12 +201,12 @@ public struct Sessions: Sendable {
     }
 
     func position(of peer: PublicKey) -> Int? {
-        let place = sortedPlace(of: peer)
-        return place < peers.count && peers[place].key == peer ? place : nil
+        let index = insertionIndex(of: peer)
+        return index < peers.count && peers[index].key == peer ? index : nil
     }
 
     /// The position of the peer in the sorted list, or where to insert it.
-    private func sortedPlace(of peer: PublicKey) -> Int {
+    private func insertionIndex(of peer: PublicKey) -> Int {
         var low = 0
         var high = peers.count
         while low < high {
@@ -213,9 +217,9 @@ public struct Sessions: Sendable {
     }
 
     mutating func insert(_ peer: PublicKey) -> Int {
-        let place = sortedPlace(of: peer)
-        peers.insert(PeerState(key: peer), at: place)
-        return place
+        let index = insertionIndex(of: peer)
+        peers.insert(PeerState(key: peer), at: index)
+        return index
     }
 }
 
@@ -227,8 +231,8 @@ struct SessionLimits: Sendable, Equatable {
     var retryMax = Span.milliseconds(500)
     /// After this time a new message 1 is made, because the responder has forgotten the old one. So
     /// a reply also proves that the peer was alive within this time.
-    var openingLife = Span.seconds(5)
-    var halfOpenLife = Span.seconds(5)
+    var attemptLifetime = Span.seconds(5)
+    var halfOpenLifetime = Span.seconds(5)
     var halfOpenMax = 64
     var halfOpenMaxPerSource = 4
     /// The time after which a new handshake may replace one from the same source.
@@ -245,15 +249,15 @@ struct SessionLimits: Sendable, Equatable {
     /// A replaced session ends after this silence.
     var silence = Span.seconds(2)
     /// A session ends this long after its cluster key was removed.
-    var withdrawnKeyLife = Span.seconds(5)
-    var keyTrialInterval = Span.seconds(600)
+    var removedKeyLifetime = Span.seconds(5)
+    var keyProbeInterval = Span.seconds(600)
     /// The shortest time between handshakes that a suspicion starts.
     var suspicionInterval = Span.seconds(1)
     /// The same time, after another host has replied at the peer's address.
-    var mistakenInterval = Span.seconds(30)
+    var wrongPeerInterval = Span.seconds(30)
     var helloInterval = Span.milliseconds(10)
     /// A peer that is not a member is forgotten after this silence.
-    var strangerLife = Span.seconds(300)
+    var nonMemberLifetime = Span.seconds(300)
     /// One more session ends the oldest that the peer does not use.
     var sessionsPerPeerMax = 4
     /// Includes peers that are not members.

@@ -9,7 +9,7 @@ import Linux
 final class Check {
     private enum Test {
         case command(CommandGuard)
-        case question(UInt64)
+        case query(UInt64)
         /// The time was over. A process that waits for a hung disk survives SIGKILL.
         case killed(CommandGuard)
     }
@@ -22,7 +22,7 @@ final class Check {
     var user: String?
     /// The descriptor for everything that a command prints; nil discards it.
     var output: Int32?
-    private let units: (any UnitQuestions)?
+    private let units: (any UnitStateQueries)?
     private let began = Instant.now()
     private var test: Test?
     /// Whether the next test waits for the end of a killed one.
@@ -34,15 +34,15 @@ final class Check {
     private var lastFailure: String?
     private(set) var due = Instant.zero
     /// Nil before the first result.
-    private(set) var statement: SetReady?
+    private(set) var report: SetReady?
 
     /// If this process wakes later than this, the whole host may have stood still.
-    private static let stall = Span.milliseconds(100)
+    private static let stallThreshold = Span.milliseconds(100)
 
     init(
         _ condition: ReadySettings.Condition,
         _ settings: ReadySettings,
-        units: (any UnitQuestions)?
+        units: (any UnitStateQueries)?
     ) {
         self.condition = condition
         self.settings = settings
@@ -55,27 +55,29 @@ final class Check {
         runTests(at: now)
         // Until then electd may have the result of an earlier checker. Afterwards the host is not
         // ready in any case, and its status must say why.
-        if statement == nil, let lastFailure, began + settings.validity <= now {
-            state(lastFailure)
+        if report == nil, let lastFailure, began + settings.validity <= now {
+            updateReport(lastFailure)
         }
     }
 
     private func runTests(at now: Instant) {
         let isDue = due <= now
-        let isLate = due + Self.stall < now
+        let isLate = due + Self.stallThreshold < now
         if isDue { due = now + settings.interval }
         if condition.kind == .link {
-            return state(InterfaceAddress.linkFailure(of: condition.value))
+            return updateReport(InterfaceAddress.linkFailure(of: condition.value))
         }
         switch test {
         case nil: break
         case .killed(let running):
-            if isDue { count(running.obstacle) }
+            if isDue { recordResult(running.reasonStillRunning) }
             return
-        case .command, .question:
+        case .command, .query:
             guard isDue else { return }
             if isLate, !hasExtraTime { return hasExtraTime = true }
-            if !awaitsSystemd(at: now) { count("did not end within \(settings.interval.timeSpan)") }
+            if !awaitsSystemd(at: now) {
+                recordResult("did not end within \(settings.interval.timeSpan)")
+            }
             kill()
             isDelayed = true
         }
@@ -88,7 +90,7 @@ final class Check {
 
     private func start() {
         let isUnit = condition.kind == .unit
-        if isUnit, let question = units?.ask(condition.value) { return test = .question(question) }
+        if isUnit, let query = units?.ask(condition.value) { return test = .query(query) }
         // The command is not an argument of the shell, because `pgrep -f` would find it there.
         let shell = ["/bin/sh", "-c", #"eval "unset ELECTD_COMMAND; $ELECTD_COMMAND""#]
         var launch = Launch(isUnit ? ["systemctl", "is-active", "--", condition.value] : shell)
@@ -102,33 +104,33 @@ final class Check {
                 try CommandGuard(launch, variables: ["ELECTD_COMMAND": condition.value])
             )
         } catch {
-            count(error.description)
+            recordResult(error.description)
         }
     }
 
-    func handle(_ news: Children.News) {
-        guard let status = news.status else { return }
+    func handle(_ change: Children.StateChange) {
+        guard let status = change.status else { return }
         switch test {
-        case .killed(let running) where running.process == news.process: test = nil
-        case .command(let running) where running.process == news.process:
+        case .killed(let running) where running.process == change.process: test = nil
+        case .command(let running) where running.process == change.process:
             test = nil
             // systemctl exits with 1 if it cannot reach systemd, and with 3 for an inactive unit.
             if status == 1, awaitsSystemd(at: .now()) { return }
             let failure = condition.kind == .unit ? "not active" : "exit status \(status)"
-            count(status == 0 ? nil : failure)
+            recordResult(status == 0 ? nil : failure)
         default: break
         }
     }
 
-    func handle(answerTo question: UInt64, isActive: Bool) {
-        guard case .question(question) = test else { return }
+    func handle(answerTo query: UInt64, isActive: Bool) {
+        guard case .query(query) = test else { return }
         test = nil
-        count(isActive ? nil : "not active")
+        recordResult(isActive ? nil : "not active")
     }
 
     /// Ends the test without a result.
     func kill() {
-        if case .question = test { test = nil }
+        if case .query = test { test = nil }
         guard case .command(let running) = test else { return }
         running.killCommand()
         test = .killed(running)
@@ -140,17 +142,17 @@ final class Check {
         return now < passedAt + settings.interval + ReadySettings.systemdTimeout
     }
 
-    private func count(_ failure: String?) {
+    private func recordResult(_ failure: String?) {
         passedAt = failure == nil ? .now() : nil
         failures = failure == nil ? 0 : failures + 1
         lastFailure = failure
-        if failure == nil || failures >= settings.failures || statement?.isReady == false {
-            state(failure)
+        if failure == nil || failures >= settings.failures || report?.isReady == false {
+            updateReport(failure)
         }
     }
 
-    private func state(_ failure: String?) {
-        statement = SetReady(
+    private func updateReport(_ failure: String?) {
+        report = SetReady(
             name: condition.name,
             isReady: failure == nil,
             reason: failure,

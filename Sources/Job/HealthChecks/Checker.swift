@@ -8,26 +8,26 @@ import Linux
 import SystemPackage
 
 /// Asks systemd for the state of units, without a new process for each question. It never waits.
-package protocol UnitQuestions: AnyObject {
+package protocol UnitStateQueries: AnyObject {
     /// Readable when an answer may have arrived.
     var descriptor: Int32? { get }
     /// Returns the number of the question; nil if it cannot be sent.
     func ask(_ unit: String) -> UInt64?
-    func nextAnswer() -> (question: UInt64, isActive: Bool)?
+    func nextAnswer() -> (query: UInt64, isActive: Bool)?
 }
 
 /// Runs the checks of `[Ready]`, and reports their results to electd.
 package struct Checker {
-    private let units: (any UnitQuestions)?
+    private let units: (any UnitStateQueries)?
     private let log: (String) -> Void
     private let notifier = Notifier(mayBeWrapped: true)
     /// It has no effect, but its reply tells of a reload.
-    private static let noStatement = SetReady(name: "Unit=", isReady: true)
+    private static let placeholderReport = SetReady(name: "Unit=", isReady: true)
     /// Sandboxes such as gVisor refuse netlink's notifications, so there the links are polled.
     private static let linkPollInterval = Span.milliseconds(100)
 
     /// - Parameter units: nil runs systemctl(1), for a static program that has no libsystemd.
-    package init(units: (any UnitQuestions)? = nil, log: @escaping (String) -> Void) {
+    package init(units: (any UnitStateQueries)? = nil, log: @escaping (String) -> Void) {
         self.units = units
         self.log = log
     }
@@ -98,19 +98,19 @@ package struct Checker {
             } catch {
                 log("\(error.message); the old checks continue")
             }
-            while let news = try? Children.next() { for check in checks { check.handle(news) } }
-            while let (question, isActive) = units?.nextAnswer() {
-                for check in checks { check.handle(answerTo: question, isActive: isActive) }
+            while let change = try? Children.next() { for check in checks { check.handle(change) } }
+            while let (query, isActive) = units?.nextAnswer() {
+                for check in checks { check.handle(answerTo: query, isActive: isActive) }
             }
             if links == nil { links = try? InterfaceChanges() }
             // The change only wakes this loop, which looks at every link.
-            _ = try links?.concern(0)
+            _ = try links?.drainAndCheck(interface: 0)
             if page == nil {
                 page = try? LeasePageReader(path: LeasePageReader.path(beside: socket))
             }
             for check in checks { check.advance(at: .now()) }
-            let statements = checks.compactMap(\.statement)
-            reporter.state(statements.isEmpty ? [Self.noStatement] : statements)
+            let reports = checks.compactMap(\.report)
+            reporter.state(reports.isEmpty ? [Self.placeholderReport] : reports)
             let failure = reporter.failure?.description
             if let failure, failure != logged { log("cannot report: \(failure)") }
             logged = failure

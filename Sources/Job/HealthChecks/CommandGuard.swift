@@ -27,10 +27,10 @@ struct CommandGuard {
     func killCommand() { Signals.send(SIGTERM, to: process) }
 
     /// Why the guard has not exited after `killCommand`.
-    var obstacle: String {
+    var reasonStillRunning: String {
         let left = ProcessStatus.all(below: process)
-        if let stuck = left.first(where: \.isWaiting) {
-            return "\(stuck.waitingText); \(JobState.stuckAdvice)"
+        if let stuck = left.first(where: \.isInUninterruptibleSleep) {
+            return "\(stuck.stuckDescription); \(JobState.stuckAdvice)"
         }
         return left.first.map { "process \($0.process) (\($0.name)) of its last run has not ended" }
             ?? "its last run has not ended"
@@ -38,7 +38,7 @@ struct CommandGuard {
 
     private static func run(_ launch: Launch, for parent: Int32) throws(SystemError) -> Int32? {
         let signals = try SignalSource([SIGTERM, SIGCHLD])
-        try Children.standGuard(name: "check-guard", signalAtParentEnd: SIGTERM)
+        try Children.becomeGuard(name: "check-guard", signalAtParentEnd: SIGTERM)
         try Children.adoptOrphans()
         guard CurrentProcess.parent == parent else { return nil }
         let command = try launch.start()
@@ -49,8 +49,8 @@ struct CommandGuard {
             waitForInput(at: [signals.descriptor.rawValue], timeout: isEnding ? .seconds(1) : nil)
             while let number = try signals.next() { if number == SIGTERM { isEnding = true } }
             do throws(SystemError) {
-                while let news = try Children.next() {
-                    if news.process == command { status = news.status }
+                while let change = try Children.next() {
+                    if change.process == command { status = change.status }
                 }
             } catch {
                 // No descendant is left.

@@ -55,24 +55,24 @@ package struct SingleCheck {
         // A killed command has a second to end.
         var limit = Instant.never
         while true {
-            if check.statement != nil, limit == .never {
+            if check.report != nil, limit == .never {
                 time = .now() - began
                 limit = .now() + .seconds(1)
             }
             let hasMore = read(pipe.read)
             if limit <= .now() || !check.isTesting && !hasMore { break }
             if check.isTesting {
-                let due = check.statement == nil ? check.due : limit
+                let due = check.report == nil ? check.due : limit
                 waitForInput(
                     at: [signals.descriptor.rawValue, pipe.read.rawValue],
                     timeout: due - .now()
                 )
             }
             while let number = try signals.next() { if number != SIGCHLD { return false } }
-            while let news = try? Children.next() { check.handle(news) }
-            if check.statement == nil { check.advance(at: .now()) }
+            while let change = try? Children.next() { check.handle(change) }
+            if check.report == nil { check.advance(at: .now()) }
         }
-        failure = check.statement?.reason
+        failure = check.report?.reason
         return true
     }
 

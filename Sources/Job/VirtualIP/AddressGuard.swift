@@ -59,22 +59,22 @@ package struct AddressGuard {
     static var isUnderRun: Bool { !inheritedPipes.isEmpty }
 
     /// Returns false if a `run` above this process cannot remove the address.
-    static func register(_ place: InterfaceAddress) -> Bool {
-        !inheritedPipes.map { register(place, at: $0) }.contains(false)
+    static func register(_ virtualIP: InterfaceAddress) -> Bool {
+        !inheritedPipes.map { register(virtualIP, at: $0) }.contains(false)
     }
 
-    private static func register(_ place: InterfaceAddress, at location: String) -> Bool {
+    private static func register(_ virtualIP: InterfaceAddress, at location: String) -> Bool {
         let numbers = location.split(separator: ":").compactMap { Int32($0) }
-        guard numbers.count == 2, isAbleGuard(numbers[0]),
+        guard numbers.count == 2, isCapableGuard(numbers[0]),
             let opened = try? Launch.openPipe(numbers[1], of: numbers[0])
         else { return false }
         let pipe = FileDescriptor(rawValue: opened)
         defer { try? pipe.close() }
-        return (try? pipe.writeAll("\(place.name)\n".utf8)) != nil
+        return (try? pipe.writeAll("\(virtualIP.name)\n".utf8)) != nil
     }
 
     /// The name is checked because a process ID means another process in another PID namespace.
-    private static func isAbleGuard(_ process: Int32) -> Bool {
+    private static func isCapableGuard(_ process: Int32) -> Bool {
         guard let status = ProcessStatus(of: process) else { return false }
         return status.name == processName && status.mayConfigureNetwork
             && SymbolicLink.target(of: "/proc/\(process)/ns/net")

@@ -19,7 +19,7 @@ struct AddressHolder: ~Copyable {
         case signals, interfaceChanges, timer
     }
 
-    private let place: InterfaceAddress
+    private let virtualIP: InterfaceAddress
     private let pagePath: String
     /// For hosts without systemd. Otherwise electd-switch watches the carrier.
     private let readiness: ReadyReporter
@@ -34,7 +34,7 @@ struct AddressHolder: ~Copyable {
     private let log: (String) -> Void
     private let notifier = Notifier(mayBeWrapped: true)
     private var isHeld = false
-    private var announced = 0
+    private var announcementCount = 0
     private var announcedAt = Instant.zero
 
     /// Announcements begin with a burst, because some get lost. They never end, because a former
@@ -43,7 +43,7 @@ struct AddressHolder: ~Copyable {
     private static let announcementInterval = Span.seconds(5)
     private static let idlePollInterval = Span.milliseconds(100)
 
-    init(_ place: InterfaceAddress, socket: String, log: @escaping (String) -> Void)
+    init(_ virtualIP: InterfaceAddress, socket: String, log: @escaping (String) -> Void)
         throws(SystemError)
     {
         let signals = try SignalSource([SIGTERM, SIGINT])
@@ -53,7 +53,7 @@ struct AddressHolder: ~Copyable {
         try poller.add(signals.descriptor, .readable, token: Token.signals.rawValue)
         try poller.add(changes.descriptor, .readable, token: Token.interfaceChanges.rawValue)
         try poller.add(timer.descriptor, .readable, token: Token.timer.rawValue)
-        self.place = place
+        self.virtualIP = virtualIP
         self.log = log
         pagePath = LeasePageReader.path(beside: socket)
         readiness = ReadyReporter(socket: socket)
@@ -66,9 +66,9 @@ struct AddressHolder: ~Copyable {
 
     mutating func run() throws {
         defer { try? remove() }
-        if !AddressGuard.register(place) {
+        if !AddressGuard.register(virtualIP) {
             log(
-                "'electctl run' cannot remove \(place.address.host), so two hosts may have it "
+                "'electctl run' cannot remove \(virtualIP.address.host), so two hosts may have it "
                     + "if this process is killed: give 'run' and 'hold-address' the same user, "
                     + "capabilities and namespaces"
             )
@@ -77,7 +77,7 @@ struct AddressHolder: ~Copyable {
         while true {
             let now = Instant.now()
             if now >= pollAt { pollAt = try poll(now) }
-            if let presence, now >= presence.due { presence.report(place.name) }
+            if let presence, now >= presence.due { presence.report(virtualIP.name) }
             let due = isHeld ? min(pollAt, announce(now)) : pollAt
             // The watchdog removes the address, so it must wait as long as the lease does.
             notifier.finishTurn(at: now, extraTime: leaseLeft(now))
@@ -86,8 +86,8 @@ struct AddressHolder: ~Copyable {
                 switch Token(rawValue: ready.token) {
                 case .signals: return
                 case .interfaceChanges:
-                    if try changes.concern(place.index) {
-                        announced = 0
+                    if try changes.drainAndCheck(interface: virtualIP.index) {
+                        announcementCount = 0
                         pollAt = now
                     }
                 case .timer, nil: timer.acknowledge()
@@ -97,34 +97,37 @@ struct AddressHolder: ~Copyable {
     }
 
     private mutating func poll(_ now: Instant) throws -> Instant {
-        let host = place.address.host
-        let failure = InterfaceAddress.linkFailure(of: place.interface)
-        readiness.report(failure.map { "\(host) needs \(place.interface): \($0)" }, of: "address")
+        let host = virtualIP.address.host
+        let failure = InterfaceAddress.linkFailure(of: virtualIP.interface)
+        readiness.report(
+            failure.map { "\(host) needs \(virtualIP.interface): \($0)" },
+            of: "address"
+        )
         if let removeAt = removalTime(now) {
             if !isHeld {
-                try place.refuseIfConfigured()
+                try virtualIP.refuseIfConfigured()
                 // If /proc/sys is read-only, another holder adds its address again at once.
-                try? place.promoteSecondaries()
-                presence?.report(place.name)
+                try? virtualIP.promoteSecondaries()
+                presence?.report(virtualIP.name)
             }
             // At least half a second longer than until the next poll.
-            try place.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
-            if !isHeld { log("\(host) is on \(place.interface): this host leads") }
+            try virtualIP.set(seconds: Int((removeAt - now + .milliseconds(1500)).wholeSeconds))
+            if !isHeld { log("\(host) is on \(virtualIP.interface): this host leads") }
             if !isHeld {
                 isHeld = true
-                announced = 0
+                announcementCount = 0
             }
             return removeAt
         }
         if isHeld {
             try remove()
-            log("\(host) is removed from \(place.interface): this host no longer leads")
+            log("\(host) is removed from \(virtualIP.interface): this host no longer leads")
         }
         return now + Self.idlePollInterval
     }
 
     private mutating func remove() throws(SystemError) {
-        try isHeld ? place.remove() : place.removeLeftover()
+        try isHeld ? virtualIP.remove() : virtualIP.removeLeftover()
         isHeld = false
         presence?.report(nil)
     }
@@ -147,20 +150,21 @@ struct AddressHolder: ~Copyable {
     /// The interval between two announcements applies even after a change of the interface.
     private var announceAt: Instant {
         announcedAt
-            + (announced < Self.burst.count ? Self.burst.interval : Self.announcementInterval)
+            + (announcementCount < Self.burst.count
+                ? Self.burst.interval : Self.announcementInterval)
     }
 
     /// Returns the time of the next announcement.
     private mutating func announce(_ now: Instant) -> Instant {
         guard now >= announceAt else { return announceAt }
         do throws(SystemError) {
-            if let sender = try place.hardwareAddress() {
+            if let sender = try virtualIP.hardwareAddress() {
                 let announcement = Announcement(
-                    of: place.address,
+                    of: virtualIP.address,
                     at: sender,
-                    isRouter: place.isRouter
+                    isRouter: virtualIP.isRouter
                 )
-                try place.send(
+                try virtualIP.send(
                     announcement.payload,
                     type: announcement.type,
                     to: announcement.destination
@@ -168,9 +172,9 @@ struct AddressHolder: ~Copyable {
             }
         } catch {
             // If the interface is down, the address is announced again when the interface is up.
-            if announced == 0 { log("cannot announce \(place.address.host): \(error)") }
+            if announcementCount == 0 { log("cannot announce \(virtualIP.address.host): \(error)") }
         }
-        announced += 1
+        announcementCount += 1
         announcedAt = now
         return announceAt
     }

@@ -32,9 +32,9 @@ package struct FloatingAddress: Equatable, Sendable {
     package func hold(on interface: String, socket: String, log: @escaping (String) -> Void) throws
     {
         do {
-            let place = try place(on: interface, among: InterfaceAddress.all())
-            try place.refuseIfConfigured()
-            var holder = try AddressHolder(place, socket: socket, log: log)
+            let virtualIP = try interfaceAddress(on: interface, among: InterfaceAddress.all())
+            try virtualIP.refuseIfConfigured()
+            var holder = try AddressHolder(virtualIP, socket: socket, log: log)
             try holder.run()
         } catch let error as SystemError {
             throw Failure(.failure, error.description)
@@ -44,7 +44,7 @@ package struct FloatingAddress: Equatable, Sendable {
     /// Removes the address if an earlier run has left it.
     package func removeLeftover(on interface: String) throws {
         do {
-            try place(on: interface, among: InterfaceAddress.all()).removeLeftover()
+            try interfaceAddress(on: interface, among: InterfaceAddress.all()).removeLeftover()
         } catch let error as SystemError {
             throw Failure(.failure, error.description)
         }
@@ -58,7 +58,7 @@ package struct FloatingAddress: Equatable, Sendable {
     /// count, because it can be removed first.
     ///
     /// - Parameter interface: its name; empty for the interface whose network contains the address.
-    func place(
+    func interfaceAddress(
         on interface: String,
         among present: [InterfaceAddress]
     ) throws -> InterfaceAddress {
@@ -77,13 +77,13 @@ package struct FloatingAddress: Equatable, Sendable {
             )
         }
         let index = try InterfaceAddress.index(of: name)
-        let left = present.first { $0.index == index && $0.has(address) && $0.isFloating }
+        let leftover = present.first { $0.index == index && $0.has(address) && $0.isFloating }
         let isInNetwork = inNetwork.contains { $0.index == index && !$0.isFloating }
         return InterfaceAddress(
             interface: name,
             index: index,
             address: address,
-            prefixLength: left?.prefixLength
+            prefixLength: leftover?.prefixLength
                 ?? (isInNetwork ? (address.isIPv4 ? 32 : 128) : prefixLength)
         )
     }

@@ -9,7 +9,7 @@ internal import Glibc
 internal import SystemPackage
 
 public enum Children {
-    public struct News: Equatable, Sendable {
+    public struct StateChange: Equatable, Sendable {
         public var process: Int32
         /// The exit status, or 128 plus the signal that ended it; nil if it stopped (SIGSTOP).
         public var status: Int32?
@@ -26,7 +26,7 @@ public enum Children {
 
     /// Gives this process a process group and a name of its own. When its parent ends, it gets
     /// `signalAtParentEnd`.
-    public static func standGuard(name: String, signalAtParentEnd: Int32) throws(SystemError) {
+    public static func becomeGuard(name: String, signalAtParentEnd: Int32) throws(SystemError) {
         try checked(unsafe clinux_stand_guard(name, signalAtParentEnd), "prctl", name)
     }
 
@@ -36,11 +36,11 @@ public enum Children {
     /// The next child that ended or stopped; nil if there is none.
     ///
     /// - Throws: `noChildProcess` if no descendant is left.
-    public static func next() throws(SystemError) -> News? {
+    public static func next() throws(SystemError) -> StateChange? {
         var status: Int32 = 0
         let process = try checked(unsafe clinux_reap(&status), "wait")
         if process == 0 { return nil }
-        return News(process: process, status: status == CLINUX_STOPPED ? nil : status)
+        return StateChange(process: process, status: status == CLINUX_STOPPED ? nil : status)
     }
 
     /// Waits for a child to end, and returns its exit status, or 128 plus the signal that ended it.

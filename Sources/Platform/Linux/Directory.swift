@@ -50,12 +50,12 @@ public struct Directory: ~Copyable, Sendable {
         try checked(made, SystemError.makeDirectory, path)
         // Do not follow a link that another user has put there since.
         let new = try open(in: Int32(CLINUX_CWD), path, CLINUX_NO_FOLLOW, path: path)
-        let pathAbove = path + "/.."
-        let above = try Directory(try open(in: new.number, "..", 0, path: path), path: pathAbove)
+        let parentPath = path + "/.."
+        let parent = try Directory(try open(in: new.number, "..", 0, path: path), path: parentPath)
         // mkdir(2) has applied the umask.
         try checked(clinux_set_mode(new.number, mode), "chmod", path)
-        try above.setOwner(new.number, path)
-        try above.sync()
+        try parent.setOwner(new.number, path)
+        try parent.sync()
         return try Directory(new, path: path)
     }
 
@@ -99,24 +99,24 @@ public struct Directory: ~Copyable, Sendable {
         return File(file, path: path)
     }
 
-    /// Creates a temporary file, which `moveIn` renames to `name`.
-    public func createAside(_ name: String, mode: UInt32) throws(SystemError) -> File {
-        let aside = aside(name)
+    /// Creates a temporary file, which `commitTemporary` renames to `name`.
+    public func createTemporary(_ name: String, mode: UInt32) throws(SystemError) -> File {
+        let temporary = temporaryName(name)
         do throws(SystemError) {
-            return try create(aside, mode: mode)
+            return try create(temporary, mode: mode)
         } catch {
             guard error.errno == .fileExists else { throw error }
             // A crash has left the temporary file.
-            try removeIfPresent(aside)
-            return try create(aside, mode: mode)
+            try removeIfPresent(temporary)
+            return try create(temporary, mode: mode)
         }
     }
 
-    public func moveIn(_ name: String) throws(SystemError) {
-        try rename(aside(name), to: name)
+    public func commitTemporary(_ name: String) throws(SystemError) {
+        try rename(temporaryName(name), to: name)
     }
 
-    private func aside(_ name: String) -> String { ".\(name).new" }
+    private func temporaryName(_ name: String) -> String { ".\(name).new" }
 
     /// - Parameter durable: whether the new contents must survive a power cut.
     public func replace(
@@ -125,10 +125,10 @@ public struct Directory: ~Copyable, Sendable {
         mode: UInt32,
         durable: Bool
     ) throws(SystemError) {
-        let file = try createAside(name, mode: mode)
+        let file = try createTemporary(name, mode: mode)
         try file.write(bytes, at: 0)
         if durable { try file.sync() }
-        try moveIn(name)
+        try commitTemporary(name)
         if durable { try sync() }
     }
 

@@ -96,7 +96,7 @@ public struct File: ~Copyable, Sendable {
         var bytes = [UInt8](repeating: 0, count: count)
         var done = 0
         while done < count {
-            let got = try checked("read", path) {
+            let readCount = try checked("read", path) {
                 try unsafe bytes.withUnsafeMutableBytes { buffer in
                     try unsafe descriptor.read(
                         fromAbsoluteOffset: Int64(offset + done),
@@ -104,8 +104,8 @@ public struct File: ~Copyable, Sendable {
                     )
                 }
             }
-            if got == 0 { break }
-            done += got
+            if readCount == 0 { break }
+            done += readCount
         }
         bytes.removeSubrange(done...)
         return bytes
@@ -123,14 +123,14 @@ public struct File: ~Copyable, Sendable {
     public func write(_ bytes: [UInt8], at offset: Int) throws(SystemError) {
         var done = 0
         while done < bytes.count {
-            let put = try checked("write", path) {
+            let writtenCount = try checked("write", path) {
                 try unsafe bytes[done...].withUnsafeBytes {
                     try unsafe descriptor.write(toAbsoluteOffset: Int64(offset + done), $0)
                 }
             }
             // Without an error and without progress, treat the disk as full.
-            guard put > 0 else { throw SystemError("write", path, .noSpace) }
-            done += put
+            guard writtenCount > 0 else { throw SystemError("write", path, .noSpace) }
+            done += writtenCount
         }
     }
 

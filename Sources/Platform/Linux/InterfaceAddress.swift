@@ -171,7 +171,7 @@ public struct InterfaceChanges: ~Copyable {
 
     /// Reads all pending changes. Returns whether this interface has lost an address, has gone up
     /// or down, or was removed.
-    public func concern(_ index: UInt32) throws(SystemError) -> Bool {
+    public func drainAndCheck(interface index: UInt32) throws(SystemError) -> Bool {
         try checked(clinux_interface_changes_take(owned.number, index), "netlink") != 0
     }
 }

@@ -18,8 +18,8 @@ public final class Notifier {
     /// The line for `systemctl status`.
     public var status: String?
 
-    private var shownStatus: String?
-    private var owesReady = true
+    private var sentStatus: String?
+    private var mustSendReady = true
     private var extraTime = Span.zero
     private var feedAt = Instant.zero
     private var retryAt = Instant.never
@@ -61,8 +61,8 @@ public final class Notifier {
         extraTime: Span = .zero
     ) -> Bool {
         guard isSupervised else { return false }
-        var lines = owesReady ? ["READY=1"] : []
-        if let status, owesReady || status != shownStatus { lines.append("STATUS=\(status)") }
+        var lines = mustSendReady ? ["READY=1"] : []
+        if let status, mustSendReady || status != sentStatus { lines.append("STATUS=\(status)") }
         let limit = watchdogInterval.flatMap { isHealthy && feedAt <= now ? $0 + extraTime : nil }
         if let limit {
             lines.append("WATCHDOG=1")
@@ -75,8 +75,8 @@ public final class Notifier {
             if limit != nil { feedAt = retryAt }
             return false
         }
-        owesReady = false
-        shownStatus = status
+        mustSendReady = false
+        sentStatus = status
         retryAt = .never
         // No more often than needed, because all services share one short queue.
         if let limit {
@@ -98,7 +98,7 @@ public final class Notifier {
     /// The next turn reports that the service is ready again.
     public func notifyReloading(at monotonicMicroseconds: UInt64) {
         notify("RELOADING=1", "MONOTONIC_USEC=\(monotonicMicroseconds)")
-        owesReady = true
+        mustSendReady = true
     }
 
     /// Returns false if the manager is busy or gone.
@@ -120,9 +120,9 @@ private struct ManagerSocket {
             name.count < MemoryLayout.size(ofValue: address.sun_path)
         else { return nil }
         address.sun_family = sa_family_t(AF_UNIX)
-        unsafe withUnsafeMutableBytes(of: &address.sun_path) { room in
-            unsafe room.copyBytes(from: name)
-            if name.first == UInt8(ascii: "@") { unsafe room[0] = 0 }
+        unsafe withUnsafeMutableBytes(of: &address.sun_path) { buffer in
+            unsafe buffer.copyBytes(from: name)
+            if name.first == UInt8(ascii: "@") { unsafe buffer[0] = 0 }
         }
         self.address = address
         length = MemoryLayout<sa_family_t>.size + name.count
@@ -138,13 +138,13 @@ private struct ManagerSocket {
 
     func send(_ text: String) -> Bool {
         let bytes = Array(text.utf8)
-        let sent = unsafe withUnsafeBytes(of: address) { room in
+        let sent = unsafe withUnsafeBytes(of: address) { buffer in
             unsafe sendto(
                 descriptor,
                 bytes,
                 bytes.count,
                 Int32(MSG_NOSIGNAL),
-                room.assumingMemoryBound(to: sockaddr.self).baseAddress,
+                buffer.assumingMemoryBound(to: sockaddr.self).baseAddress,
                 socklen_t(length)
             )
         }

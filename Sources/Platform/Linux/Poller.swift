@@ -69,14 +69,14 @@ public struct Poller: ~Copyable {
     }
 
     private func control(
-        _ verb: Int,
+        _ operation: Int,
         _ watched: FileDescriptor,
         _ interest: Interest,
         _ token: UInt64
     ) throws(SystemError) {
         let result = clinux_poller_control(
             descriptor.number,
-            Int32(verb),
+            Int32(operation),
             watched.rawValue,
             interest.rawValue,
             token
@@ -103,8 +103,8 @@ public struct Poller: ~Copyable {
                 limit
             )
             for index in 0..<Int(max(0, count)) {
-                let one = unsafe buffer[index]
-                ready.append(Ready(token: one.token, state: one.state))
+                let event = unsafe buffer[index]
+                ready.append(Ready(token: event.token, state: event.state))
             }
             return count
         }
@@ -125,9 +125,9 @@ public struct BootTimer: ~Copyable {
     private let owned: OwnedDescriptor
 
     /// The time for which the kernel's timer is set, or one of the two values below.
-    private var told = Self.disarmed
+    private var armedFor = Self.disarmed
     private static let disarmed: Int64 = -1
-    private static let over: Int64 = -2
+    private static let fired: Int64 = -2
 
     public init() throws(SystemError) {
         owned = OwnedDescriptor(try checked(clinux_timer_open(), "timerfd_create"))
@@ -141,14 +141,14 @@ public struct BootTimer: ~Copyable {
     /// until it is armed for another instant.
     public mutating func arm(at instant: Instant?) throws(SystemError) {
         let wanted = instant.map { max(0, $0.nanoseconds) } ?? Self.disarmed
-        if wanted == told { return }
+        if wanted == armedFor { return }
         try checked(clinux_timer_arm(owned.number, wanted), "timerfd_settime")
-        told = wanted
+        armedFor = wanted
     }
 
     /// Call this when the timer has fired. Arming it again makes it unreadable, so no read(2) is
     /// needed.
-    public mutating func acknowledge() { told = Self.over }
+    public mutating func acknowledge() { armedFor = Self.fired }
 }
 
 /// Another thread wakes a loop by this event (eventfd(2)). Several signals before `clear()` count

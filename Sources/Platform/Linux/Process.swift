@@ -40,7 +40,7 @@ public func commandArguments() -> [String] {
 /// Opens /dev/null for each standard stream that is closed. Call this before any file is opened:
 /// otherwise a file, such as the record, could get the number of standard error, and messages would
 /// be written into it.
-public func holdStandardStreams() {
+public func reserveStandardStreams() {
     let held = clinux_hold_standard_streams()
     precondition(held == 0, "/dev/null cannot be opened: \(Errno(rawValue: -held))")
 }
@@ -52,7 +52,7 @@ public func endOnSignalsAsProcessOne() {
 }
 
 /// Raises the limit of open files to `count`, or to the hard limit if that is lower.
-public func allowFiles(_ count: Int) throws(SystemError) {
+public func raiseOpenFileLimit(_ count: Int) throws(SystemError) {
     _ = try checked(clinux_allow_files(UInt64(count)), "setrlimit")
 }
 
@@ -85,9 +85,9 @@ public struct Processors: Equatable, Sendable {
 
     public var first: Processors {
         var one = self
-        guard let place = words.firstIndex(where: { $0 != 0 }) else { return one }
-        for other in words.indices where other != place { one.words[other] = 0 }
-        one.words[place] = words[place] & (~words[place] &+ 1)
+        guard let index = words.firstIndex(where: { $0 != 0 }) else { return one }
+        for other in words.indices where other != index { one.words[other] = 0 }
+        one.words[index] = words[index] & (~words[index] &+ 1)
         return one
     }
 }

@@ -9,11 +9,11 @@ package struct ProcessStatus: Equatable, Sendable {
     package let parent: Int32
     package let name: String
     /// Whether it waits in the kernel (state D), usually for a disk. Not even SIGKILL may end that.
-    package let isWaiting: Bool
+    package let isInUninterruptibleSleep: Bool
     /// Whether it has CAP_NET_ADMIN.
     package let mayConfigureNetwork: Bool
     /// It grows whenever the thread has run.
-    private let switches: String
+    private let contextSwitches: String
 
     /// Returns nil if the thread has ended or is hidden.
     package init?(of thread: Int32) {
@@ -28,13 +28,13 @@ package struct ProcessStatus: Equatable, Sendable {
         parent = Int32(value("PPid")) ?? 0
         // A process chooses its name, and the kernel does not escape a terminal's control codes.
         name = value("Name").filter { (" "..."~").contains($0) }
-        isWaiting = value("State").hasPrefix("D")
+        isInUninterruptibleSleep = value("State").hasPrefix("D")
         let netAdminCapability: UInt64 = 1 << 12
         mayConfigureNetwork = (UInt64(value("CapEff"), radix: 16) ?? 0) & netAdminCapability != 0
-        switches = value("voluntary_ctxt_switches")
+        contextSwitches = value("voluntary_ctxt_switches")
     }
 
-    package var waitingText: String { "process \(process) (\(name)) waits in the kernel" }
+    package var stuckDescription: String { "process \(process) (\(name)) waits in the kernel" }
 
     /// Whether a process has this ID, even one that /proc hides from this user.
     package static func exists(_ process: Int32) -> Bool { kill(process, 0) == 0 || errno == EPERM }

@@ -60,7 +60,7 @@ public struct Resolver: ~Copyable {
             return
         }
         let startsThread = shared.state.withLock { state in
-            state.waiting.append(Question(id: id, host: host, port: port))
+            state.waiting.append(Query(id: id, host: host, port: port))
             guard state.threads < Self.threadsMax else { return false }
             state.threads += 1
             return true
@@ -81,7 +81,7 @@ public struct Resolver: ~Copyable {
         }
     }
 
-    private struct Question {
+    private struct Query {
         var id: UInt64
         var host: String
         var port: UInt16
@@ -90,7 +90,7 @@ public struct Resolver: ~Copyable {
     /// Lives on if a thread hangs.
     private final class Shared: Sendable {
         struct State {
-            var waiting: [Question] = []
+            var waiting: [Query] = []
             var done: [ResolverAnswer] = []
             var threads = 0
         }
@@ -110,12 +110,12 @@ public struct Resolver: ~Copyable {
         }
 
         func run() {
-            while let question = next() {
-                answer(ResolverAnswer(id: question.id, result: result(of: question)))
+            while let query = next() {
+                answer(ResolverAnswer(id: query.id, result: result(of: query)))
             }
         }
 
-        private func next() -> Question? {
+        private func next() -> Query? {
             state.withLock { state in
                 guard !state.waiting.isEmpty else {
                     state.threads -= 1
@@ -125,11 +125,11 @@ public struct Resolver: ~Copyable {
             }
         }
 
-        private func result(of question: Question) -> Result<[SocketAddress], ResolverError> {
+        private func result(of query: Query) -> Result<[SocketAddress], ResolverError> {
             do throws(ResolverError) {
-                var addresses = try lookUp(question.host)
-                guard !addresses.isEmpty else { throw .noAddress(host: question.host) }
-                for index in addresses.indices { addresses[index].port = question.port }
+                var addresses = try lookUp(query.host)
+                guard !addresses.isEmpty else { throw .noAddress(host: query.host) }
+                for index in addresses.indices { addresses[index].port = query.port }
                 return .success(addresses)
             } catch {
                 return .failure(error)
@@ -138,15 +138,15 @@ public struct Resolver: ~Copyable {
 
         /// If no other thread runs, all waiting requests fail.
         func failWithoutThread(_ error: SystemError) {
-            let orphans: [Question] = state.withLock { state in
+            let orphans: [Query] = state.withLock { state in
                 state.threads -= 1
                 guard state.threads == 0 else { return [] }
                 defer { state.waiting = [] }
                 return state.waiting
             }
-            for question in orphans {
-                let failure = ResolverError.failed(host: question.host, reason: "\(error)")
-                answer(ResolverAnswer(id: question.id, result: .failure(failure)))
+            for query in orphans {
+                let failure = ResolverError.failed(host: query.host, reason: "\(error)")
+                answer(ResolverAnswer(id: query.id, result: .failure(failure)))
             }
         }
     }

@@ -42,8 +42,8 @@ extension Node {
         let decided = recovered.record.decided
         reporter.longestGrant = recovered.record.maxLease
         reporter.counters.begin(decided)
-        for remark in state.remarks + network.remarks { warn(remark) }
-        if let remark = reporter.history.remark { warn(remark) }
+        for warning in state.warnings + network.warnings { warn(warning) }
+        if let warning = reporter.history.warning { warn(warning) }
         if let job = reporter.history.begin(decided) { writer.submit(.history, job) }
         var recovered = recovered
         recovered.versions = settings.versions
@@ -126,7 +126,7 @@ extension Node {
         )
         do throws(SystemError) {
             try tombstone.write(in: state.directory)
-            warn(tombstone.sentence(at: state.directory.path))
+            warn(tombstone.message(at: state.directory.path))
         } catch {
             log(.error, "\(error): remove the state directory before electd is started again")
         }

@@ -35,7 +35,7 @@ final class Node {
     /// The SHA-256 of the cluster keys that were replaced.
     var replacedKeys: [[UInt8]] = []
     /// The members that were down at `electctl key rotate --force`.
-    var leftOut: [PublicKey] = []
+    var skippedMembers: [PublicKey] = []
     /// Until then, another change of the cluster key needs `--force`.
     var keyIsRecentUntil = Instant.zero
     var jobs: JobControl { didSet { jobsDueAt = .zero } }
@@ -141,8 +141,8 @@ final class Node {
     }
 
     func handleResolvedAddresses() {
-        for failure in network.takeAnswers(at: .now()) { warn(failure) }
-        guard let bytes = network.book.takeFile() else { return }
+        for failure in network.applyResolverResults(at: .now()) { warn(failure) }
+        guard let bytes = network.book.takeChangedContents() else { return }
         let path = state.directory.path
         // A sync would delay the next record, and a lost file costs only a lookup.
         writer.submit(.addressBook) { () throws(SystemError) in
@@ -180,7 +180,7 @@ final class Node {
                     + "'electctl status' names no host without the new one"
             )
         case .addressBook:
-            if network.book.loseFile(at: now) {
+            if network.book.recordWriteFailure(at: now) {
                 warn(
                     "\(error): cannot store the addresses of names; a restart needs a name server"
                 )
@@ -190,7 +190,7 @@ final class Node {
         case .leaveRequest:
             warn("\(error): if electd restarts before it learns of its removal, it may rejoin")
         case .history:
-            if reporter.history.lose() {
+            if reporter.history.recordWriteFailure() {
                 warn("\(error): cannot write the history; everything else keeps running")
             }
         // `FileWatcher` collects its own warnings.
@@ -204,7 +204,7 @@ final class Node {
             case .message(let bytes, let session, let source):
                 let node = NodeID(session.peer)
                 // Note the address first, because the reply to the message may go there.
-                recordAddress(of: node, source, at: now)
+                checkSourceAddress(of: node, source, at: now)
                 checkName(of: node, at: source, at: now)
                 receive(bytes, from: node, over: session, at: now)
             case .established(let session, let source):
@@ -215,10 +215,10 @@ final class Node {
                 log(
                     .notice,
                     "\(found.peer.name) at \(endpoint) has a new identity: its key is not that of the "
-                        + "member that was expected there (\(expected.shown))"
+                        + "member that was expected there (\(expected.fingerprint))"
                 )
             case .reachedOurselves(let endpoint):
-                recordOwnAddress(endpoint, at: now)
+                handleOwnKey(endpoint, at: now)
                 network.isDisplaced = true
                 connect(at: now)
             case .undecryptable, .ended: break
@@ -267,8 +267,8 @@ final class Node {
     }
 
     /// A source address that differs from the decree means that the member has moved.
-    private func recordAddress(of node: NodeID, _ source: SocketAddress, at now: Instant) {
-        switch network.news(source, of: node) {
+    private func checkSourceAddress(of node: NodeID, _ source: SocketAddress, at now: Instant) {
+        switch network.observe(source, of: node) {
         case .elsewhere:
             step(.located(node, address: source.description), at: now)
         case .found: step(.located(node, address: nil), at: now)
@@ -290,7 +290,7 @@ final class Node {
             me: me
         )
         for objection in network.connect(to: wanted, at: now) { warn(objection) }
-        handle(network.takePending(), at: now)
+        handle(network.takePendingEvents(), at: now)
     }
 
     /// Only the leader searches for observers, so that the load on the name server does not grow
@@ -314,10 +314,10 @@ final class Node {
         ]
 
     /// - Parameter timers: those of the node, and of the parts around it.
-    func passTime(firing timers: [Timer]) {
+    func handleTimers(firing timers: [Timer]) {
         let now = Instant.now()
         timers.fireDue(at: now)
-        handle(network.takePending(), at: now)
+        handle(network.takePendingEvents(), at: now)
         finishKeyChange()
     }
 
@@ -405,20 +405,20 @@ struct NodeSettings {
 /// is computed once, even if programs ask 100,000 times a second.
 struct CachedReplica: ~Copyable {
     private var replica: Replica<SHA256Digest>
-    private var known: Answer?
+    private var cached: Answer?
 
     init(_ replica: consuming Replica<SHA256Digest>) { self.replica = replica }
 
     mutating func step(_ input: Input, at now: Instant) -> Effects {
-        known = nil
+        cached = nil
         return replica.step(input, at: now)
     }
 
     /// `now` must not go back between two calls.
     mutating func answer(at now: Instant) -> Answer {
-        if let known, known.standing == .unsure || now < known.validUntil { return known }
+        if let cached, cached.standing == .unsure || now < cached.validUntil { return cached }
         let answer = replica.answer(at: now)
-        known = answer
+        cached = answer
         return answer
     }
 
@@ -449,7 +449,7 @@ extension NodeID {
 
 extension PublicKey {
     /// Six bytes are enough for a person to tell two keys apart.
-    var shown: String { bytes.prefix(6).map(\.hex).joined() }
+    var fingerprint: String { bytes.prefix(6).map(\.hex).joined() }
 }
 
 extension VersionRange {

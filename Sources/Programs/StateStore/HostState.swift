@@ -12,24 +12,24 @@ public struct HostState: Sendable {
     /// Returns nil if there is no record that electd would continue with.
     ///
     /// - Parameter evenIfRemoved: whether to read the record beside a tombstone, instead of throwing.
-    public init?(at path: String, evenIfRemoved: Bool = false) throws(FoundingError) {
+    public init?(at path: String, evenIfRemoved: Bool = false) throws(BootstrapError) {
         if (try? FileIdentity("\(path)/\(StateFile.record)")) == nil,
             let point = MountPoint.missing(above: path)
         {
             throw .notMounted(path: path, point: point)
         }
-        let memory: Memory<SHA256Digest>
+        let stored: StoredState<SHA256Digest>
         let tombstone: Tombstone?
         do throws(SystemError) {
             guard try FileIdentity(path) != nil else { return nil }
             let directory = try Directory.open(path)
             tombstone = try Tombstone(in: directory)
-            memory = try directory.recall(SHA256Digest.self)
+            stored = try directory.loadState(SHA256Digest.self)
         } catch {
             throw .system(error)
         }
-        if let tombstone, !evenIfRemoved { throw .wasRemoved(tombstone.sentence(at: path)) }
-        switch memory {
+        if let tombstone, !evenIfRemoved { throw .wasRemoved(tombstone.message(at: path)) }
+        switch stored {
         case .whole(_, let record, _): self.record = record
         case .none, .lost: return nil
         case .unreadable(let reason): throw .unusable(path: path, reason: reason.description)

@@ -18,7 +18,7 @@ public enum RecoveringError: Error, Equatable, Sendable, CustomStringConvertible
         switch self {
         case .nothing(let path, let reason): "\(path): \(reason)"
         case .root(let error): error.description
-        case .inUse(let sentence): sentence
+        case .inUse(let message): message
         case .system(let error): "\(error)"
         }
     }
@@ -32,7 +32,7 @@ public func inspect(_ path: String) throws(RecoveringError) -> Record {
     } catch {
         throw .system(error)
     }
-    return try remembered(directory).record
+    return try readRecord(directory).record
 }
 
 /// Starts a new cluster from this host's record, with this host as the only voter. Returns the new
@@ -44,8 +44,8 @@ public func inspect(_ path: String) throws(RecoveringError) -> Record {
 public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
     throws(RecoveringError) -> Decree
 {
-    let directory = try locked(path)
-    var (record, slots) = try remembered(directory)
+    let directory = try openAndLock(path)
+    var (record, slots) = try readRecord(directory)
     guard let decided = record.decided else {
         throw .nothing(
             path: path,
@@ -73,24 +73,24 @@ public func recover(at path: String, keeping kept: [String], above: UInt64 = 0)
 /// Returns their new suffix, or nil if there were none. Throws if this host is the only voter of
 /// its cluster.
 public func followRecovery(at path: String) throws(RecoveringError) -> String? {
-    let directory = try locked(path)
-    let memory: Memory<SHA256Digest>
+    let directory = try openAndLock(path)
+    let stored: StoredState<SHA256Digest>
     do throws(SystemError) {
-        memory = try directory.recall(SHA256Digest.self)
+        stored = try directory.loadState(SHA256Digest.self)
     } catch {
         throw .system(error)
     }
-    if let reason = memory.reasonToStay { throw .nothing(path: path, reason: reason) }
+    if let reason = stored.reasonToStay { throw .nothing(path: path, reason: reason) }
     do throws(SystemError) {
-        let ending = memory.isOfACluster ? try directory.setAside() : nil
+        let suffix = stored.isOfACluster ? try directory.setAside() : nil
         try directory.removeIfPresent(Tombstone.name)
-        return ending
+        return suffix
     } catch {
         throw .system(error)
     }
 }
 
-extension Memory {
+extension StoredState {
     /// The reason why the files must not be renamed; nil if they may.
     fileprivate var reasonToStay: String? {
         switch self {
@@ -119,7 +119,7 @@ extension Record {
     var isWholeCluster: Bool { decided?.state.voters == [node] }
 }
 
-private func locked(_ path: String) throws(RecoveringError) -> Directory {
+private func openAndLock(_ path: String) throws(RecoveringError) -> Directory {
     let directory: Directory
     do throws(SystemError) {
         directory = try Directory.open(path)
@@ -135,21 +135,21 @@ private func locked(_ path: String) throws(RecoveringError) -> Directory {
     return directory
 }
 
-private func remembered(
+private func readRecord(
     _ directory: borrowing Directory
 ) throws(RecoveringError) -> (record: Record, slots: RecordSlots<SHA256Digest>) {
-    let memory: Memory<SHA256Digest>
+    let stored: StoredState<SHA256Digest>
     let tombstone: Tombstone?
     do throws(SystemError) {
         tombstone = try Tombstone(in: directory)
-        memory = try directory.recall(SHA256Digest.self)
+        stored = try directory.loadState(SHA256Digest.self)
     } catch {
         throw .system(error)
     }
     if let tombstone {
-        throw .nothing(path: directory.path, reason: tombstone.sentence(at: directory.path))
+        throw .nothing(path: directory.path, reason: tombstone.message(at: directory.path))
     }
-    switch memory {
+    switch stored {
     case .whole(_, let record, let slots): return (record, slots)
     case .none:
         throw .nothing(

@@ -73,7 +73,7 @@ public struct Tombstone: Hashable, Sendable {
     }
 
     /// The text, and what to do.
-    public func sentence(at path: String) -> String {
+    public func message(at path: String) -> String {
         guard let survivor else {
             return
                 "\(text): it no longer votes; to have it join again, as a new host, run 'electctl "

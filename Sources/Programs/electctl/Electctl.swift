@@ -29,7 +29,7 @@ struct Electctl: ParsableCommand {
 
     static func main() {
         // If a standard stream is closed, a file that a command opens must not get its number.
-        holdStandardStreams()
+        reserveStandardStreams()
         endOnSignalsAsProcessOne()
         let arguments = normalized(Array(CommandLine.arguments.dropFirst()))
         do {

@@ -49,7 +49,7 @@ struct ElectdSwitch: ParsableCommand {
 
     /// For a wrong command line the exit code is 2, not the library's 64.
     static func main() {
-        holdStandardStreams()
+        reserveStandardStreams()
         endOnSignalsAsProcessOne()
         let command: ElectdSwitch
         do {

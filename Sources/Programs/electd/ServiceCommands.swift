@@ -20,7 +20,7 @@ struct ServiceCommands: ParsableCommand {
     )
 
     static func main() {
-        holdStandardStreams()
+        reserveStandardStreams()
         ignoreSIGPIPE()
         endOnSignalsAsProcessOne()
         do {
@@ -40,7 +40,7 @@ struct ServiceCommands: ParsableCommand {
         @Option var config: String?
 
         func run() throws {
-            try Checker(units: BusQuestions(), log: log).run(read: read)
+            try Checker(units: BusUnitQueries(), log: log).run(read: read)
         }
 
         private func read() throws(Failure) -> Configuration {

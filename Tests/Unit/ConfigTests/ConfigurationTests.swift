@@ -321,8 +321,8 @@ struct ConfigurationTests {
             ),
         ]
     )
-    func values(section: String, line: String, sentence: String) {
-        #expect(problem(section, line) == "electd.conf:4: \(sentence)")
+    func values(section: String, line: String, message: String) {
+        #expect(problem(section, line) == "electd.conf:4: \(message)")
     }
 
     @Test(

@@ -100,7 +100,7 @@ struct ConfigurationTextTests {
         }
         let odd = ConfigurationText(big + [0], file: "a.conf")
         #expect(
-            odd.problems.first?.sentence == "this line is not UTF-8 text: save the file as UTF-8"
+            odd.problems.first?.message == "this line is not UTF-8 text: save the file as UTF-8"
         )
     }
 

@@ -10,7 +10,7 @@ import Testing
 struct FileTests {
     private let directory = TemporaryDirectory()
 
-    private func sentence(_ body: () throws(ConfigurationError) -> Void) -> String {
+    private func message(_ body: () throws(ConfigurationError) -> Void) -> String {
         do {
             try body()
             Issue.record("nothing was refused")
@@ -39,7 +39,7 @@ struct FileTests {
         let main = directory.write("electd.conf", "[Cluster]\nName=c\nOops=1\n")
         directory.make("electd.conf.d")
         directory.write("electd.conf.d/a.conf", "[Node]\nRole=boss\n")
-        let text = sentence { () throws(ConfigurationError) in
+        let text = message { () throws(ConfigurationError) in
             _ = try Configuration(readingFrom: main, hostName: "h")
         }
         #expect(
@@ -52,7 +52,7 @@ struct FileTests {
 
     @Test("a missing file is reported")
     func missing() {
-        let text = sentence { () throws(ConfigurationError) in
+        let text = message { () throws(ConfigurationError) in
             _ = try Configuration(readingFrom: directory.path + "/no.conf", hostName: "h")
         }
         #expect(text == "…/no.conf: cannot read this file: No such file or directory")
@@ -112,7 +112,7 @@ struct FileTests {
     )
     func badKey(text: String, mode: UInt32, problem: String) {
         let path = directory.write("k", text, mode: mode)
-        let said = sentence { () throws(ConfigurationError) in
+        let said = message { () throws(ConfigurationError) in
             _ = try ClusterKey(path: path, credentialsDirectory: nil)
         }
         #expect(said == "…/k: \(problem)")
@@ -120,7 +120,7 @@ struct FileTests {
 
     @Test("a missing key and a directory are refused with advice")
     func noKey() {
-        let missing = sentence { () throws(ConfigurationError) in
+        let missing = message { () throws(ConfigurationError) in
             _ = try ClusterKey(path: directory.path + "/k", credentialsDirectory: nil)
         }
         #expect(
@@ -128,7 +128,7 @@ struct FileTests {
                 == "…/k: the cluster key is missing: copy it from another host; on the first host, run 'electctl key generate …/k'"
         )
         directory.make("d")
-        let notAFile = sentence { () throws(ConfigurationError) in
+        let notAFile = message { () throws(ConfigurationError) in
             _ = try ClusterKey(path: directory.path + "/d", credentialsDirectory: nil)
         }
         #expect(

@@ -118,12 +118,12 @@ struct InitialMemberTests {
             ),
         ]
     )
-    func refused(text: String, sentence: String) {
+    func refused(text: String, message: String) {
         do {
             let member = try InitialMember(text)
             Issue.record("this was accepted: \(member)")
         } catch {
-            #expect(error.description == sentence)
+            #expect(error.description == message)
         }
     }
 

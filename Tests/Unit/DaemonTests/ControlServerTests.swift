@@ -276,7 +276,7 @@ struct ControlServerTests {
 @Suite("accepting connections")
 struct DoorTests {
     /// This process has both ends of each connection, and two tests may fill a server at once.
-    init() throws { try allowFiles(4 * SocketLimit.openFiles) }
+    init() throws { try raiseOpenFileLimit(4 * SocketLimit.openFiles) }
 
     @Test("many new connections are accepted a few at a time, and the loop runs in between")
     func crowd() throws {
@@ -326,7 +326,7 @@ struct DoorTests {
     func crowdOfOne() throws {
         let server = try SocketUnderTest(mayChange: false)
         var callers: [Caller] = []
-        for _ in 0..<ControlServer.connectionsOfUser {
+        for _ in 0..<ControlServer.connectionsPerUser {
             callers.append(try server.connect())
             try server.settle()
         }

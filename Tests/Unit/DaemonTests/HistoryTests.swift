@@ -133,7 +133,7 @@ struct HistoryTests {
         try history.begin(nil)?()
         // Drop the worker's job, as if the disk had no room for the line.
         _ = history.record(Samples.decree(slot: 4), at: 1_795_224_001)
-        let isFirst = history.lose()
+        let isFirst = history.recordWriteFailure()
         #expect(isFirst)
         try history.record(Samples.decree(slot: 5), at: 1_795_224_001)()
         try history.record(Samples.decree(slot: 6), at: 1_795_224_001)()
@@ -181,7 +181,7 @@ struct HistoryTests {
             withIntermediateDirectories: false
         )
         var history = try History(in: temporary.path)
-        #expect(history.remark?.contains("nothing depends on it") == true)
+        #expect(history.warning?.contains("nothing depends on it") == true)
         let job = history.record(Samples.decree(slot: 1), at: 0)
         #expect(throws: SystemError.self, "its line is lost") { try job() }
         #expect(slots(history) == [1])

@@ -14,22 +14,25 @@ struct KeyChangeTests {
         try #require(ClusterKey(bytes: [UInt8](repeating: byte, count: 32)))
     }
 
-    private static let behind = KeyStanding(hasNewest: false, isAhead: false, keepsSeveral: true)
-    private static let same = KeyStanding(hasNewest: true, isAhead: false, keepsSeveral: true)
-    private static let ahead = KeyStanding(hasNewest: true, isAhead: true, keepsSeveral: true)
-    private static let older = KeyStanding(hasNewest: true, isAhead: false, keepsSeveral: false)
+    private static let behind = PeerKeyStatus(hasNewest: false, isAhead: false, keepsSeveral: true)
+    private static let same = PeerKeyStatus(hasNewest: true, isAhead: false, keepsSeveral: true)
+    private static let ahead = PeerKeyStatus(hasNewest: true, isAhead: true, keepsSeveral: true)
+    private static let older = PeerKeyStatus(hasNewest: true, isAhead: false, keepsSeveral: false)
 
     /// The change as db1 sees it, with these keys, while db3 is down.
     private func change(
         _ keys: [UInt8],
-        _ db2: KeyStanding?,
-        _ db3: KeyStanding?,
-        leftOut: [PublicKey] = [],
+        _ db2: PeerKeyStatus?,
+        _ db3: PeerKeyStatus?,
+        skippedMembers: [PublicKey] = [],
         force: Bool = false
     ) throws -> KeyChange {
         KeyChange(
             name: "db1",
-            keys: StoredKeys(try #require(KeyRing(try keys.map(Self.key))), leftOut: leftOut),
+            keys: StoredKeys(
+                try #require(KeyRing(try keys.map(Self.key))),
+                skippedMembers: skippedMembers
+            ),
             others: [
                 KeyChange.Other(id: Samples.db2, isUp: true, keys: db2),
                 KeyChange.Other(id: Samples.db3, isUp: false, keys: db3),
@@ -44,19 +47,31 @@ struct KeyChangeTests {
         #expect(try change([2, 1], Self.behind, nil).without == ["db2", "db3"])
         #expect(try change([2, 1], Self.same, Self.behind).without == ["db3"])
         let forced = try change([1], Self.same, nil, force: true)
-        #expect(forced.leftOut == [Samples.db3.key])
-        let leftOut = forced.leftOut
-        #expect(try change([2, 1], Self.same, Self.behind, leftOut: leftOut).without == [])
-        #expect(try change([2, 1], Self.behind, Self.same, leftOut: leftOut).without == ["db2"])
+        #expect(forced.skippedMembers == [Samples.db3.key])
+        let skippedMembers = forced.skippedMembers
+        #expect(
+            try change([2, 1], Self.same, Self.behind, skippedMembers: skippedMembers).without == []
+        )
+        #expect(
+            try change([2, 1], Self.behind, Self.same, skippedMembers: skippedMembers).without == [
+                "db2"
+            ]
+        )
         // db3 only reboots: another member was down at the command. And db2 is up again.
         let other = [Samples.db2.key]
         #expect(
-            try change([2, 1], Self.behind, Self.behind, leftOut: other).without == ["db2", "db3"]
+            try change([2, 1], Self.behind, Self.behind, skippedMembers: other).without == [
+                "db2", "db3",
+            ]
         )
         // A host without the new key names itself, and all that have not shown the key.
         #expect(try change([1], Self.ahead, nil).without == ["db1", "db3"])
         #expect(try change([1], Self.ahead, Self.ahead).without == ["db1"])
-        #expect(try change([1], Self.ahead, Self.same, leftOut: leftOut).without == ["db1"])
+        #expect(
+            try change([1], Self.ahead, Self.same, skippedMembers: skippedMembers).without == [
+                "db1"
+            ]
+        )
     }
 
     @Test("a new key is accepted and an old one is refused")
@@ -143,7 +158,7 @@ struct KeyChangeTests {
     }
 
     @Test("a restart remembers the members that --force has left out", arguments: [false, true])
-    func leftOut(hasReplaced: Bool) throws {
+    func skippedMembers(hasReplaced: Bool) throws {
         let temporary = try TemporaryDirectory()
         let directory = try Directory.open(temporary.path)
         var keys = StoredKeys(KeyRing(try Self.key(1)))
@@ -151,7 +166,7 @@ struct KeyChangeTests {
             keys.ring = try #require(KeyRing([try Self.key(2), try Self.key(1)]))
             keys.replaceOldKeys()
         }
-        keys.leftOut = [Samples.db2.key, Samples.db3.key]
+        keys.skippedMembers = [Samples.db2.key, Samples.db3.key]
         try keys.write(in: directory)
         #expect(try StoredKeys([keys.ring.first], in: directory, isMember: true) == keys)
     }

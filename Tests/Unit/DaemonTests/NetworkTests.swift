@@ -60,9 +60,9 @@ struct NetworkTests {
         let addresses = ["127.0.0.1:9"]
         _ = network.connect(to: [Contact(node: Samples.db2, addresses: addresses)], at: .now())
         let local = SocketAddress(high: 0xfe80 << 48, low: 1, port: 7377, scope: 2)
-        #expect(network.news(local, of: Samples.db2) == nil)
+        #expect(network.observe(local, of: Samples.db2) == nil)
         let global = SocketAddress(high: 0xfd00 << 48, low: 1, port: 7377)
-        #expect(network.news(global, of: Samples.db2) == .elsewhere)
+        #expect(network.observe(global, of: Samples.db2) == .elsewhere)
     }
 
     @Test("a resolver that hangs does not delay numeric addresses")
@@ -88,7 +88,7 @@ struct NetworkTests {
         // When the lookup ends, datagrams go to the named host too.
         let ready = try loop.wait(timeout: .seconds(20))
         #expect(ready.map(\.token) == [Token.resolver])
-        let failures = network.takeAnswers(at: .now())
+        let failures = network.applyResolverResults(at: .now())
         #expect(failures.isEmpty)
         #expect(try hears(&named))
         #expect(resolver.asked.withLock { $0 } == ["db2.example"])
@@ -101,13 +101,13 @@ struct NetworkTests {
         try network.start(loop)
         _ = network.connect(to: [Contact(node: nil, addresses: ["db2:7377"])], at: .now())
         _ = try loop.wait(timeout: .seconds(20))
-        let first = network.takeAnswers(at: .now())
+        let first = network.applyResolverResults(at: .now())
         #expect(
             first == ["look up db2: it has neither an IPv4 nor an IPv6 address; trying again"]
         )
         network.wake(at: .now() + .milliseconds(61_000))
         _ = try loop.wait(timeout: .seconds(20))
-        let second = network.takeAnswers(at: .now())
+        let second = network.applyResolverResults(at: .now())
         #expect(second.isEmpty)
     }
 
@@ -136,7 +136,7 @@ struct AddressBookTests {
     @Test("a numeric address needs no lookup")
     func numeric() {
         var book = AddressBook()
-        let objections = book.want(["10.0.0.1:7377", "[fd00::1]:7377"], at: now)
+        let objections = book.setEndpoints(["10.0.0.1:7377", "[fd00::1]:7377"], at: now)
         #expect(objections.isEmpty)
         #expect(book.addresses(of: "10.0.0.1:7377") == [address(1)])
         #expect(book.addresses(of: "[fd00::1]:7377").count == 1)
@@ -149,11 +149,11 @@ struct AddressBookTests {
     func zone() throws {
         var book = AddressBook()
         let text = "[fe80::1%lo]:7377"
-        _ = book.want([text], at: now)
+        _ = book.setEndpoints([text], at: now)
         let found = book.addresses(of: text)
         #expect(found.count == 1)
-        #expect(book.questions(at: now).isEmpty)
-        let question = try #require(book.questions(at: Samples.at(60_000)).first)
+        #expect(book.queries(at: now).isEmpty)
+        let question = try #require(book.queries(at: Samples.at(60_000)).first)
         #expect(question.host == "fe80::1%lo")
         let other = SocketAddress(high: 0xfe80 << 48, low: 1, port: 7377, scope: 9)
         let moved = book.answer(question.id, .success([other]), at: Samples.at(60_000))
@@ -164,17 +164,17 @@ struct AddressBookTests {
     @Test("a name is looked up once until the result arrives, then every minute")
     func name() throws {
         var book = AddressBook()
-        _ = book.want(["db1:7377"], at: now)
-        let questions = book.questions(at: now)
-        let question = try #require(questions.first)
+        _ = book.setEndpoints(["db1:7377"], at: now)
+        let queries = book.queries(at: now)
+        let question = try #require(queries.first)
         #expect(question.host == "db1")
         #expect(question.port == 7377)
-        #expect(book.questions(at: Samples.at(1_000_000)).isEmpty)
+        #expect(book.queries(at: Samples.at(1_000_000)).isEmpty)
         let moved = book.answer(question.id, .success([address(1)]), at: now)
         #expect(moved)
         #expect(book.addresses(of: "db1:7377") == [address(1)])
         #expect(book.deadline == Samples.at(60_000))
-        #expect(book.questions(at: Samples.at(60_000)).map(\.id) == [question.id])
+        #expect(book.queries(at: Samples.at(60_000)).map(\.id) == [question.id])
         let same = book.answer(question.id, .success([address(1)]), at: now)
         #expect(!same)
         let other = book.answer(question.id, .success([address(2)]), at: now)
@@ -184,8 +184,8 @@ struct AddressBookTests {
     @Test("after failures a name is looked up less and less often, and keeps its last addresses")
     func failing() throws {
         var book = AddressBook()
-        _ = book.want(["db1:7377"], at: now)
-        let id = try #require(book.questions(at: now).first).id
+        _ = book.setEndpoints(["db1:7377"], at: now)
+        let id = try #require(book.queries(at: now).first).id
         _ = book.answer(id, .success([address(1)]), at: now)
         var waits: [Int64] = []
         for _ in 0..<8 {
@@ -200,13 +200,13 @@ struct AddressBookTests {
     @Test("a search looks up the names of silent hosts only, and none whose lookup still runs")
     func search() {
         var book = AddressBook()
-        _ = book.want(["db1:7377", "db2:7377", "db3:7377", "10.0.0.4:7377"], at: now)
-        for question in book.questions(at: now).prefix(2) {
+        _ = book.setEndpoints(["db1:7377", "db2:7377", "db3:7377", "10.0.0.4:7377"], at: now)
+        for question in book.queries(at: now).prefix(2) {
             _ = book.answer(question.id, .success([address(1)]), at: now)
         }
         #expect(book.searchAt == Samples.at(1000))
         book.search(for: ["db2:7377", "db3:7377", "10.0.0.4:7377"], at: Samples.at(1000))
-        #expect(book.questions(at: Samples.at(1000)).map(\.host) == ["db2"])
+        #expect(book.queries(at: Samples.at(1000)).map(\.host) == ["db2"])
         #expect(book.searchAt == Samples.at(2000))
     }
 
@@ -214,27 +214,27 @@ struct AddressBookTests {
     func stored() throws {
         var book = AddressBook()
         let texts = ["db1:7377", "10.0.0.9:7377"]
-        _ = book.want(texts, at: now)
-        #expect(book.takeFile() == nil)
-        let id = try #require(book.questions(at: now).first).id
+        _ = book.setEndpoints(texts, at: now)
+        #expect(book.takeChangedContents() == nil)
+        let id = try #require(book.queries(at: now).first).id
         _ = book.answer(id, .success([address(1), address(2)]), at: now)
-        let file = book.takeFile() ?? []
+        let file = book.takeChangedContents() ?? []
         #expect(String(decoding: file, as: UTF8.self) == "db1:7377 10.0.0.1 10.0.0.2\n")
         _ = book.answer(id, .success([address(2), address(1)]), at: now)
-        #expect(book.takeFile() == nil, "another order is not written")
+        #expect(book.takeChangedContents() == nil, "another order is not written")
 
         var next = AddressBook(file: file)
-        _ = next.want(texts, at: now)
-        let question = try #require(next.questions(at: now).first)
+        _ = next.setEndpoints(texts, at: now)
+        let question = try #require(next.queries(at: now).first)
         _ = next.answer(question.id, .failure(failure()), at: now)
         #expect(next.addresses(of: "db1:7377") == [address(1), address(2)])
-        #expect(next.takeFile() == nil)
+        #expect(next.takeChangedContents() == nil)
         _ = next.answer(question.id, .success([address(3)]), at: now)
         #expect(next.addresses(of: "db1:7377") == [address(3)])
-        #expect(next.takeFile() == Array("db1:7377 10.0.0.3\n".utf8))
-        let warnings = [next.loseFile(at: now), next.loseFile(at: now)]
+        #expect(next.takeChangedContents() == Array("db1:7377 10.0.0.3\n".utf8))
+        let warnings = [next.recordWriteFailure(at: now), next.recordWriteFailure(at: now)]
         #expect(warnings == [true, false])
-        #expect(next.takeFile() != nil, "a failed write is repeated")
+        #expect(next.takeChangedContents() != nil, "a failed write is repeated")
     }
 
     @Test("damaged lines of the stored answers are ignored, and so is a line that was cut short")
@@ -242,15 +242,15 @@ struct AddressBookTests {
         let lines = "\n\0\0\ndb1:7377 what 10.0.0.1\n10.0.0.9:7377 10.0.0.2\ndb2:7377 10.0.0.2"
         var book = AddressBook(file: [0xFF] + lines.utf8)
         let texts = ["db1:7377", "db2:7377", "10.0.0.9:7377"]
-        _ = book.want(texts, at: now)
+        _ = book.setEndpoints(texts, at: now)
         #expect(texts.map(book.addresses) == [[address(1)], [], [address(9)]])
     }
 
     @Test("only the first of several failures is logged")
     func firstFailure() throws {
         var book = AddressBook()
-        _ = book.want(["db1:7377"], at: now)
-        let id = try #require(book.questions(at: now).first).id
+        _ = book.setEndpoints(["db1:7377"], at: now)
+        let id = try #require(book.queries(at: now).first).id
         _ = book.answer(id, .failure(failure()), at: now)
         #expect(book.hasJustFailed(id))
         _ = book.answer(id, .failure(failure()), at: now)
@@ -260,9 +260,9 @@ struct AddressBookTests {
     @Test("an address that is no longer wanted is dropped, and so is its pending result")
     func forgotten() throws {
         var book = AddressBook()
-        _ = book.want(["db1:7377"], at: now)
-        let id = try #require(book.questions(at: now).first).id
-        _ = book.want(["10.0.0.2:7377"], at: now)
+        _ = book.setEndpoints(["db1:7377"], at: now)
+        let id = try #require(book.queries(at: now).first).id
+        _ = book.setEndpoints(["10.0.0.2:7377"], at: now)
         let moved = book.answer(id, .success([address(1)]), at: now)
         #expect(!moved)
         #expect(book.addresses(of: "db1:7377").isEmpty)
@@ -271,7 +271,7 @@ struct AddressBookTests {
     @Test("an invalid address gives a message, and the others are kept")
     func objection() {
         var book = AddressBook()
-        let objections = book.want(["db1:0", "10.0.0.1:7377"], at: now)
+        let objections = book.setEndpoints(["db1:0", "10.0.0.1:7377"], at: now)
         #expect(objections.count == 1)
         #expect(objections[0].contains("has no valid port"))
         #expect(book.addresses(of: "10.0.0.1:7377") == [address(1)])

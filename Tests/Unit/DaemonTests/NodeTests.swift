@@ -40,7 +40,7 @@ final class NodeUnderTest {
         let path = "\(temporary.path)/state"
         if name == "db1" {
             let list = InitialList([.init(name: "db1", addresses: ["10.0.0.1:7377"])])
-            _ = try prepareToFound(at: path, name: name, list: list)
+            _ = try prepareToBootstrap(at: path, name: name, list: list)
         }
         let state = try onceUnlocked { try OpenedState(at: path, name: name) }
         let directory = try Directory.open(temporary.path)
@@ -112,7 +112,7 @@ final class NodeUnderTest {
         try #require(Instant.now() < end, "what the test waits for does not happen")
         let left = min(limit, max(.zero, node.timers.deadline - .now()))
         let ready = try loop.wait(timeout: left)
-        node.withdrawIfOver()
+        node.withdrawIfExpired()
         for one in ready {
             switch one.token {
             case Token.worker: node.handleCompletions()
@@ -121,7 +121,7 @@ final class NodeUnderTest {
             default: try node.receiveDatagrams(from: 0)
             }
         }
-        node.passTime(firing: node.timers)
+        node.handleTimers(firing: node.timers)
         node.finishTurn()
     }
 
@@ -236,7 +236,7 @@ struct NodeTests {
         // The process stands still, as after SIGSTOP, and the page still has the expired answer.
         while Instant.now() <= host.node.reporter.publisher.published.validUntil { usleep(1_000) }
         #expect(try host.page().answer == .leader)
-        host.node.withdrawIfOver()
+        host.node.withdrawIfExpired()
         #expect(try host.page().answer == .unsure)
     }
 

@@ -24,8 +24,8 @@ struct OpenedStateTests {
         try onceUnlocked { try OpenedState(at: path, name: "db1") }
     }
 
-    private func found(_ list: InitialList) throws -> Founding {
-        try onceUnlocked { try prepareToFound(at: path, name: "db1", list: list) }
+    private func found(_ list: InitialList) throws -> BootstrapResult {
+        try onceUnlocked { try prepareToBootstrap(at: path, name: "db1", list: list) }
     }
 
     /// The error of a start that fails.
@@ -48,8 +48,8 @@ struct OpenedStateTests {
         #expect(state.record.origin == .join)
         #expect(state.record.node.name == "db1")
         #expect(state.record.id == RecordID(2), "created as write 1, and written again")
-        #expect(state.remarks.count == 1)
-        #expect(state.remarks.first?.contains("its disk may be missing") == true)
+        #expect(state.warnings.count == 1)
+        #expect(state.warnings.first?.contains("its disk may be missing") == true)
         let status = try File.contents("\(path)/identity", limit: 4096)
         #expect(status.count == Identity.fileLength)
     }
@@ -64,14 +64,14 @@ struct OpenedStateTests {
             var record = state.record
             record.id = RecordID(record.id.number + 1)
             record.decided = Decree(decided, digest: SHA256Digest.self)
-            try state.place.write(record)
+            try state.recordFile.write(record)
         }
         do {
             _ = try onceUnlocked { try OpenedState(at: path, name: "db1", versions: 2...3) }
             Issue.record("it started")
         } catch let error as StartupError {
             #expect(
-                error.sentence == """
+                error.message == """
                     \(path): its cluster speaks protocol version 1, and this release 2 to 3: nothing \
                     was touched; install a release that speaks it
                     """
@@ -99,8 +99,8 @@ struct OpenedStateTests {
             var record = state.record
             record.id = RecordID(3)
             record.maxLease = .milliseconds(700)
-            try state.place.write(record)
-            try state.place.mirror()
+            try state.recordFile.write(record)
+            try state.recordFile.mirror()
         }
         let state = try start()
         #expect(state.record.maxLease == .milliseconds(700))
@@ -116,8 +116,8 @@ struct OpenedStateTests {
         let state = try start()
         #expect(state.record.node != old)
         #expect(state.record.origin == .join, "a host that lost its disk never founds")
-        #expect(state.remarks.count == 1)
-        #expect(state.remarks.first?.contains("has lost its memory") == true)
+        #expect(state.warnings.count == 1)
+        #expect(state.warnings.first?.contains("has lost its memory") == true)
         #expect(try directory.contains("identity.lost.1"))
     }
 
@@ -131,7 +131,7 @@ struct OpenedStateTests {
             let error = try refusal()
             #expect(error?.exitCode == .removed)
             #expect(
-                error?.sentence
+                error?.message
                     == "db1 was removed from the cluster test (\(Samples.decree().cluster)), as it "
                     + "learned by decree 7 at 2026-11-21T01:20:01Z: it no longer votes; to have it join "
                     + "again, as a new host, run 'electctl token' on a member and 'electctl join' "
@@ -140,7 +140,7 @@ struct OpenedStateTests {
         }
         try Tombstone(of: "db1", by: nil, survivor: "db2", time: "noon").write(in: directory)
         #expect(
-            try refusal()?.sentence
+            try refusal()?.message
                 == "db1 learned at noon that the cluster unknown was recovered on db2 without it: "
                 + "it no longer votes; to follow, run 'electctl token' on db2 and 'electctl join' "
                 + "here; if the recovery was a mistake, stop electd on db2, delete \(path)/tombstone, "
@@ -157,7 +157,7 @@ struct OpenedStateTests {
         let error = try refusal(name: "db2")
         #expect(error?.exitCode == .configuration)
         #expect(
-            error?.sentence.contains("is the state of db1, and Name= in [Node] says db2") == true
+            error?.message.contains("is the state of db1, and Name= in [Node] says db2") == true
         )
         #expect(try start().record.id == RecordID(3))
     }
@@ -167,19 +167,19 @@ struct OpenedStateTests {
         let first = try start()
         let error = try refusal(isLocked: true)
         #expect(error?.exitCode == .failure)
-        #expect(error?.sentence.contains("uses this directory; stop it") == true)
+        #expect(error?.message.contains("uses this directory; stop it") == true)
         _ = first.record
     }
 
     @Test("a path that is not a directory is refused with a message")
     func noDirectory() throws {
         try temporary.replace("state", with: [1])
-        #expect(try refusal()?.sentence.contains("the state directory cannot be opened") == true)
+        #expect(try refusal()?.message.contains("the state directory cannot be opened") == true)
     }
 
     @Test("init says which file system is missing")
     func notMounted() {
-        let error = FoundingError.notMounted(path: "/var/lib/electd", point: "/var/lib/electd")
+        let error = BootstrapError.notMounted(path: "/var/lib/electd", point: "/var/lib/electd")
         #expect(
             "\(error)"
                 == "/var/lib/electd: the file system at /var/lib/electd is not mounted; mount it first, "
@@ -196,13 +196,13 @@ struct OpenedStateTests {
         }
         #expect(try found(list) == .alreadyPrepared(node))
         let longer = InitialList(list.entries + [.init(name: "db2", addresses: ["10.0.0.2:7377"])])
-        #expect(throws: FoundingError.isPrepared(path: path, asName: "db1", members: ["db1"])) {
+        #expect(throws: BootstrapError.isPrepared(path: path, asName: "db1", members: ["db1"])) {
             try found(longer)
         }
         // If the names are the same, the error has the addresses too.
         let moved = InitialList([.init(name: "db1", addresses: ["10.9.9.9:7377"])])
         let before = list.entries[0].addresses.joined(separator: ",")
-        let shown = FoundingError.isPrepared(path: path, asName: "db1", members: ["db1=\(before)"])
+        let shown = BootstrapError.isPrepared(path: path, asName: "db1", members: ["db1=\(before)"])
         #expect(throws: shown) { try found(moved) }
         let state = try start()
         #expect(state.record.origin == .bootstrap(list))
@@ -214,7 +214,7 @@ struct OpenedStateTests {
         // Instead of a full disk, a directory prevents that the file is created.
         let obstacle = "\(path)/.record.new"
         #expect(unsafe mkdir(path, 0o700) == 0 && mkdir(obstacle, 0o700) == 0)
-        #expect(throws: FoundingError.self) { try found(list) }
+        #expect(throws: BootstrapError.self) { try found(list) }
         #expect(unsafe rmdir(obstacle) == 0)
         guard case .prepared = try found(list) else {
             Issue.record("half of an identity was left")
@@ -227,7 +227,7 @@ struct OpenedStateTests {
         let joining: NodeID
         do {
             let state = try start()
-            #expect(throws: FoundingError.isJoining(path: path)) { try found(list) }
+            #expect(throws: BootstrapError.isJoining(path: path)) { try found(list) }
             joining = state.record.node
         }
         guard case .prepared(let node) = try found(list) else {
@@ -247,7 +247,7 @@ struct OpenedStateTests {
         let state = try start()
         #expect(try found(list) == .alreadyPrepared(node))
         let longer = InitialList(list.entries + [.init(name: "db2", addresses: ["10.0.0.2:7377"])])
-        #expect(throws: FoundingError.isPrepared(path: path, asName: "db1", members: ["db1"])) {
+        #expect(throws: BootstrapError.isPrepared(path: path, asName: "db1", members: ["db1"])) {
             try found(longer)
         }
         _ = state.record
@@ -261,11 +261,11 @@ struct OpenedStateTests {
             var record = state.record
             record.id = RecordID(record.id.number + 1)
             record.decided = decree
-            try state.place.write(record)
+            try state.recordFile.write(record)
         }
         let members = decree.state.members
         let texts = members.map { "\($0.id.name)=\($0.allAddresses.joined(separator: ","))" }
-        let error = FoundingError.isMember(path: path, cluster: decree.cluster, members: texts)
+        let error = BootstrapError.isMember(path: path, cluster: decree.cluster, members: texts)
         #expect(throws: error) {
             try found(InitialList([.init(name: "db1", addresses: ["10.9.9.9:7377"])]))
         }

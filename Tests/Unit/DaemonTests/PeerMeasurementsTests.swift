@@ -52,7 +52,7 @@ struct PeerMeasurementsTests {
             let read = try Message.decode(sent.bytes, spoken: 1...1, digest: SHA256Digest.self)
             guard case .probe(let probe) = read else { continue }
             let reply = ProbeReply(sentAt: probe.sentAt, clock: .zero, release: "", trips: [])
-            _ = probes.accept(reply, from: member.id)
+            _ = probes.markIfAnswered(reply, from: member.id)
         }
         let both = probes.results(for: member) { $0 != addresses[2] }
         #expect(both.map(\.address) == ["10.0.1.2:7377", "10.0.2.2:7377"])

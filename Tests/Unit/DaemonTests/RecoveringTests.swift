@@ -51,7 +51,7 @@ struct RecoveringTests {
         cluster.members[0].id = record.node
         cluster.leader = record.node
         record.decided = Decree(cluster, digest: SHA256Digest.self)
-        try state.place.write(record)
+        try state.recordFile.write(record)
         return state
     }
 }

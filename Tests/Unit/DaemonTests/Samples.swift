@@ -62,9 +62,9 @@ func onceUnlocked<Result: ~Copyable>(_ body: () throws -> Result) throws -> Resu
     for _ in 0..<10_000 {
         do {
             return try body()
-        } catch let error as StartupError where error.sentence.contains(" uses this directory") {
+        } catch let error as StartupError where error.message.contains(" uses this directory") {
             usleep(1_000)
-        } catch FoundingError.inUse {
+        } catch BootstrapError.inUse {
             usleep(1_000)
         } catch RecoveringError.inUse {
             usleep(1_000)
@@ -74,7 +74,7 @@ func onceUnlocked<Result: ~Copyable>(_ body: () throws -> Result) throws -> Resu
 }
 
 /// A disk that a test controls, and that the worker thread uses.
-final class TestDisk: RecordPlace {
+final class TestDisk: RecordDestination {
     struct State {
         var written: [UInt64] = []
         var mirrored = 0

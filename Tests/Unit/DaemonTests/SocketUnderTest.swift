@@ -75,7 +75,7 @@ final class SocketUnderTest: ControlHost {
     private(set) var overdue = 0
     /// The changes of `isHeld` that the replica would receive.
     private(set) var heldWords: [Bool] = []
-    private(set) var remarks: [String] = []
+    private(set) var warnings: [String] = []
 
     var path: String { "\(temporary.path)/electd.sock" }
 
@@ -154,7 +154,7 @@ final class SocketUnderTest: ControlHost {
         }
     }
 
-    func warn(_ text: String) { remarks.append(text) }
+    func warn(_ text: String) { warnings.append(text) }
 
     let name = "db1"
 

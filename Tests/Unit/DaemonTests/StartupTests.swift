@@ -99,7 +99,10 @@ struct SlowEndTests {
     )
     func rest(lasted: Int64, milliseconds: Int64) {
         let began = Instant(nanoseconds: 7_000_000_000)
-        let rest = RestartDelay.rest(since: began, at: began + .milliseconds(UInt64(lasted)))
+        let rest = RestartDelay.remainingDelay(
+            since: began,
+            at: began + .milliseconds(UInt64(lasted))
+        )
         #expect(rest.nanoseconds == milliseconds * 1_000_000)
     }
 }

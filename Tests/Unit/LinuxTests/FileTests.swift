@@ -147,11 +147,11 @@ struct DirectoryTests {
     @Test("a temporary file is not visible under its name, and one left by a crash is replaced")
     func aside() throws {
         let directory = try Directory.open(scratch.path)
-        try directory.createAside("lease", mode: 0o644).write([1, 2, 3], at: 0)
+        try directory.createTemporary("lease", mode: 0o644).write([1, 2, 3], at: 0)
         #expect(try directory.contains("lease") == false)
 
-        try directory.createAside("lease", mode: 0o644).write([4], at: 0)
-        try directory.moveIn("lease")
+        try directory.createTemporary("lease", mode: 0o644).write([4], at: 0)
+        try directory.commitTemporary("lease")
         #expect(try directory.contents("lease", limit: 9) == [4])
     }
 

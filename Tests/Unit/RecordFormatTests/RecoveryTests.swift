@@ -188,8 +188,8 @@ import Testing
             identity; if this host was restored from a backup, never restore the old state again; \
             if it does not join by itself, remove the old member with 'electctl remove'
             """
-        #expect("\(LostMemory.apart(RecordID(8), RecordID(10)))" == sentence)
-        #expect(LostMemory.noWholeCopy.reason == "both copies in the file record are damaged")
+        #expect("\(StateLoss.apart(RecordID(8), RecordID(10)))" == sentence)
+        #expect(StateLoss.noWholeCopy.reason == "both copies in the file record are damaged")
     }
 }
 

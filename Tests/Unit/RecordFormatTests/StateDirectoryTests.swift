@@ -20,8 +20,8 @@ import Testing
         return directory
     }
 
-    private func memory(_ directory: FakeDirectory) throws -> Memory<ToyHash> {
-        try directory.recall(ToyHash.self)
+    private func memory(_ directory: FakeDirectory) throws -> StoredState<ToyHash> {
+        try directory.loadState(ToyHash.self)
     }
 
     @Test("a new directory is empty, and not a lost memory")
@@ -48,7 +48,7 @@ import Testing
         "a power failure while the files are created leaves nothing, or an identity that has sent nothing"
     )
     func crashWhileCreating() throws {
-        let expected: [Memory<ToyHash>] = [.none, .lost(.noRecord)]
+        let expected: [StoredState<ToyHash>] = [.none, .lost(.noRecord)]
         for steps in expected.indices {
             let directory = FakeDirectory()
             directory.stepsLeft = steps
@@ -176,7 +176,7 @@ import Testing
             directory.files["record"]?.removeAll()
             directory.stepsLeft = steps
             #expect(throws: FakeDirectory.Fault.powerFailed) { try directory.setAside() }
-            let lost: LostMemory = steps == 0 ? .noWholeCopy : .noIdentity
+            let lost: StateLoss = steps == 0 ? .noWholeCopy : .noIdentity
             #expect(try memory(directory) == .lost(lost))
         }
     }

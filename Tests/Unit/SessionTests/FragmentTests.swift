@@ -85,7 +85,7 @@ struct FragmentTests {
         let again = seal(first.number)
         #expect(again.number == first.number)
         // The repetition begins with the second fragment, so the missing one is the next.
-        town.pass(LongMessage.firstGap)
+        town.pass(PacedMessage.firstGap)
         #expect(messages(in: town.hosts[1]) == [message])
     }
 
@@ -101,7 +101,7 @@ struct FragmentTests {
         town.deliver()
         town.hosts[1].events = []
         _ = town.hosts[0].sessions.seal(message, to: town.hosts[1].key, at: town.now)
-        town.pass(LongMessage.firstGap * 3)
+        town.pass(PacedMessage.firstGap * 3)
         #expect(messages(in: town.hosts[1]) == [message])
     }
 

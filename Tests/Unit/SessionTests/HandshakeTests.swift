@@ -32,7 +32,10 @@ struct HandshakeTests {
         #expect(town.hosts[1].heard == ["good morning"])
         #expect(town.hosts[0].heard == ["good evening"])
         #expect(town.hosts.allSatisfy { $0.sessions.drops.total == 0 })
-        #expect(town.hosts[0].sessions.openings.isEmpty && town.hosts[1].sessions.halfOpen.isEmpty)
+        #expect(
+            town.hosts[0].sessions.outgoingHandshakes.isEmpty
+                && town.hosts[1].sessions.halfOpen.isEmpty
+        )
     }
 
     @Test("the same keys and random numbers make the same bytes")
@@ -152,7 +155,7 @@ struct HandshakeTests {
         // A suspicion would only find the same host again.
         town.skip(.seconds(6))
         _ = town.hosts[0].sessions.wake(at: town.now, using: &town.random)
-        #expect(town.hosts[0].sessions.openings.isEmpty)
+        #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
         #expect(town.suspect(1, by: 0).isEmpty)
         town.skip(.seconds(24))
         #expect(town.suspect(1, by: 0).count == 1)
@@ -165,7 +168,7 @@ struct HandshakeTests {
         town.begin(0, at: [town.hosts[2].endpoint], expecting: town.hosts[1].key)
         town.deliver()
         #expect(town.hosts[0].established.map(\.peer.name) == ["gamma", "beta"])
-        #expect(town.hosts[0].sessions.openings.isEmpty)
+        #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
     }
 
     @Test("a host that reaches itself reports that and stops")
@@ -176,7 +179,7 @@ struct HandshakeTests {
         town.deliver()
         #expect(town.hosts[0].events == [.reachedOurselves(endpoint)])
         #expect(town.hosts[0].sessions.drops[.ourselves] == 1)
-        #expect(town.hosts[0].sessions.openings.isEmpty)
+        #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
         #expect(town.hosts[0].established.isEmpty)
     }
 

@@ -145,7 +145,7 @@ struct LifeTests {
         #expect(begun() == 1)
         #expect(town.hosts[1].sessions.drops.total == 200)
         // Complete the handshake, so that only the time limit prevents the next one.
-        town.hosts[1].sessions.openings = []
+        town.hosts[1].sessions.outgoingHandshakes = []
         town.skip(Span(nanoseconds: 999_999_999))
         forge(from: town.hosts[0].endpoint)
         #expect(begun() == 1)
@@ -160,7 +160,7 @@ struct LifeTests {
         #expect(town.suspect(1, by: 0).count == 1)
         #expect(town.suspect(1, by: 0).isEmpty)
         // Complete the handshake, so that only the time limit prevents the next one.
-        town.hosts[0].sessions.openings = []
+        town.hosts[0].sessions.outgoingHandshakes = []
         town.skip(Span(nanoseconds: 999_999_999))
         #expect(town.suspect(1, by: 0).isEmpty)
         town.skip(Span(nanoseconds: 1))

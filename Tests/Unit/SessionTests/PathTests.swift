@@ -139,7 +139,7 @@ struct PathTests {
         #expect(town.hosts[1].heard.isEmpty)
         town.pass(.seconds(1))
         #expect(town.suspect(1, by: 0).map(\.endpoint) == [second, home])
-        for outgoing in town.hosts[0].sessions.openings.flatMap(Sessions.message1) {
+        for outgoing in town.hosts[0].sessions.outgoingHandshakes.flatMap(Sessions.message1) {
             town.post(outgoing, by: 0)
         }
         town.deliver()
@@ -156,7 +156,7 @@ struct PathTests {
         town.queue = []
         town.begin(1, at: [town.hosts[0].endpoint], expecting: nil)
         town.deliver()
-        #expect(town.hosts[0].sessions.openings.isEmpty)
+        #expect(town.hosts[0].sessions.outgoingHandshakes.isEmpty)
         #expect(town.hosts[0].sessions.peers[0].found == [town.hosts[1].endpoint])
         #expect(town.hosts[1].sessions.peers[0].found == [town.hosts[0].endpoint])
     }
@@ -176,7 +176,7 @@ struct PathTests {
         town.isLost = { _ in true }
         town.pass(.seconds(300))
         #expect(town.hosts[0].sessions.peers.isEmpty)
-        #expect(town.hosts[0].sessions.openings.map(\.endpoints) == [[home]])
+        #expect(town.hosts[0].sessions.outgoingHandshakes.map(\.endpoints) == [[home]])
         town.isLost = { _ in false }
         town.pass(.seconds(1))
         town.say("still here", from: 0, to: 1)
@@ -236,13 +236,13 @@ struct PathTests {
 struct WhereaboutsTests {
     private var seen = ObservedAddresses<String, Int>()
 
-    private typealias News = ObservedAddresses<String, Int>.News
+    private typealias Change = ObservedAddresses<String, Int>.Change
 
     @Test("an unknown address of a member is reported once, and so is its return")
     mutating func moved() {
         let known = [[2], [3, 4]]
-        func news(_ place: Int, _ seen: inout ObservedAddresses<String, Int>) -> News? {
-            seen.news(place, of: "db2", known: { known })
+        func news(_ place: Int, _ seen: inout ObservedAddresses<String, Int>) -> Change? {
+            seen.observe(place, of: "db2", known: { known })
         }
         #expect(news(2, &seen) == .found && news(4, &seen) == nil)
         #expect(news(9, &seen) == .elsewhere)
@@ -251,7 +251,7 @@ struct WhereaboutsTests {
         #expect(news(2, &seen) == .found)
         #expect(news(3, &seen) == nil, "it was said")
         #expect(news(9, &seen) == .elsewhere)
-        seen.judgeAnew()
+        seen.reset()
         #expect(news(9, &seen) == .elsewhere, "the member has none of its new addresses yet")
     }
 
@@ -259,10 +259,10 @@ struct WhereaboutsTests {
         "nothing is reported while an address is not resolved, or for a peer that is not a member"
     )
     mutating func unknown() {
-        let stranger = seen.news(9, of: "db2", known: { nil })
-        let unresolved = seen.news(9, of: "db3", known: { [[2], []] })
-        let placeless = seen.news(9, of: "db1", known: { [] })
-        let lookedUp = seen.news(8, of: "db1", known: { [[]] })
+        let stranger = seen.observe(9, of: "db2", known: { nil })
+        let unresolved = seen.observe(9, of: "db3", known: { [[2], []] })
+        let placeless = seen.observe(9, of: "db1", known: { [] })
+        let lookedUp = seen.observe(8, of: "db1", known: { [[]] })
         #expect(stranger == nil && unresolved == nil)
         #expect(placeless == .elsewhere, "a member without an address has one now")
         #expect(lookedUp == nil, "whether 8 is elsewhere is unknown")
@@ -270,8 +270,8 @@ struct WhereaboutsTests {
 
     @Test("peers that are not members are removed")
     mutating func stranger() {
-        _ = seen.news(9, of: "db2", known: { nil })
-        let asMember = seen.news(9, of: "db2", known: { [[2]] })
+        _ = seen.observe(9, of: "db2", known: { nil })
+        let asMember = seen.observe(9, of: "db2", known: { [[2]] })
         #expect(asMember == .elsewhere)
     }
 }

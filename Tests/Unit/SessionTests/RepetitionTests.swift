@@ -68,9 +68,9 @@ struct RepetitionTests {
         let before = network.recorded.count
         send(message)
         send(message)
-        network.pass(LongMessage.memory)
+        network.pass(PacedMessage.retention)
         #expect(network.recorded.count == before + 40)
-        #expect(network.hosts[0].sessions.longMessages.isEmpty)
+        #expect(network.hosts[0].sessions.pacedMessages.isEmpty)
         send(message)
         #expect(network.recorded.count == before + 60)
     }
@@ -109,10 +109,10 @@ struct RepetitionTests {
         var reassembly = Reassembly()
         var dropped: UInt64 = 0
         var outcome = Reassembly.Outcome.waiting
-        for place in 0..<20 {
-            let now = Instant.zero + .seconds(Int64(place))
-            for (number, at) in [(UInt64(place + 1), 0), (0, place)] {
-                let bytes = Fragment.plaintext(of: message, number: number, place: at)
+        for index in 0..<20 {
+            let now = Instant.zero + .seconds(Int64(index))
+            for (number, at) in [(UInt64(index + 1), 0), (0, index)] {
+                let bytes = Fragment.plaintext(of: message, number: number, index: at)
                 let fragment = try #require(Fragment(plaintext: bytes))
                 outcome = reassembly.add(fragment, at: now, dropped: &dropped)
             }

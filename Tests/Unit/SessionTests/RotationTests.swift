@@ -95,7 +95,7 @@ struct RotationTests {
                 for one in town.hosts.indices {
                     for other in town.hosts.indices where other != one {
                         let hasChanged = [one, other].map { order[...step].contains($0) }
-                        let seen = town.hosts[one].sessions.keyStanding(of: town.hosts[other].key)
+                        let seen = town.hosts[one].sessions.keyStatus(of: town.hosts[other].key)
                         #expect(seen?.hasNewest == (hasChanged[1] || !hasChanged[0]))
                         #expect(seen?.isAhead == (hasChanged[1] && !hasChanged[0]))
                         #expect(seen?.keepsSeveral == true)
@@ -114,15 +114,15 @@ struct RotationTests {
     @Test("the members learn that a newer key was taken back")
     func takenBack() throws {
         var town = try members(["alpha", "beta"])
-        func standing() -> KeyStanding? {
-            town.hosts[1].sessions.keyStanding(of: town.hosts[0].key)
+        func standing() -> PeerKeyStatus? {
+            town.hosts[1].sessions.keyStatus(of: town.hosts[0].key)
         }
         town.replaceRing(of: 0, by: try ring(Self.new, Self.old))
         town.pass(.seconds(6))
         #expect(standing()?.isAhead == true)
         town.replaceRing(of: 0, by: try ring(Self.old))
         town.pass(.seconds(6))
-        #expect(standing() == KeyStanding(hasNewest: true, isAhead: false, keepsSeveral: true))
+        #expect(standing() == PeerKeyStatus(hasNewest: true, isAhead: false, keepsSeveral: true))
         #expect(allHear(&town))
 
         // beta has the newer key too, and alpha takes it back in a restart.
@@ -147,8 +147,8 @@ struct RotationTests {
         for host in 0...1 { town.replaceRing(of: host, by: try ring(Self.new, Self.old)) }
         town.pass(.seconds(7_200))
         #expect(allHear(&town))
-        let standing = town.hosts[0].sessions.keyStanding(of: town.hosts[2].key)
-        #expect(standing == KeyStanding(hasNewest: false, isAhead: false, keepsSeveral: false))
+        let standing = town.hosts[0].sessions.keyStatus(of: town.hosts[2].key)
+        #expect(standing == PeerKeyStatus(hasNewest: false, isAhead: false, keepsSeveral: false))
     }
 
     @Test("a session with a removed key is replaced and ends")

@@ -222,7 +222,7 @@ struct SessionNetwork {
 extension Sessions {
     /// All state that a datagram can change, without the counts.
     var standing: String {
-        var lines = openings.map { "opening \($0.attempt.localIndex) \($0.retryAt)" }
+        var lines = outgoingHandshakes.map { "opening \($0.attempt.localIndex) \($0.retryAt)" }
         lines += halfOpen.map { "half-open \($0.localIndex) \($0.answers)" }
         for peer in peers {
             lines.append("peer \(peer.key) \(peer.targets) \(peer.reassembly)")

@@ -54,7 +54,8 @@ struct StrangerTests {
         let sessions = town.hosts[0].sessions
         let indices =
             sessions.peers.flatMap { $0.sessions.map(\.localIndex) }
-            + sessions.openings.map(\.attempt.localIndex) + sessions.halfOpen.map(\.localIndex)
+            + sessions.outgoingHandshakes.map(\.attempt.localIndex)
+            + sessions.halfOpen.map(\.localIndex)
         #expect(indices.count == 3)
         for index in indices {
             for kind in UInt8(1)...5 {
@@ -123,7 +124,7 @@ struct StrangerTests {
         town.introduceAll()
         // An attacker has recorded messages 1 of a peer, and sends them from many addresses.
         func recorded() -> [UInt8] {
-            town.hosts[1].sessions.openings = []
+            town.hosts[1].sessions.outgoingHandshakes = []
             town.begin(1, with: 0)
             return town.queue.removeLast().bytes
         }
@@ -144,7 +145,7 @@ struct StrangerTests {
         }
         #expect(town.hosts[0].sessions.halfOpen.count == 64)
         #expect(town.hosts[0].sessions.drops[.tooManyHalfOpen] == 42)
-        town.hosts[1].sessions.openings = []
+        town.hosts[1].sessions.outgoingHandshakes = []
         town.begin(1, with: 0)
         town.deliver()
         #expect(town.hosts[0].established.count == 1)

@@ -66,7 +66,7 @@ struct TransferTests {
             for _ in 0..<2 * network.queue.count { network.hand(network.queue.removeFirst()) }
         }
         network.queue = []
-        network.skip(Transfer.timeout)
+        network.skip(AcknowledgedMessage.timeout)
         network.wakeAll()
         #expect(flights + [network.queue.count] == [2, 4, 8, 8, 2])
     }
@@ -94,7 +94,7 @@ struct TransferTests {
                 if packet.kind == .trackedFragment { count += 1 }
                 if packet.kind == .receipt || !count.isMultiple(of: 5) { network.hand(packet) }
             }
-            network.skip(Transfer.timeout)
+            network.skip(AcknowledgedMessage.timeout)
             network.wakeAll()
         }
         #expect(network.hosts[1].heard.map(\.utf8.count) == [Sessions.messageBytesMax])
@@ -107,11 +107,11 @@ struct TransferTests {
         network.isLost = { $0.to == dead }
         send(to: 1, .voter)
         send(to: 2)
-        network.pass(Transfer.timeout * 2)
+        network.pass(AcknowledgedMessage.timeout * 2)
         #expect(network.hosts[2].heard.count == 1)
         network.pass(Reassembly.timeout)
-        #expect(fragmentsSent == 67 + Transfer.unansweredMax)
-        #expect(network.hosts[0].sessions.transfers.isEmpty)
+        #expect(fragmentsSent == 67 + AcknowledgedMessage.unansweredMax)
+        #expect(network.hosts[0].sessions.acknowledgedMessages.isEmpty)
     }
 
     @Test("a newer message replaces one that waits, but not one that is under way")

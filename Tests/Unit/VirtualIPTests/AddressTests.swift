@@ -31,7 +31,7 @@ struct AddressTests {
     ) throws -> String {
         let address = try FloatingAddress(parsing: text)
         do {
-            let place = try address.place(on: interface, among: present)
+            let place = try address.interfaceAddress(on: interface, among: present)
             return "\(place.address.host)/\(place.prefixLength) on \(place.interface)"
         } catch let failure as Failure {
             return "\(failure.status.rawValue): \(failure.message)"

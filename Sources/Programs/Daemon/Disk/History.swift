@@ -15,12 +15,12 @@ internal import Paxos
 struct History: ~Copyable {
     /// The oldest first, already encoded, so that repeated requests do not delay the loop.
     private(set) var lines: [[UInt8]] = []
-    let remark: String?
+    let warning: String?
     /// The first entry of the newest epoch, unless it is the first one of all.
     private(set) var leaderChange: HistoryEntry?
 
     /// The entries of this run, with their times. They are the last ones of `lines`.
-    private var noted: [(entry: HistoryEntry, at: Instant)] = []
+    private var entriesOfThisRun: [(entry: HistoryEntry, at: Instant)] = []
     /// By the wall clock, in Unix seconds.
     private var bootTime: Int?
     private var last: ClusterState?
@@ -35,15 +35,15 @@ struct History: ~Copyable {
 
     init(in path: String) throws(SystemError) {
         let file = HistoryFile(try Directory.open(path))
-        let (found, isWhole, remark) = file.read()
+        let (found, isIntact, warning) = file.read()
         self.file = file
-        self.remark = remark
+        self.warning = warning
         newest = found.last
         leaderChange = zip(found, found.dropFirst()).filter { $0.epoch != $1.epoch }.last?.1
         // They are encoded again, without unknown keys.
         lines = found.suffix(Self.count).map(\.json)
         linesInFile = lines.count
-        needsRewriting = !isWhole || found.count > Self.count
+        needsRewriting = !isIntact || found.count > Self.count
     }
 
     /// Adds the decree of the record if it is missing, as after a crash or `electctl recover`.
@@ -69,16 +69,18 @@ struct History: ~Copyable {
         let new = seconds - uptime(now)
         bootTime = new
         // One second is rounding.
-        guard let old, abs(new - old) > 1, !noted.isEmpty else { return }
-        for index in noted.indices {
-            noted[index].entry.time = timestamp(unixSeconds: new + uptime(noted[index].at))
-            lines[lines.count - noted.count + index] = noted[index].entry.json
+        guard let old, abs(new - old) > 1, !entriesOfThisRun.isEmpty else { return }
+        for index in entriesOfThisRun.indices {
+            entriesOfThisRun[index].entry.time = timestamp(
+                unixSeconds: new + uptime(entriesOfThisRun[index].at)
+            )
+            lines[lines.count - entriesOfThisRun.count + index] = entriesOfThisRun[index].entry.json
         }
         needsRewriting = true
     }
 
     /// The differences that the last decree of this run has made.
-    var lastChange: String { noted.last?.entry.changeWithReason ?? "" }
+    var lastChange: String { entriesOfThisRun.last?.entry.changeWithReason ?? "" }
 
     /// Adds a decree, which must be on disk.
     mutating func record(
@@ -108,9 +110,9 @@ struct History: ~Copyable {
         newest = entry
         let json = entry.json
         lines.append(json)
-        noted.append((entry, now))
+        entriesOfThisRun.append((entry, now))
         if lines.count > Self.count { lines.removeFirst() }
-        if noted.count > lines.count { noted.removeFirst() }
+        if entriesOfThisRun.count > lines.count { entriesOfThisRun.removeFirst() }
         if needsRewriting || linesInFile >= Self.count * 2 { return rewrite() }
         linesInFile += 1
         let file = file
@@ -120,7 +122,7 @@ struct History: ~Copyable {
 
     /// A line could not be written, so the next write replaces the whole file. Returns true the
     /// first time.
-    mutating func lose() -> Bool {
+    mutating func recordWriteFailure() -> Bool {
         defer {
             needsRewriting = true
             hasLostLines = true
@@ -147,7 +149,7 @@ private final class HistoryFile: Sendable {
 
     init(_ directory: consuming Directory) { self.directory = directory }
 
-    func read() -> (entries: [HistoryEntry], isWhole: Bool, remark: String?) {
+    func read() -> (entries: [HistoryEntry], isIntact: Bool, warning: String?) {
         let bytes: [UInt8]
         do throws(SystemError) {
             guard try directory.contains(Self.name) else { return ([], true, nil) }
@@ -155,12 +157,12 @@ private final class HistoryFile: Sendable {
         } catch {
             return ([], true, "\(error): the history cannot be read; nothing depends on it")
         }
-        var isWhole = true
+        var isIntact = true
         var lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         // After the last newline there is nothing, or an incomplete line.
-        if let rest = lines.popLast(), !rest.isEmpty { isWhole = false }
+        if let rest = lines.popLast(), !rest.isEmpty { isIntact = false }
         let entries = lines.compactMap { HistoryEntry(line: $0) }
-        return (entries, isWhole && entries.count == lines.count, nil)
+        return (entries, isIntact && entries.count == lines.count, nil)
     }
 
     func append(_ line: [UInt8]) throws(SystemError) {

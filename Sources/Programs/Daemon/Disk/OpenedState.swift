@@ -23,8 +23,8 @@ struct OpenedState: ~Copyable {
     let directory: Directory
     let record: Record
     let key: StaticKey
-    let place: RecordFile
-    let remarks: [String]
+    let recordFile: RecordFile
+    let warnings: [String]
     let wantedCluster: ClusterID?
     /// As they were last read or written.
     var outlived: [NodeID]
@@ -37,15 +37,17 @@ struct OpenedState: ~Copyable {
     init(
         at path: String,
         name: String,
-        isNameWritten: Bool = true,
+        isNameConfigured: Bool = true,
         versions: ClosedRange<UInt8> = ProtocolVersion.supported
     ) throws(StartupError) {
         let directory = try Self.open(path)
-        try Self.lookForTombstone(in: directory)
-        if let objection = HomeMachine.objection(to: directory) { throw .configuration(objection) }
-        var (identity, record, slots, remarks) = try Self.recall(directory, name)
+        try Self.rejectTombstone(in: directory)
+        if let objection = MachineBinding.objection(to: directory) {
+            throw .configuration(objection)
+        }
+        var (identity, record, slots, warnings) = try Self.load(directory, name)
         // With another name it would be another host (R2, identity).
-        guard record.node.name == name || !isNameWritten else {
+        guard record.node.name == name || !isNameConfigured else {
             throw .configuration(
                 "\(path) is the state of \(record.node.name), and Name= in [Node] says \(name): put "
                     + "the old name back, or run 'electctl leave' and join as a new host"
@@ -72,7 +74,7 @@ struct OpenedState: ~Copyable {
         do throws(SystemError) {
             let file = try directory.open(StateFile.record, .readWrite)
             record = try file.renew(record, &slots)
-            place = RecordFile(file, slots)
+            recordFile = RecordFile(file, slots)
         } catch {
             throw .refused(error, "the state directory must be writable, and nothing was started")
         }
@@ -82,7 +84,7 @@ struct OpenedState: ~Copyable {
         self.directory = directory
         self.record = record
         self.key = key
-        self.remarks = remarks
+        self.warnings = warnings
     }
 
     private static func open(_ path: String) throws(StartupError) -> Directory {
@@ -101,37 +103,37 @@ struct OpenedState: ~Copyable {
         return directory
     }
 
-    private static func lookForTombstone(in directory: borrowing Directory) throws(StartupError) {
+    private static func rejectTombstone(in directory: borrowing Directory) throws(StartupError) {
         let tombstone: Tombstone?
         do throws(SystemError) {
             tombstone = try Tombstone(in: directory)
         } catch {
             throw .refused(error, "the state directory cannot be used")
         }
-        if let tombstone { throw .removed(tombstone.sentence(at: directory.path)) }
+        if let tombstone { throw .removed(tombstone.message(at: directory.path)) }
     }
 
     private typealias Found = (Identity, Record, RecordSlots<SHA256Digest>, [String])
 
-    private static func recall(
+    private static func load(
         _ directory: borrowing Directory,
         _ name: String
     ) throws(StartupError) -> Found {
         let unreadable: Unreadable
         do throws(SystemError) {
-            let memory = try directory.recall(SHA256Digest.self)
-            switch memory {
+            let stored = try directory.loadState(SHA256Digest.self)
+            switch stored {
             case .whole(let identity, let record, let slots):
                 return (identity, record, slots, [])
             case .none:
-                let remark =
+                let warning =
                     "\(directory.path) is empty, so \(name) starts as a new host; if it was a member "
                     + "before, its disk may be missing: stop electd, mount it, and start again"
-                return try begin(in: directory, name, remarks: [remark])
+                return try createIdentity(in: directory, name, warnings: [warning])
             case .lost(let lost):
-                let ending = try directory.setAside()
-                let remark = "\(directory.path): \(lost); they now end in .\(ending)"
-                return try begin(in: directory, name, remarks: [remark])
+                let suffix = try directory.setAside()
+                let warning = "\(directory.path): \(lost); they now end in .\(suffix)"
+                return try createIdentity(in: directory, name, warnings: [warning])
             case .unreadable(let reason):
                 unreadable = reason
             }
@@ -141,12 +143,12 @@ struct OpenedState: ~Copyable {
         throw .failed("\(directory.path): \(unreadable)")
     }
 
-    private static func begin(
+    private static func createIdentity(
         in directory: borrowing Directory,
         _ name: String,
-        remarks: [String]
+        warnings: [String]
     ) throws(SystemError) -> Found {
         let (identity, record, slots) = try directory.makeIdentity(name: name, origin: .join)
-        return (identity, record, slots, remarks)
+        return (identity, record, slots, warnings)
     }
 }

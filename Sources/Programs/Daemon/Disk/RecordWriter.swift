@@ -9,7 +9,7 @@ internal import Synchronization
 internal import SystemPackage
 
 /// The destination of records. It may block, and only one thread uses it at a time.
-protocol RecordPlace: AnyObject, Sendable {
+protocol RecordDestination: AnyObject, Sendable {
     /// Writes the record over the older copy, and syncs it.
     func write(_ record: Record) throws(SystemError)
 
@@ -41,17 +41,17 @@ struct RecordWriter: ~Copyable {
     }
 
     private let worker: Worker
-    private let place: any RecordPlace
-    private var underWay: RecordID?
+    private let destination: any RecordDestination
+    private var recordInProgress: RecordID?
     private var mirrorAt: Instant?
     private(set) var syncs = Measurements()
 
-    static let quiet = Span.milliseconds(15)
+    static let mirrorDelay = Span.milliseconds(15)
     private static let mirrorJob: UInt64 = 0
 
-    init(to place: any RecordPlace) throws(SystemError) {
+    init(to destination: any RecordDestination) throws(SystemError) {
         worker = try Worker()
-        self.place = place
+        self.destination = destination
     }
 
     var descriptor: FileDescriptor { worker.descriptor }
@@ -61,27 +61,29 @@ struct RecordWriter: ~Copyable {
 
     var busySince: Instant? { worker.busySince }
 
-    var isBusy: Bool { underWay != nil }
+    var isBusy: Bool { recordInProgress != nil }
 
     var deadline: Instant? { mirrorAt }
 
     mutating func write(_ record: Record) {
         invariant(
-            underWay == nil,
-            "\(record.id) must not be written while \(underWay, default: "") is being written"
+            recordInProgress == nil,
+            "\(record.id) must not be written while \(recordInProgress, default: "") is being written"
         )
         invariant(record.id.number != Self.mirrorJob, "a record without a number: \(record)")
-        underWay = record.id
+        recordInProgress = record.id
         mirrorAt = nil
-        let place = place
-        worker.submit(id: record.id.number) { () throws(SystemError) in try place.write(record) }
+        let destination = destination
+        worker.submit(id: record.id.number) { () throws(SystemError) in
+            try destination.write(record)
+        }
     }
 
     mutating func mirrorIfDue(at now: Instant) {
         guard let due = mirrorAt, due <= now else { return }
         mirrorAt = nil
-        let place = place
-        worker.submit(id: Self.mirrorJob) { () throws(SystemError) in try place.mirror() }
+        let destination = destination
+        worker.submit(id: Self.mirrorJob) { () throws(SystemError) in try destination.mirror() }
     }
 
     /// Runs a job on which no record depends, after the jobs that are waiting.
@@ -100,9 +102,9 @@ struct RecordWriter: ~Copyable {
                 outcomes.append(.failed(error))
             } else if completion.id != Self.mirrorJob {
                 outcomes.append(.stored(RecordID(completion.id)))
-                underWay = nil
+                recordInProgress = nil
                 syncs.record(completion.duration)
-                mirrorAt = .now() + Self.quiet
+                mirrorAt = .now() + Self.mirrorDelay
             }
         }
         return outcomes
@@ -110,7 +112,7 @@ struct RecordWriter: ~Copyable {
 }
 
 /// Only the worker uses this file; the lock is for the compiler.
-final class RecordFile: RecordPlace {
+final class RecordFile: RecordDestination {
     private let file: File
     private let slots: Mutex<RecordSlots<SHA256Digest>>
 

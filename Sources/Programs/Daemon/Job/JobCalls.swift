@@ -43,30 +43,30 @@ extension ControlServer {
         }
     }
 
-    func reply(_ news: HoldNews, to token: UInt64) {
+    func reply(_ update: HoldNews, to token: UInt64) {
         guard let connection = connection(token) else { return }
         let state: HoldReply.State =
-            switch news.state {
+            switch update.state {
             case .held: .held
             case .letGo: .letGo
             case .lost: .lost
             }
-        if case .holdNews = connection.waitsFor {
+        if case .keepHold = connection.waitsFor {
             let reply = KeepHoldReply(
                 state,
-                epoch: news.epoch,
-                workFor: UInt64(news.workFor.wholeMilliseconds),
-                endWithin: UInt64(news.endWithin.wholeMilliseconds)
+                epoch: update.epoch,
+                workFor: UInt64(update.workFor.wholeMilliseconds),
+                endWithin: UInt64(update.endWithin.wholeMilliseconds)
             )
             return finish(connection, reply.reply())
         }
         let answer = host.leader(at: .now())
         let reply = HoldReply(
             state,
-            epoch: news.epoch,
+            epoch: update.epoch,
             bootID: answer.bootID,
             validUntil: state == .lost ? 0 : answer.validUntil,
-            letGoBy: news.letGoBy.map(UInt64.init)
+            letGoBy: update.letGoBy.map(UInt64.init)
         )
         if state == .lost { return finish(connection, reply.reply()) }
         send(reply.reply(continues: true), to: connection)

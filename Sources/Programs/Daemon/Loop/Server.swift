@@ -59,21 +59,21 @@ final class Server {
         try node.watch(loop)
         try control.start()
         manager.ready(node.status(at: .now()), at: .now())
-        var brake = SpinBrake()
+        var limiter = BusyLoopLimiter()
         while true {
-            let due = brake.wakeTime(for: timers.deadline, at: .now(), report: reportSpin)
+            let due = limiter.wakeTime(for: timers.deadline, at: .now(), report: reportSpin)
             try timer.arm(at: due)
             let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : nil)
-            node.withdrawIfOver()
+            node.withdrawIfExpired()
             node.recordWake(due: due)
             // The cluster comes first, so that no local program delays a heartbeat.
-            for one in ready where one.token < Token.listener { try handle(one) }
+            for event in ready where event.token < Token.listener { try handle(event) }
             control.beginTurn()
-            for one in ready where one.token >= Token.listener { control.handle(one) }
-            node.passTime(firing: timers)
+            for event in ready where event.token >= Token.listener { control.handle(event) }
+            node.handleTimers(firing: timers)
             node.finishTurn()
             let now = Instant.now()
-            for remark in node.network.refreshInterfaces(at: now) { node.warn(remark) }
+            for warning in node.network.refreshInterfaces(at: now) { node.warn(warning) }
             checkFiles(at: now)
             manager.finishTurn(canStore: node.writer.isAlive, at: now)
             if let exit = node.lifetime.exit {
@@ -86,11 +86,11 @@ final class Server {
 
     /// There is no timer for this, because heartbeats wake the loop often enough.
     private func checkFiles(at now: Instant) {
-        for remark in files.takeWarnings() { node.warn(remark) }
+        for warning in files.takeWarnings() { node.warn(warning) }
         if let job = files.poll(at: now) { node.writer.submit(.fileCheck, job) }
     }
 
-    var wasToldToEnd: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }
+    var wasAskedToExit: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }
 
     /// Ends a debug build, so that every test with a real daemon finds such a bug.
     private func reportSpin() {
@@ -104,7 +104,7 @@ final class Server {
         switch ready.token {
         case Token.timer:
             timer.acknowledge()
-            manager.heardTimer()
+            manager.recordTimerExpiry()
         case Token.signals: try handleSignals()
         case Token.worker: node.handleCompletions()
         case Token.resolver: node.handleResolvedAddresses()

@@ -14,7 +14,7 @@ internal import Election
 internal import Linux
 
 struct AddressBook {
-    struct Question: Equatable {
+    struct Query: Equatable {
         var id: UInt64
         var host: String
         var port: UInt16
@@ -34,7 +34,7 @@ struct AddressBook {
     private var entries: [Entry] = []
     /// The answers of the file, by name.
     private var stored: [String: [SocketAddress]] = [:]
-    private var isFileLost = false
+    private var hasWriteFailed = false
     private var quietUntil = Instant.zero
     private var nextID: UInt64 = 1
     /// When to call `search`; nil if there has never been a name.
@@ -63,14 +63,16 @@ struct AddressBook {
     }
 
     /// Returns the new contents of the file; nil if it has the present answers.
-    mutating func takeFile() -> [UInt8]? {
+    mutating func takeChangedContents() -> [UInt8]? {
         // An interface index may mean another interface after a reboot.
         let answers = entries.filter(\.isName).map { entry in
             (text: entry.text, found: entry.found.filter { $0.scope == 0 })
         }
-        guard isFileLost || answers.contains(where: { Set($0.found) != Set(stored[$0.text] ?? []) })
+        guard
+            hasWriteFailed
+                || answers.contains(where: { Set($0.found) != Set(stored[$0.text] ?? []) })
         else { return nil }
-        isFileLost = false
+        hasWriteFailed = false
         stored = Dictionary(uniqueKeysWithValues: answers.map { ($0.text, $0.found) })
         let lines = answers.filter { !$0.found.isEmpty }.map { answer in
             ([answer.text] + answer.found.map(\.host)).joined(separator: " ") + "\n"
@@ -80,15 +82,15 @@ struct AddressBook {
 
     /// The file could not be written, so the next answer tries again. Returns whether to warn: names
     /// of silent hosts are looked up each second.
-    mutating func loseFile(at now: Instant) -> Bool {
-        isFileLost = true
+    mutating func recordWriteFailure(at now: Instant) -> Bool {
+        hasWriteFailed = true
         guard quietUntil <= now else { return false }
         quietUntil = now + .seconds(3600)
         return true
     }
 
     /// Returns a message for each invalid address.
-    mutating func want(_ texts: [String], at now: Instant) -> [String] {
+    mutating func setEndpoints(_ texts: [String], at now: Instant) -> [String] {
         var objections: [String] = []
         entries.removeAll { !texts.contains($0.text) }
         for text in texts where !entries.contains(where: { $0.text == text }) {
@@ -120,15 +122,15 @@ struct AddressBook {
     var deadline: Instant? { entries.reduce(nil) { earlier($0, $1.dueAt) } }
 
     /// Returns each lookup once, until it is answered.
-    mutating func questions(at now: Instant) -> [Question] {
-        var questions: [Question] = []
+    mutating func queries(at now: Instant) -> [Query] {
+        var queries: [Query] = []
         for index in entries.indices {
             guard let due = entries[index].dueAt, due <= now else { continue }
             entries[index].dueAt = nil
             let entry = entries[index]
-            questions.append(Question(id: entry.id, host: entry.name.host, port: entry.name.port))
+            queries.append(Query(id: entry.id, host: entry.name.host, port: entry.name.port))
         }
-        return questions
+        return queries
     }
 
     /// Makes these names due now, because their hosts are silent and may have moved.

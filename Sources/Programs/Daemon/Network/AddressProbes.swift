@@ -56,7 +56,7 @@ struct AddressProbes {
     }
 
     /// Returns whether this is the reply to one of these probes.
-    mutating func accept(_ reply: ProbeReply, from node: NodeID) -> Bool {
+    mutating func markIfAnswered(_ reply: ProbeReply, from node: NodeID) -> Bool {
         let index = targets.firstIndex { $0.sentAt.contains(reply.sentAt) && $0.node == node }
         if let index { targets[index].isAnswered = true }
         return index != nil

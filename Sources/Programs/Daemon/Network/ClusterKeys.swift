@@ -30,16 +30,16 @@ internal import StateStore
 struct StoredKeys: Equatable {
     var ring: KeyRing
     private(set) var replaced: [[UInt8]]
-    var leftOut: [PublicKey]
+    var skippedMembers: [PublicKey]
 
     static let file = "cluster.keys"
     private static let replacedMax = 64
     private static let separator = [UInt8](repeating: 0, count: ClusterKey.length)
 
-    init(_ ring: KeyRing, replaced: [[UInt8]] = [], leftOut: [PublicKey] = []) {
+    init(_ ring: KeyRing, replaced: [[UInt8]] = [], skippedMembers: [PublicKey] = []) {
         self.ring = ring
         self.replaced = replaced
-        self.leftOut = leftOut
+        self.skippedMembers = skippedMembers
     }
 
     /// The stored keys, with the first key of the key file in front if it is new.
@@ -80,13 +80,15 @@ struct StoredKeys: Equatable {
         )
         if let accepted = KeyRing(lists[0].compactMap(ClusterKey.init(bytes:))) { ring = accepted }
         if lists.count > 1 { replaced = Array(lists[1]) }
-        if lists.count > 2 { leftOut = lists[2].compactMap { PublicKey($0) } }
+        if lists.count > 2 { skippedMembers = lists[2].compactMap { PublicKey($0) } }
     }
 
     private var bytes: [UInt8] {
         var bytes = ring.keys.flatMap(\.bytes)
-        if !replaced.isEmpty || !leftOut.isEmpty { bytes += Self.separator + replaced.joined() }
-        if !leftOut.isEmpty { bytes += Self.separator + leftOut.flatMap(\.bytes) }
+        if !replaced.isEmpty || !skippedMembers.isEmpty {
+            bytes += Self.separator + replaced.joined()
+        }
+        if !skippedMembers.isEmpty { bytes += Self.separator + skippedMembers.flatMap(\.bytes) }
         return bytes
     }
 
@@ -99,7 +101,7 @@ struct StoredKeys: Equatable {
         let old = ring.keys.dropFirst().map { SHA256Digest.checksum($0.bytes) }
         replaced = Array((old + replaced).prefix(Self.replacedMax))
         ring = KeyRing(ring.first)
-        leftOut = []
+        skippedMembers = []
     }
 
     func write(in directory: borrowing Directory) throws(SystemError) {
@@ -114,8 +116,8 @@ extension KeyRing {
 
     /// The ring with this key as its newest. Newer ones are dropped: no other member has them.
     fileprivate func using(_ key: ClusterKey) -> KeyRing {
-        guard let place = keys.firstIndex(of: key) else { return adding(key) }
-        return KeyRing(Array(keys[place...])) ?? self
+        guard let index = keys.firstIndex(of: key) else { return adding(key) }
+        return KeyRing(Array(keys[index...])) ?? self
     }
 }
 
@@ -124,9 +126,9 @@ struct KeyChange {
         let id: NodeID
         let isUp: Bool
         /// The keys that its handshakes have shown; nil before the first one.
-        let keys: KeyStanding?
+        let keys: PeerKeyStatus?
         /// Whether it answers the leader, and this host has had no reason to connect to it.
-        var isVouchedFor = false
+        var isReachableByLeader = false
 
         var name: String { id.name }
     }
@@ -149,7 +151,7 @@ struct KeyChange {
         guard isBehind || keys.ring.count > 1 else { return [] }
         let lacking = others.filter { other in
             let hasKey = isBehind ? other.keys?.isAhead : other.keys?.hasNewest
-            return !(hasKey ?? false) && (other.isUp || !keys.leftOut.contains(other.id.key))
+            return !(hasKey ?? false) && (other.isUp || !keys.skippedMembers.contains(other.id.key))
         }
         // A member with a new key that is not ours has begun a change at the same time.
         let hasRival = lacking.contains { $0.keys?.hasNewer ?? false }
@@ -158,7 +160,7 @@ struct KeyChange {
 
     /// The members that the change does not wait for until they are up again. A member that only
     /// reboots later is not among them.
-    var leftOut: [PublicKey] { force ? others.filter { !$0.isUp }.map(\.id.key) : [] }
+    var skippedMembers: [PublicKey] { force ? others.filter { !$0.isUp }.map(\.id.key) : [] }
 
     /// The reason why a key does not count: the members use a newer one.
     func objection(toOld key: ClusterKey) -> String? {
@@ -197,7 +199,7 @@ struct KeyChange {
         guard isNew, ahead == nil else { return nil }
         for other in others where other.keys != nil || !force {
             guard let keys = other.keys else {
-                if other.isVouchedFor { continue }
+                if other.isReachableByLeader { continue }
                 return
                     "\(other.name) does not answer: start it, or add --force and copy the new key there "
                     + "before it comes back"
@@ -216,10 +218,14 @@ extension Node {
     private static let keyChangeInterval = Span.seconds(600)
 
     private var clusterKeys: StoredKeys {
-        StoredKeys(network.sessions.clusterKeys, replaced: replacedKeys, leftOut: leftOut)
+        StoredKeys(
+            network.sessions.clusterKeys,
+            replaced: replacedKeys,
+            skippedMembers: skippedMembers
+        )
     }
 
-    private var membersNow: [Election.Member] {
+    private var currentMembers: [Election.Member] {
         replica.view(at: .now()).decree?.state.members ?? []
     }
 
@@ -231,7 +237,7 @@ extension Node {
                 KeyChange.Other(
                     id: member.id,
                     isUp: member.isUp,
-                    keys: network.sessions.keyStanding(of: member.id.key)
+                    keys: network.sessions.keyStatus(of: member.id.key)
                 )
             },
             force: force,
@@ -240,7 +246,7 @@ extension Node {
     }
 
     /// Continues `keyChangeInterval` after a change in an earlier run, whose end wrote the file of keys.
-    func recallKeyChange() {
+    func restoreKeyChangeTime() {
         let path = "\(state.directory.path)/\(StoredKeys.file)"
         guard !replacedKeys.isEmpty, let file = try? FileSystem.status(of: path) else { return }
         let seconds = min(max(0, WallClock.seconds - file.modified.seconds), 86_400)
@@ -256,32 +262,32 @@ extension Node {
 
     func rotateKey(_ asked: RotateKey) throws(ControlError) -> RotateKeyReply {
         guard let key = ClusterKey(bytes: asked.key) else { throw .invalidParameter("key") }
-        var change = keyChange(of: membersNow, force: asked.force)
+        var change = keyChange(of: currentMembers, force: asked.force)
         let reachable = replica.view(at: .now()).members.filter(\.isReachable).map(\.id)
         for (index, other) in change.others.enumerated() where reachable.contains(other.id) {
-            change.others[index].isVouchedFor = network.connectsOnDemand(to: other.id)
+            change.others[index].isReachableByLeader = network.connectsOnDemand(to: other.id)
         }
         if let objection = change.objection(to: key) { throw .refused(objection) }
         let isChange = clusterKeys.ring.keys != [key]
-        use(key, without: change.leftOut)
+        use(key, without: change.skippedMembers)
         finishKeyChange()
-        return RotateKeyReply(isChange: isChange, without: withoutNewKey(of: membersNow))
+        return RotateKeyReply(isChange: isChange, without: withoutNewKey(of: currentMembers))
     }
 
     /// Takes the key of the key file after a reload. Returns whether this host uses another key now.
     func adoptKey(_ key: ClusterKey) -> Bool {
-        if let objection = keyChange(of: membersNow).objection(toOld: key) {
+        if let objection = keyChange(of: currentMembers).objection(toOld: key) {
             warn(objection)
             return false
         }
-        return use(key, without: leftOut)
+        return use(key, without: skippedMembers)
     }
 
     @discardableResult
-    private func use(_ key: ClusterKey, without leftOut: [PublicKey]) -> Bool {
+    private func use(_ key: ClusterKey, without skippedMembers: [PublicKey]) -> Bool {
         var keys = clusterKeys
         keys.ring = keys.ring.using(key)
-        keys.leftOut = leftOut
+        keys.skippedMembers = skippedMembers
         guard keys != clusterKeys else { return false }
         replaceKeys(keys)
         return true
@@ -289,7 +295,7 @@ extension Node {
 
     func finishKeyChange() {
         guard network.sessions.clusterKeys.count > 1 else { return }
-        let members = membersNow
+        let members = currentMembers
         // Before its first decree, a host does not know who may still need the old key.
         guard !members.isEmpty, withoutNewKey(of: members).isEmpty else { return }
         var keys = clusterKeys
@@ -301,7 +307,7 @@ extension Node {
 
     private func replaceKeys(_ keys: StoredKeys) {
         replacedKeys = keys.replaced
-        leftOut = keys.leftOut
+        skippedMembers = keys.skippedMembers
         network.replaceRing(keys.ring, at: .now())
         connect(at: .now())
         // The disk may be slow, so the worker writes.

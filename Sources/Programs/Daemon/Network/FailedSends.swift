@@ -20,7 +20,7 @@ struct FailedSends {
             }
         }
 
-        fileprivate var step: String {
+        fileprivate var remedy: String {
             switch self {
             case .queueFull: "that host is switched off, or the link to it is too slow"
             case .noRoute, .other: "check 'ip address' and 'ip route'"
@@ -37,19 +37,19 @@ struct FailedSends {
 
     /// An outage of many hosts must not flood the journal.
     static let namedMax = 8
-    static let calm = Span.seconds(60)
+    static let warningResetInterval = Span.seconds(60)
 
     subscript(cause: Failure) -> UInt64 { counts[cause] ?? 0 }
 
     mutating func record(_ errno: Errno, to address: SocketAddress, at now: Instant) {
         let cause = Failure(errno)
         counts[cause, default: 0] += 1
-        if now - failedAt >= Self.calm { named = [] }
+        if now - failedAt >= Self.warningResetInterval { named = [] }
         failedAt = now
         guard named.count < Self.namedMax, !named.contains(address) else { return }
         named.append(address)
         let reason = cause == .queueFull ? "its queue is full" : "\(errno)"
-        warnings.append("cannot send to \(address): \(reason); \(cause.step)")
+        warnings.append("cannot send to \(address): \(reason); \(cause.remedy)")
     }
 
     mutating func takeWarnings() -> [String] {

@@ -32,11 +32,11 @@ struct Network: ~Copyable {
     private var random = SystemRandomNumberGenerator()
     private var buffer = [UInt8](repeating: 0, count: 2048)
     private let firstNumber: UInt64
-    private var otherNumber: UInt64 = 0
+    private var probeCount: UInt64 = 0
     private var pending: [SessionEvent] = []
     private(set) var notices = DropNotices()
     private(set) var failedSends = FailedSends()
-    var own = OwnAddresses()
+    var own = OwnAddressProbes()
     /// Whether this host has reached itself at the address of a contact since it last knew a leader.
     var isDisplaced = false
     private(set) var datagramsSent: UInt64 = 0
@@ -59,7 +59,7 @@ struct Network: ~Copyable {
         self.sessions = sessions
     }
 
-    var remarks: [String] { sockets.remarks }
+    var warnings: [String] { sockets.warnings }
 
     mutating func start(_ loop: EventLoop) throws(SystemError) {
         try sockets.start(loop)
@@ -68,12 +68,12 @@ struct Network: ~Copyable {
 
     /// Returns a remark for each interface that was created again.
     mutating func refreshInterfaces(at now: Instant) -> [String] {
-        let remarks = sockets.refreshInterfaces(at: now)
-        if !remarks.isEmpty {
+        let warnings = sockets.refreshInterfaces(at: now)
+        if !warnings.isEmpty {
             book.refreshInterfaces(at: now)
             lookUp(at: now)
         }
-        return remarks
+        return warnings
     }
 
     mutating func update(lease: Span) { sessions.lease = lease }
@@ -85,7 +85,7 @@ struct Network: ~Copyable {
         let source = arrival.source
         // A datagram that is too long is truncated here, and the session drops it.
         let datagram = Array(buffer[..<arrival.count])
-        if own.accept(datagram) { return Received(events: [], at: now) }
+        if own.markIfAnswered(datagram) { return Received(events: [], at: now) }
         let before = sessions.drops
         let effects = sessions.receive(
             datagram,
@@ -110,24 +110,23 @@ struct Network: ~Copyable {
     /// Compares the source of a message with the addresses of the member. Returns nil if that tells
     /// nothing new, and for an address with a scope: it is the index of an interface of this host,
     /// which means nothing to others.
-    mutating func news(
+    mutating func observe(
         _ source: SocketAddress,
         of node: NodeID
-    ) -> ObservedAddresses<NodeID, SocketAddress>.News? {
-        let place = source
-        let news = observedAddresses.news(place, of: node) {
+    ) -> ObservedAddresses<NodeID, SocketAddress>.Change? {
+        let change = observedAddresses.observe(source, of: node) {
             contacts.first { $0.node == node }.map { contact in
                 contact.addresses.filter { $0 != contact.learned }.map {
                     book.addresses(of: $0)
                 }
             }
         }
-        return news == .elsewhere && place.scope != 0 ? nil : news
+        return change == .elsewhere && source.scope != 0 ? nil : change
     }
 
     /// Must be called when the expected addresses have changed.
     private mutating func refreshAddresses() {
-        observedAddresses.judgeAnew()
+        observedAddresses.reset()
         members = [:]
         for contact in contacts {
             for address in endpoints(of: contact) {
@@ -151,9 +150,9 @@ struct Network: ~Copyable {
         )
         send(sealed.outgoing, at: now)
         if envelope.doubtsSession {
-            carryOut(sessions.suspect(key, at: now, using: &random), at: now)
+            perform(sessions.suspect(key, at: now, using: &random), at: now)
         }
-        carryOut(sessions.demand(key, at: now, using: &random), at: now)
+        perform(sessions.demand(key, at: now, using: &random), at: now)
     }
 
     /// Sends a probe, under a number that no message of the replica has.
@@ -163,11 +162,11 @@ struct Network: ~Copyable {
         only address: SocketAddress? = nil,
         at now: Instant
     ) {
-        otherNumber += 1
-        let number = firstNumber &- otherNumber
+        probeCount += 1
+        let number = firstNumber &- probeCount
         let sealed = sessions.seal(bytes, number: number, to: node.key, only: address, at: now)
         send(sealed.outgoing, at: now)
-        carryOut(sessions.demand(node.key, at: now, using: &random), at: now)
+        perform(sessions.demand(node.key, at: now, using: &random), at: now)
     }
 
     func connectsOnDemand(to node: NodeID) -> Bool {
@@ -184,7 +183,7 @@ struct Network: ~Copyable {
             sessions.abandon(endpoints(of: former))
         }
         contacts = wanted
-        let objections = book.want(wanted.flatMap(\.addresses), at: now)
+        let objections = book.setEndpoints(wanted.flatMap(\.addresses), at: now)
         refreshAddresses()
         for contact in wanted { begin(with: contact, at: now) }
         lookUp(at: now)
@@ -196,10 +195,10 @@ struct Network: ~Copyable {
         if let key = contact.node?.key {
             sessions.setEndpoints(endpoints, of: key)
             guard !contact.isOnDemand, sessions.session(with: key) == nil else { return }
-            carryOut(sessions.begin(at: [], expecting: key, at: now, using: &random), at: now)
+            perform(sessions.begin(at: [], expecting: key, at: now, using: &random), at: now)
         } else if !endpoints.isEmpty {
             let effects = sessions.begin(at: endpoints, expecting: nil, at: now, using: &random)
-            carryOut(effects, at: now)
+            perform(effects, at: now)
         }
     }
 
@@ -207,12 +206,12 @@ struct Network: ~Copyable {
         contact.addresses.flatMap { book.addresses(of: $0) }
     }
 
-    private func lookUpNow(_ questions: [AddressBook.Question]) {
-        for one in questions { resolver.lookUp(id: one.id, host: one.host, port: one.port) }
+    private func lookUpNow(_ queries: [AddressBook.Query]) {
+        for one in queries { resolver.lookUp(id: one.id, host: one.host, port: one.port) }
     }
 
     private mutating func lookUp(at now: Instant) {
-        lookUpNow(book.questions(at: now))
+        lookUpNow(book.queries(at: now))
     }
 
     var searchAt: Instant? { book.searchAt }
@@ -224,7 +223,7 @@ struct Network: ~Copyable {
         lookUp(at: now)
     }
 
-    mutating func takeAnswers(at now: Instant) -> [String] {
+    mutating func applyResolverResults(at now: Instant) -> [String] {
         var failures: [String] = []
         for answer in resolver.answers() {
             let before = contacts.map { endpoints(of: $0) }
@@ -250,25 +249,25 @@ struct Network: ~Copyable {
 
     mutating func wake(at now: Instant) {
         if let due = sessions.deadline, due <= now {
-            carryOut(sessions.wake(at: now, using: &random), at: now)
+            perform(sessions.wake(at: now, using: &random), at: now)
         }
         if let due = book.deadline, due <= now { lookUp(at: now) }
     }
 
-    mutating func takePending() -> [SessionEvent] {
+    mutating func takePendingEvents() -> [SessionEvent] {
         defer { pending = [] }
         return pending
     }
 
     mutating func replaceRing(_ ring: KeyRing, at now: Instant) {
-        carryOut(sessions.replaceRing(ring, at: now, using: &random), at: now)
+        perform(sessions.replaceRing(ring, at: now, using: &random), at: now)
     }
 
     mutating func dueNotices(at now: Instant) -> [String] {
         notices.due(at: now) + failedSends.takeWarnings()
     }
 
-    private mutating func carryOut(_ effects: SessionEffects, at now: Instant) {
+    private mutating func perform(_ effects: SessionEffects, at now: Instant) {
         send(effects.outgoing, at: now)
         pending += effects.events
     }

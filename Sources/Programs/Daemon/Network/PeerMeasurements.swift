@@ -210,7 +210,7 @@ extension Node {
 
     func heard(_ reply: ProbeReply, of node: NodeID, at now: Instant) {
         guard replica.answer(at: now).decree?.state.member(node) != nil,
-            !measurements.addresses.accept(reply, from: node)
+            !measurements.addresses.markIfAnswered(reply, from: node)
         else { return }
         measurements.heard(reply, from: node, at: now)
     }
@@ -265,7 +265,7 @@ extension Node {
 
 /// Sends a datagram to each of this host's own addresses, as a peer would, to see whether the
 /// firewall drops it.
-struct OwnAddresses {
+struct OwnAddressProbes {
     private struct Target {
         var text: String
         var address: SocketAddress
@@ -304,7 +304,7 @@ struct OwnAddresses {
         }
     }
 
-    mutating func accept(_ datagram: [UInt8]) -> Bool {
+    mutating func markIfAnswered(_ datagram: [UInt8]) -> Bool {
         guard let index = targets.firstIndex(where: { $0.datagram == datagram }) else {
             return false
         }

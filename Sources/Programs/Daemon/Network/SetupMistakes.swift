@@ -23,11 +23,11 @@ struct Obstacle: Equatable {
     var seenAt: Instant
 
     /// How long an obstacle is reported after it was last seen.
-    static let life = Span.seconds(60)
+    static let lifetime = Span.seconds(60)
 
-    func isOver(at now: Instant) -> Bool { seenAt + Self.life <= now }
+    func isExpired(at now: Instant) -> Bool { seenAt + Self.lifetime <= now }
 
-    var sentence: String {
+    var message: String {
         switch kind {
         case .sameName(let name): "the host at \(source) is also named \(name)"
         case .otherName(let own, let listed):
@@ -36,7 +36,7 @@ struct Obstacle: Equatable {
         }
     }
 
-    var step: String {
+    var remedy: String {
         switch kind {
         case .sameName:
             "set a different Name= in [Node] on each host, or remove Name= to use the host name"
@@ -54,7 +54,7 @@ struct SetupMistakes {
     var joinNotice = JoinNotice()
     private var ownAddresses: [SocketAddress] = []
     private var incompatible: [NodeID] = []
-    private var hasNotedName = false
+    private var hasWarnedOfName = false
 
     mutating func record(
         _ kind: Obstacle.Kind,
@@ -66,10 +66,10 @@ struct SetupMistakes {
         let isNew = obstacle?.kind != kind
         let found = Obstacle(kind: kind, source: source, seenAt: now)
         obstacle = found
-        return isNew ? "\(found.sentence); \(found.step)" : nil
+        return isNew ? "\(found.message); \(found.remedy)" : nil
     }
 
-    mutating func recordOwnAddress(_ source: SocketAddress) -> String? {
+    mutating func handleOwnKey(_ source: SocketAddress) -> String? {
         guard !ownAddresses.contains(source) else { return nil }
         ownAddresses = ownAddresses.suffix(15) + [source]
         return
@@ -95,8 +95,8 @@ struct SetupMistakes {
     /// Only the host that proposes the first decree uses the configured name. But if the names
     /// differ, the operator may have meant another cluster.
     mutating func checkClusterName(_ name: String, configured: String) -> String? {
-        guard configured != name, !hasNotedName else { return nil }
-        hasNotedName = true
+        guard configured != name, !hasWarnedOfName else { return nil }
+        hasWarnedOfName = true
         return
             "Name= in [Cluster] is \(configured), and this host is in the cluster \(name): write that "
             + "name, or, if it is the wrong cluster, check Key=, Join= and the list of 'electctl init'"
@@ -108,13 +108,13 @@ extension Node {
         if node.name == me.name, node != me { record(.sameName(node.name), at: source, at: now) }
     }
 
-    func recordOwnAddress(_ source: SocketAddress, at now: Instant) {
+    func handleOwnKey(_ source: SocketAddress, at now: Instant) {
         if case .bootstrap(let list) = state.record.origin,
             let entry = list.entries.first(where: { $0.addresses.contains("\(source)") }),
             entry.name != me.name
         {
             record(.otherName(own: me.name, listed: entry.name), at: source, at: now)
-        } else if !listens(at: source), let warning = mistakes.recordOwnAddress(source) {
+        } else if !listens(at: source), let warning = mistakes.handleOwnKey(source) {
             warn(warning)
         }
     }
@@ -138,10 +138,10 @@ extension Node {
     }
 
     func obstacle(at now: Instant) -> Obstacle? {
-        if let obstacle = mistakes.obstacle, !obstacle.isOver(at: now) { return obstacle }
+        if let obstacle = mistakes.obstacle, !obstacle.isExpired(at: now) { return obstacle }
         guard let sender = network.notices.otherKeySender else { return nil }
         let other = Obstacle(kind: .otherKey, source: sender.source, seenAt: sender.at)
-        return other.isOver(at: now) ? nil : other
+        return other.isExpired(at: now) ? nil : other
     }
 
     func joinNotice(at now: Instant) -> String? {
@@ -200,15 +200,15 @@ struct DropNotices {
 
     mutating func due(at now: Instant) -> [String] {
         guard let deadline, deadline <= now else { return [] }
-        let sentences = waiting.map(\.sentence)
+        let messages = waiting.map(\.message)
         waiting = []
         quietUntil = now + Self.interval
-        return sentences
+        return messages
     }
 }
 
 extension DropNotices.Notice {
-    fileprivate var sentence: String {
+    fileprivate var message: String {
         let many = count == 1 ? "a datagram was" : "\(count) datagrams were"
         return switch cause {
         case .badProof:
@@ -224,7 +224,7 @@ extension DropNotices.Notice {
 
 /// Warns if this host wants to join and gets no reply. With a wrong cluster key it never gets one.
 struct JoinNotice {
-    private var sayAt: Instant?
+    private var warnAt: Instant?
 
     /// The time before the first warning, because the other host may still be starting.
     static let timeout = Span.seconds(3)
@@ -242,13 +242,13 @@ struct JoinNotice {
         at now: Instant
     ) -> String? {
         guard isWaiting, !hasPeers else {
-            sayAt = nil
+            warnAt = nil
             return nil
         }
-        let due = sayAt ?? now + Self.timeout
-        sayAt = due
+        let due = warnAt ?? now + Self.timeout
+        warnAt = due
         guard due <= now else { return nil }
-        sayAt = now + Self.interval
+        warnAt = now + Self.interval
         if join.isEmpty {
             return
                 "this host belongs to no cluster: run 'electctl join' with the token of a member, "

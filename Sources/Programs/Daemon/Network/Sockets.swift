@@ -43,7 +43,7 @@ struct Sockets {
     private var loop: EventLoop?
     /// When to call `refreshInterfaces`.
     private(set) var deadline: Instant?
-    private(set) var remarks: [String] = []
+    private(set) var warnings: [String] = []
 
     /// Further addresses share the send buffer of their listener.
     static let sendersMax = 512
@@ -72,11 +72,11 @@ struct Sockets {
             // electd also runs on a host without IPv6.
             case .addressFamilyNotSupported,
                 .addressNotAvailable where address == .anyIPv6(port: address.port) && !isOnly:
-                remarks.append("\(error): this host has no IPv6; listening on the other addresses")
+                warnings.append("\(error): this host has no IPv6; listening on the other addresses")
                 return nil
             // At boot an address may appear later, and no one would restart electd then.
             case .addressNotAvailable:
-                remarks.append(
+                warnings.append(
                     "\(error): this host does not have this address of Listen= yet; electd "
                         + "listens there when the host gets it"
                 )
@@ -100,7 +100,7 @@ struct Sockets {
     mutating func refreshInterfaces(at now: Instant) -> [String] {
         guard let deadline, deadline <= now else { return [] }
         self.deadline = now + Self.checkInterval
-        var remarks: [String] = []
+        var warnings: [String] = []
         for (listener, host) in zoned {
             guard let address = SocketAddress(numericHost: host, port: listening[listener].port),
                 address.scope != listening[listener].scope,
@@ -112,9 +112,11 @@ struct Sockets {
                 guard let sender = try? UDPSocket(beside: ports[listener].socket) else { continue }
                 replace(index, by: sender)
             }
-            remarks.append("the interface of \(host) was created again: electd listens there again")
+            warnings.append(
+                "the interface of \(host) was created again: electd listens there again"
+            )
         }
-        return remarks
+        return warnings
     }
 
     private func replace(_ index: Int, by socket: consuming UDPSocket) {

@@ -73,13 +73,13 @@ struct LeasePage: ~Copyable {
         _ lostPageEndsBy: Instant
     ) throws(SystemError) -> SharedMapping {
         let fields = fields(.unsure, as: .unsure, of: identity, at: .zero)
-        let file = try directory.createAside(fileName, mode: 0o644)
+        let file = try directory.createTemporary(fileName, mode: 0o644)
         try file.write(fields.page(sequence: 0), at: 0)
         let mapping = try SharedMapping(file, count: LeasePageLayout.size, writable: true)
         mapping.store64(UInt64(lostPageEndsBy), at: LeasePageLayout.lostPageEndOffset, .relaxed)
         // After a downgrade, release 0.3.0 reads only this field.
         mapping.store64(UInt64(lostPageEndsBy), at: LeasePageLayout.promisedUntilOffset, .relaxed)
-        try directory.moveIn(fileName)
+        try directory.commitTemporary(fileName)
         return mapping
     }
 

@@ -78,7 +78,7 @@ extension Node {
 
     /// Withdraws an expired answer. Call this first after any wait, because the process may have
     /// been suspended beyond the end of its lease.
-    func withdrawIfOver() {
+    func withdrawIfExpired() {
         let now = Instant.now()
         if reporter.publisher.isOver(at: now) { withdraw(because: nil, at: now) }
     }

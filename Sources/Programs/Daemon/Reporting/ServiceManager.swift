@@ -31,7 +31,7 @@ final class ServiceManager {
         notifier.status = status.managerLine + (refused ? " configuration=refused" : "")
     }
 
-    func heardTimer() { timerHasRung = true }
+    func recordTimerExpiry() { timerHasRung = true }
 
     func finishTurn(canStore: Bool, at now: Instant) {
         if notifier.finishTurn(at: now, isHealthy: timerHasRung && canStore) {

@@ -173,11 +173,11 @@ struct StatusReport {
         _ obstacle: Obstacle?,
         at now: Instant
     ) -> (code: String, sentence: String) {
-        let cause = obstacle.map { ": \($0.sentence)" } ?? ""
+        let cause = obstacle.map { ": \($0.message)" } ?? ""
         if !view.missing.isEmpty {
             let names = view.missing.joined(separator: ", ")
             let step =
-                obstacle?.step
+                obstacle?.remedy
                 ?? "start electd there, with the same list and the same key, and let UDP through "
                 + "between all hosts, or see 'electctl doctor'"
             return (
@@ -186,7 +186,7 @@ struct StatusReport {
             )
         }
         guard view.decree != nil else {
-            let step = obstacle?.step ?? "see 'electctl doctor'"
+            let step = obstacle?.remedy ?? "see 'electctl doctor'"
             return ("no_decree", "no cluster yet: \(view.activity)\(cause); next: \(step)")
         }
         let elsewhere = Self.recovered(without: view.members.filter(\.isOfOtherCluster))
@@ -215,7 +215,7 @@ struct StatusReport {
             if let obstacle, obstacle.kind == .otherKey, places.contains("\(obstacle.source)") {
                 return (
                     "no_quorum",
-                    "no quorum: \(obstacle.sentence); next: copy the key file from there, and run "
+                    "no quorum: \(obstacle.message); next: copy the key file from there, and run "
                         + "'electctl key rotate' here"
                 )
             }

@@ -9,7 +9,7 @@ internal import Linux
 internal import Paxos
 
 extension ControlServer {
-    private static let keyTrial = Span.seconds(1)
+    private static let keyProbeTime = Span.seconds(1)
 
     func begin(_ call: Call, of connection: Connection) {
         let now = Instant.now()
@@ -32,14 +32,19 @@ extension ControlServer {
         case .hold:
             connection.waitsFor = .hold
             host.jobs.hold(connection.token)
-        case .transfer(let asked):
-            guard allows(connection, unless: asked.to.flatMap(HostName.objection)) else { return }
-            begin(.transfer(to: asked.to), timeout: asked.timeoutMilliseconds, of: connection)
-        case .change(let asked):
-            let objection = asked.change.objection(among: host.status(at: now).members)
+        case .transfer(let request):
+            guard allows(connection, unless: request.to.flatMap(HostName.objection)) else { return }
+            begin(.transfer(to: request.to), timeout: request.timeoutMilliseconds, of: connection)
+        case .change(let request):
+            let objection = request.change.objection(among: host.status(at: now).members)
             guard allows(connection, unless: objection) else { return }
-            let command = asked.change.command(here: host.name)
-            begin(command, force: asked.force, timeout: asked.timeoutMilliseconds, of: connection)
+            let command = request.change.command(here: host.name)
+            begin(
+                command,
+                force: request.force,
+                timeout: request.timeoutMilliseconds,
+                of: connection
+            )
         case .getHistory(let limit):
             send(host.historyBytes(limit: Int(clamping: limit ?? .max)), to: connection)
         case .listMembers:
@@ -49,16 +54,18 @@ extension ControlServer {
         case .getMetrics:
             send(MetricsReply(text: host.metrics(at: now)).reply(), to: connection)
         case .measure:
-            connection.waitsFor = .findings(until: host.beginMeasuring(at: now)) { [unowned host] in
+            connection.waitsFor = .measurement(until: host.beginMeasuring(at: now)) {
+                [unowned host] in
                 host.measured(at: .now()).reply()
             }
-        case .rotateKey(let asked):
+        case .rotateKey(let request):
             guard allows(connection) else { return }
             do throws(ControlError) {
-                let reply = try host.rotateKey(asked)
+                let reply = try host.rotateKey(request)
                 if reply.without.isEmpty { return send(reply.reply(), to: connection) }
                 // Meanwhile, handshakes show which members have the key already.
-                connection.waitsFor = .findings(until: now + Self.keyTrial) { [unowned host] in
+                connection.waitsFor = .measurement(until: now + Self.keyProbeTime) {
+                    [unowned host] in
                     let without = host.status(at: .now()).withoutNewKey
                     return RotateKeyReply(isChange: reply.isChange, without: without).reply()
                 }
@@ -116,7 +123,7 @@ extension Change {
     /// - Parameter here: this host's name, the default of some commands.
     func command(here: String) -> Command {
         switch self {
-        case .addMember(let name, let role): .admit(name: name, role: role.ofMember)
+        case .addMember(let name, let role): .admit(name: name, role: role.electionRole)
         case .removeMember(let name): .remove(name: name)
         case .replaceMember(let name, let other): .replace(name: name, by: other)
         case .setMember(let name, let settings): .set(name: name, settings.change)
@@ -132,7 +139,7 @@ extension Change {
 extension MemberSettings {
     fileprivate var change: MemberChange {
         MemberChange(
-            role: role?.ofMember,
+            role: role?.electionRole,
             priority: priority,
             addresses: addresses,
             labels: labels?.pairs.map { Election.Label(key: $0.key, value: $0.value) },
@@ -142,7 +149,7 @@ extension MemberSettings {
 }
 
 extension MemberRole {
-    fileprivate var ofMember: Election.Role {
+    fileprivate var electionRole: Election.Role {
         switch self {
         case .voter: .voter
         case .observer: .observer

@@ -16,10 +16,10 @@ final class Connection {
         case events
         /// Claim.swift explains this case and the next.
         case hold
-        case holdNews
+        case keepHold
         case command(PendingCommand)
         /// Waits for the result of a measurement.
-        case findings(until: Instant, reply: () -> [UInt8])
+        case measurement(until: Instant, reply: () -> [UInt8])
     }
 
     let token: UInt64
@@ -72,10 +72,10 @@ final class Connection {
         let unread = unreadSince.map { $0 + Self.timeout }
         return switch waitsFor {
         case .none: isEnding ? unread : earlier(unread, incompleteUntil)
-        case .events, .hold, .holdNews: unread
+        case .events, .hold, .keepHold: unread
         case .leader(_, let until): earlier(unread, until)
         case .command(let command): earlier(unread, command.deadline)
-        case .findings(let until, _): earlier(unread, until)
+        case .measurement(let until, _): earlier(unread, until)
         }
     }
 

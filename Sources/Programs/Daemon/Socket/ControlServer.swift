@@ -32,7 +32,7 @@ final class ControlServer {
     var unlistedPrograms: Set<String> = []
 
     /// How long a command is still delivered after its one-way caller has left.
-    static let onewayTime = Span.seconds(5)
+    static let onewayTimeout = Span.seconds(5)
     static let callsPerTurn = (each: 16, all: 64)
     /// After this time no call is started in a turn, because heartbeats wait. A status with many
     /// members costs as much as a hundred small replies.
@@ -60,7 +60,7 @@ final class ControlServer {
     func start() throws(SystemError) {
         try loop.add(listener.descriptor, .readable, token: Token.listener)
         do throws(SystemError) {
-            try allowFiles(SocketLimit.openFiles)
+            try raiseOpenFileLimit(SocketLimit.openFiles)
         } catch {
             host.warn("\(error): fewer than \(SocketLimit.connections) programs can connect")
         }
@@ -102,11 +102,11 @@ final class ControlServer {
     func beginTurn() {
         callsLeft = Self.callsPerTurn.all
         turnEnds = .now() + Self.turn
-        sendRest()
+        flushDeferredReplies()
         let tokens = unfinished
         unfinished = []
         for (index, token) in tokens.enumerated() {
-            guard turnGoesOn(at: .now()) else {
+            guard hasBudgetLeft(at: .now()) else {
                 // Put the rest before the calls that were postponed in this turn.
                 unfinished.insert(contentsOf: tokens[index...], at: 0)
                 return
@@ -115,9 +115,9 @@ final class ControlServer {
         }
     }
 
-    private func turnGoesOn(at now: Instant) -> Bool { callsLeft > 0 && now < turnEnds }
+    private func hasBudgetLeft(at now: Instant) -> Bool { callsLeft > 0 && now < turnEnds }
 
-    private func sendRest() {
+    private func flushDeferredReplies() {
         var sent = 0
         for token in unsent {
             let now = Instant.now()
@@ -152,7 +152,7 @@ final class ControlServer {
                 connection.isEnding = true
                 connection.isOneway = false
                 send(connection.incompleteCall.reply(), to: connection)
-            case .findings(_, let reply): finish(connection, reply())
+            case .measurement(_, let reply): finish(connection, reply())
             case .command(let command): checkCommand(command, of: connection, at: now)
             default: finish(connection, ControlError.timedOut(Self.timedOutText).reply())
             }
@@ -179,12 +179,12 @@ final class ControlServer {
     }
 
     func connection(_ token: UInt64) -> Connection? {
-        var places = 0..<connections.count
-        while !places.isEmpty {
-            let middle = places.lowerBound + places.count / 2
+        var range = 0..<connections.count
+        while !range.isEmpty {
+            let middle = range.lowerBound + range.count / 2
             let found = connections[middle].token
             if found == token { return connections[middle] }
-            places = found < token ? middle + 1..<places.upperBound : places.lowerBound..<middle
+            range = found < token ? middle + 1..<range.upperBound : range.lowerBound..<middle
         }
         return nil
     }
@@ -194,7 +194,7 @@ final class ControlServer {
         connection.isClosed = true
         host.jobs.close(connection.token)
         if case .command(let command) = connection.waitsFor {
-            let end = Instant.now() + (connection.isOneway ? Self.onewayTime : .zero)
+            let end = Instant.now() + (connection.isOneway ? Self.onewayTimeout : .zero)
             orphans.append((command.id, min(end, command.until ?? .never)))
         }
         try? loop.remove(connection.stream.descriptor)
@@ -207,7 +207,7 @@ final class ControlServer {
         var served = 0
         while connection.isIdle {
             let now = Instant.now()
-            guard served < Self.callsPerTurn.each, turnGoesOn(at: now) else {
+            guard served < Self.callsPerTurn.each, hasBudgetLeft(at: now) else {
                 postpone(connection)
                 break
             }
@@ -219,7 +219,7 @@ final class ControlServer {
                 setReady(call, of: connection)
             case .call(.keepHold(let isOneway)):
                 connection.isOneway = isOneway
-                connection.waitsFor = .holdNews
+                connection.waitsFor = .keepHold
                 host.jobs.keepHold(connection.token, at: now)
             case .call(.holdAddress(let call, let isOneway)):
                 connection.isOneway = isOneway
@@ -266,8 +266,8 @@ final class ControlServer {
         }
         // Share the limit, so that many programs together cannot use more memory.
         let share = Self.outputMax / max(1, connections.count)
-        let most = max(1 << 16, min(Connection.outputMax, share))
-        guard connection.enqueue(bytes, upTo: most, at: now) else { return close(connection) }
+        let limit = max(1 << 16, min(Connection.outputMax, share))
+        guard connection.enqueue(bytes, upTo: limit, at: now) else { return close(connection) }
         updateInterest(connection)
     }
 
@@ -306,7 +306,7 @@ protocol ControlHost: AnyObject {
 
     func measured(at now: Instant) -> MeasureReply
 
-    func rotateKey(_ asked: RotateKey) throws(ControlError) -> RotateKeyReply
+    func rotateKey(_ request: RotateKey) throws(ControlError) -> RotateKeyReply
 
     var sequence: UInt64 { get }
 
@@ -324,14 +324,14 @@ protocol ControlHost: AnyObject {
 extension ControlServer {
     /// The most connections of a user who may change nothing: a monitor that leaks connections must
     /// not lock out electd-switch, which starts the job of the leader.
-    static let connectionsOfUser = 2048
+    static let connectionsPerUser = 2048
     /// About how many bytes may wait for all programs together.
     static let outputMax = 64 << 20
     /// Additional connections for users who may change something.
     static let reserve = 16
     static let acceptsPerTurn = 64
     static let acceptBackoff = Span.milliseconds(250)
-    static let quiet = Span.seconds(60)
+    static let warningInterval = Span.seconds(60)
 
     /// Programs beyond `acceptsPerTurn` follow in the next turn, because the poller is
     /// level-triggered.
@@ -356,11 +356,11 @@ extension ControlServer {
 
     private func objection(to connection: Connection) -> String? {
         let count = connections.count
-        let most = SocketLimit.connections
+        let limit = SocketLimit.connections
         let ofUser = connections.count { $0.user == connection.user }
-        if count < most, ofUser < Self.connectionsOfUser { return nil }
-        if count < most + Self.reserve, mayChange(connection.stream) { return nil }
-        if ofUser >= Self.connectionsOfUser {
+        if count < limit, ofUser < Self.connectionsPerUser { return nil }
+        if count < limit + Self.reserve, mayChange(connection.stream) { return nil }
+        if ofUser >= Self.connectionsPerUser {
             return """
                 this user has \(ofUser) connections already: close those that are not used
                 """
@@ -374,7 +374,7 @@ extension ControlServer {
         try? loop.modify(listener.descriptor, [], token: Token.listener)
         acceptAgainAt = now + Self.acceptBackoff
         guard quietUntil <= now else { return }
-        quietUntil = now + Self.quiet
+        quietUntil = now + Self.warningInterval
         host.warn(
             "\(error): cannot accept new connections on the socket; everything else keeps running"
         )

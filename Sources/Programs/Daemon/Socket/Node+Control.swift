@@ -59,7 +59,7 @@ extension Node: ControlHost {
             return MemberDetail(
                 member: shown,
                 roundTrip: trip.map(UInt64.init),
-                identity: member.id.key.shown
+                identity: member.id.key.fingerprint
             )
         }
         let announced = (state?.announced ?? []).map { host in

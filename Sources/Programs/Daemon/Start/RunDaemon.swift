@@ -44,7 +44,7 @@ public struct RunEnvironment: Sendable {
 public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int32 {
     let began = Instant.now()
     // Otherwise a message on standard error could be written into the record.
-    holdStandardStreams()
+    reserveStandardStreams()
     do throws(StartupError) {
         let configuration = try Configuration(options)
         // Only a service waits. If a person starts electd, it fails at once with the reason.
@@ -70,9 +70,9 @@ public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int
             .rawValue
     } catch {
         var journal = JournalLines(environment)
-        journal.log(.error, error.sentence)
-        guard case .failed(let sentence) = error else { return error.exitCode.rawValue }
-        return RestartDelay.wait(sentence, since: began).rawValue
+        journal.log(.error, error.message)
+        guard case .failed(let message) = error else { return error.exitCode.rawValue }
+        return RestartDelay.wait(message, since: began).rawValue
     }
 }
 
@@ -84,7 +84,7 @@ private func run(
     var startup = startup
     let server = try startup.open(settings)
     do throws(SystemError) {
-        return (try server.run(), server.wasToldToEnd)
+        return (try server.run(), server.wasAskedToExit)
     } catch {
         throw .refused(error, "the event loop has failed")
     }
@@ -103,28 +103,28 @@ private func run(
 
 enum RestartDelay {
     /// How long a process that fails lasts. This allows 15 starts in a minute.
-    static let life = Span.seconds(4)
+    static let minimumLifetime = Span.seconds(4)
 
-    static func rest(since began: Instant, at now: Instant) -> Span {
-        let end = began + life
+    static func remainingDelay(since began: Instant, at now: Instant) -> Span {
+        let end = began + minimumLifetime
         return end > now ? end - now : .zero
     }
 
     /// Returns success if a signal asked the process to stop meanwhile.
     static func wait(
-        _ sentence: String,
+        _ message: String,
         since began: Instant,
         _ notifier: Notifier = Notifier()
     ) -> ExitCode {
-        let rest = rest(since: began, at: .now())
-        guard notifier.isSupervised, rest > .zero else { return .failure }
+        let delay = remainingDelay(since: began, at: .now())
+        guard notifier.isSupervised, delay > .zero else { return .failure }
         // `STOPPING=1` also turns off the watchdog.
-        notifier.notify("STATUS=\(sentence.printable)", "STOPPING=1")
+        notifier.notify("STATUS=\(message.printable)", "STOPPING=1")
         do throws(SystemError) {
             let signals = try SignalSource(Server.signalNumbers)
             var poller = try Poller()
             try poller.add(signals.descriptor, .readable, token: Token.signals)
-            _ = try poller.wait(timeout: rest)
+            _ = try poller.wait(timeout: delay)
             // SIGHUP: the configuration has changed, so let systemd restart the daemon now.
             return switch try signals.next() {
             case nil, SIGHUP: .failure
@@ -150,7 +150,7 @@ enum StartupError: Error, Equatable {
         }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .configuration(let text), .removed(let text), .failed(let text): text
         }
@@ -159,14 +159,14 @@ enum StartupError: Error, Equatable {
 
 extension StartupError {
     /// - Parameter what: the consequence; empty if the error says enough.
-    static func refused(_ error: SystemError, _ what: String = "") -> StartupError {
-        let sentence = what.isEmpty ? "\(error)" : "\(error): \(what)"
-        return .failed(error.step.map { "\(sentence); \($0)" } ?? sentence)
+    static func refused(_ error: SystemError, _ consequence: String = "") -> StartupError {
+        let message = consequence.isEmpty ? "\(error)" : "\(error): \(consequence)"
+        return .failed(error.remedy.map { "\(message); \($0)" } ?? message)
     }
 }
 
 extension SystemError {
-    fileprivate var step: String? {
+    fileprivate var remedy: String? {
         switch (operation, errno) {
         case (SystemError.bind, .addressInUse): "another program has that port, see 'ss -lunp'"
         case (SystemError.bind, .addressNotAvailable): "this host has no such address, see Listen="

@@ -81,7 +81,7 @@ extension Configuration {
         }
         return Member(
             id: node,
-            role: role.ofMember,
+            role: role.electionRole,
             priority: UInt16(clamping: priority),
             addresses: Array(addresses.prefix(Member.addressLimit)),
             labels: labels.prefix(Member.labelLimit).map {
@@ -92,7 +92,7 @@ extension Configuration {
 }
 
 extension Configuration.Role {
-    fileprivate var ofMember: Election.Role {
+    fileprivate var electionRole: Election.Role {
         switch self {
         case .voter: .voter
         case .observer: .observer
@@ -134,7 +134,7 @@ final class Reload {
             }
             read = try RunSettings(configuration, environment)
         } catch {
-            node.log(.error, error.sentence)
+            node.log(.error, error.message)
             node.log(.error, "the configuration was not reloaded: the old one stays in force")
             return false
         }

@@ -30,7 +30,7 @@ struct Startup {
         _ = try openRuntimeDirectory()
         let listener = try listen()
         var journal = JournalLines(environment)
-        journal.log(.warning, missing.sentence)
+        journal.log(.warning, missing.message)
         do throws(SystemError) {
             let ownBootID = try BootClock.bootID()
             let bootID = (environment.bootID ?? ownBootID).uuid
@@ -59,7 +59,7 @@ struct Startup {
         let state = try OpenedState(
             at: configuration.stateDirectory,
             name: configuration.nodeName,
-            isNameWritten: configuration.places[.nodeName] != nil
+            isNameConfigured: configuration.places[.nodeName] != nil
         )
         configuration.nodeName = state.record.node.name
         let runtime = try openRuntimeDirectory()
@@ -167,7 +167,7 @@ struct Startup {
                 setup: setup
             ),
             network: try network(state.key, keys.ring, AddressBook(file: answers ?? []), &random),
-            writer: try RecordWriter(to: state.place),
+            writer: try RecordWriter(to: state.recordFile),
             state: state,
             reporter: Reporter(
                 publisher: Publisher(
@@ -189,8 +189,8 @@ struct Startup {
             seed: random.next()
         )
         node.replacedKeys = keys.replaced
-        node.leftOut = keys.leftOut
-        node.recallKeyChange()
+        node.skippedMembers = keys.skippedMembers
+        node.restoreKeyChangeTime()
         if keys.ring.first != settings.key {
             node.warn(
                 "\(setup.key) has an older cluster key than this host had before: copy the file from "

@@ -57,12 +57,12 @@ final class WaitingRun {
             let ready = try loop.wait(timeout: control.hasUnfinishedCalls ? .zero : pollAt - .now())
             if try signals.next() != nil { break }
             control.beginTurn()
-            for one in ready where one.token >= Token.listener { control.handle(one) }
+            for event in ready where event.token >= Token.listener { control.handle(event) }
             control.expire(at: .now())
             if pollAt <= .now() {
-                if poll() != missing || isOver { break }
+                if poll() != missing || hasTimedOut { break }
                 pollAt = .now() + Self.interval
-                manager.heardTimer()
+                manager.recordTimerExpiry()
             }
             manager.finishTurn(canStore: true, at: .now())
         }
@@ -70,7 +70,7 @@ final class WaitingRun {
         control.closeAll()
     }
 
-    private var isOver: Bool {
+    private var hasTimedOut: Bool {
         if case .credential = missing { since + Self.credentialTimeout <= .now() } else { false }
     }
 }
@@ -95,10 +95,10 @@ extension WaitingRun: ControlHost {
             quorum: Status.Quorum(needed: 0, reachable: 0, voters: 0),
             members: [],
             cause: "no_decree",
-            text: missing.sentence
+            text: missing.message
         )
         status.membersUntil = 0
-        status.prerequisite = missing.word
+        status.prerequisite = missing.code
         status.job = JobStatus(nil, in: status)
         return status
     }
@@ -134,7 +134,7 @@ extension WaitingRun: ControlHost {
     func beginMeasuring(at now: Instant) -> Instant { now }
     func measured(at now: Instant) -> MeasureReply { MeasureReply(hosts: []) }
     func rotateKey(_ asked: RotateKey) throws(ControlError) -> RotateKeyReply {
-        throw .unsure("this host is in no cluster yet: \(missing.sentence)")
+        throw .unsure("this host is in no cluster yet: \(missing.message)")
     }
 
     func warn(_ text: String) {}
@@ -222,7 +222,7 @@ enum Prerequisite: Equatable {
     }
 
     /// As `prerequisite` in the status.
-    var word: String {
+    var code: String {
         switch self {
         case .clusterKey: "cluster_key"
         case .credential: "credential"
@@ -232,7 +232,7 @@ enum Prerequisite: Equatable {
         }
     }
 
-    var sentence: String {
+    var message: String {
         switch self {
         case .clusterKey(let path):
             "waiting for the cluster key \(path), which is missing or too short; next: run "

@@ -208,7 +208,7 @@ struct TimingSnapshot {
         in directory: borrowing Directory,
         count: Int = 16
     ) throws(SystemError) -> Measured {
-        let file = try directory.createAside("doctor", mode: 0o600)
+        let file = try directory.createTemporary("doctor", mode: 0o600)
         var spans: [UInt64] = []
         do throws(SystemError) {
             for turn in 0..<count {

@@ -118,7 +118,7 @@ func examine(filesOf setup: Setup) -> Examination {
     var findings = gone.map { StateFinding.gone(path: $0) }
     // The machine id may have changed since the start.
     if let directory = try? Directory.open(setup.stateDirectory),
-        let objection = HomeMachine.objection(to: directory)
+        let objection = MachineBinding.objection(to: directory)
     {
         findings.append(.copied(objection))
     }
@@ -146,8 +146,8 @@ extension StateSnapshot {
             return nil
         }
         mode = try? directory.mode()
-        tombstone = (try? Tombstone(in: directory))?.sentence(at: path)
-        copy = HomeMachine.objection(to: directory)
+        tombstone = (try? Tombstone(in: directory))?.message(at: path)
+        copy = MachineBinding.objection(to: directory)
         holder = directory.lockHolder()
         if let holder {
             record = "process \(holder) uses \(path)"

@@ -187,13 +187,13 @@ extension KeyCommand {
             let path = FilePath(file.target)
             let directory = try Directory.open(path.removingLastComponent().string)
             let name = path.lastComponent?.string ?? ""
-            let copy = try directory.createAside(name, mode: 0o600)
+            let copy = try directory.createTemporary(name, mode: 0o600)
             let aside = copy.path
             defer { FileSystem.removeFile(aside) }
             try copy.write(File.contents(source, limit: 4096), at: 0)
             try copy.copyOwner(of: directory.open(name))
             try copy.sync()
-            try directory.moveIn(name)
+            try directory.commitTemporary(name)
             try directory.sync()
         }
 

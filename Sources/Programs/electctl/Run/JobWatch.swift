@@ -152,7 +152,7 @@ struct JobWatch: ~Copyable {
     }
 
     private mutating func standGuard(for electctl: Int32) throws(SystemError) {
-        try Children.standGuard(name: AddressGuard.processName, signalAtParentEnd: SIGCHLD)
+        try Children.becomeGuard(name: AddressGuard.processName, signalAtParentEnd: SIGCHLD)
         try Children.adoptOrphans()
         lockMemory()
         // The guard has inherited electctl's timer and connections, but needs its own.
@@ -187,9 +187,9 @@ struct JobWatch: ~Copyable {
             // This wakes the guard, which limits the time that the command takes to react.
             if record.exitSignal != 0 { Signals.send(SIGCHLD, to: guardian) }
             // In a container electctl may be process 1, which has other children as well.
-            while let news = try Children.next() {
-                if news.status != nil { groupSignals?.recordEnd(of: news.process) }
-                guard news.process == guardian, let status = news.status else { continue }
+            while let change = try Children.next() {
+                if change.status != nil { groupSignals?.recordEnd(of: change.process) }
+                guard change.process == guardian, let status = change.status else { continue }
                 if status == 0 { return nil }
                 if status < 128 { return status }
                 if record.status == nil, record.cause == nil { try endAll(.unguarded) }
@@ -270,9 +270,9 @@ struct JobWatch: ~Copyable {
     /// Collects the descendants that have ended or stopped. Returns whether any is left.
     private func reap(_ electctl: Int32?) throws(SystemError) -> Bool {
         do {
-            while let news = try Children.next() {
-                guard news.process == record.process else { continue }
-                if let status = news.status {
+            while let change = try Children.next() {
+                guard change.process == record.process else { continue }
+                if let status = change.status {
                     record.process = 0
                     record.status = status
                 } else if hasTerminal, let electctl {

@@ -45,7 +45,8 @@ struct SandboxHost {
             """
         let file = try Directory.create(directory, mode: 0o755).create("electd.conf", mode: 0o644)
         try file.write(Array(configuration.utf8), at: 0)
-        do { _ = try prepareToFound(at: "\(directory)/state", name: name, list: members) } catch {
+        do { _ = try prepareToBootstrap(at: "\(directory)/state", name: name, list: members) } catch
+        {
             throw Failure(error)
         }
     }

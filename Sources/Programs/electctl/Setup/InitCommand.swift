@@ -93,12 +93,12 @@ struct InitCommand: ParsableCommand {
         }
     }
 
-    private func prepare(_ configuration: Configuration) throws -> Founding {
+    private func prepare(_ configuration: Configuration) throws -> BootstrapResult {
         let list = InitialList(
             members.map { .init(name: $0.name, addresses: $0.addresses.map(\.description)) }
         )
-        do throws(FoundingError) {
-            return try prepareToFound(
+        do throws(BootstrapError) {
+            return try prepareToBootstrap(
                 at: configuration.stateDirectory,
                 name: configuration.nodeName,
                 list: list
@@ -119,7 +119,7 @@ private func writeNewKey(to path: String) throws(SystemError) -> Bool {
     }
 }
 
-extension Founding {
+extension BootstrapResult {
     fileprivate var isNew: Bool { if case .prepared = self { true } else { false } }
 
     fileprivate var node: String {
@@ -130,12 +130,12 @@ extension Founding {
 }
 
 extension Failure {
-    init(_ error: FoundingError) {
+    init(_ error: BootstrapError) {
         self.init(error.description, isRefusal: error.isRefusal, errno: error.errno)
     }
 }
 
-extension FoundingError {
+extension BootstrapError {
     fileprivate var isRefusal: Bool {
         switch self {
         case .isMember, .isPrepared, .isJoining, .wasRemoved, .inUse, .notMounted: true

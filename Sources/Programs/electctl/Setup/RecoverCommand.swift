@@ -65,7 +65,7 @@ struct RecoverCommand: ParsableCommand {
         let record: Record
         do { record = try inspect(path) } catch { throw Failure(error) }
         if let directory = try? Directory.open(path),
-            let objection = HomeMachine.objection(to: directory)
+            let objection = MachineBinding.objection(to: directory)
         {
             throw Failure(.refused, objection)
         }

@@ -15,7 +15,7 @@ struct Service {
     /// Ties the state directory to this machine. A container without systemd is left out, because
     /// its machine id may change with its image.
     func claim(_ stateDirectory: String) throws(Failure) {
-        do { try HomeMachine.claim(stateDirectory) } catch { throw Failure(error) }
+        do { try MachineBinding.claim(stateDirectory) } catch { throw Failure(error) }
     }
 
     func systemctl(_ verb: String, _ unit: String = "electd.service") throws(Failure) {

@@ -96,7 +96,11 @@ struct CreateCommand: ParsableCommand {
         }
         let list = InitialList([.init(name: host.name, addresses: addresses.map(\.description))])
         do {
-            _ = try prepareToFound(at: configuration.stateDirectory, name: host.name, list: list)
+            _ = try prepareToBootstrap(
+                at: configuration.stateDirectory,
+                name: host.name,
+                list: list
+            )
         } catch {
             throw Failure(error)
         }

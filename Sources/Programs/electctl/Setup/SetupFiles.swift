@@ -24,7 +24,7 @@ struct SetupFiles {
 
     /// The tombstone comes after the identity, which must not run without it.
     private static let stateFiles = [
-        "identity", "record", Tombstone.name, "founders", "joins", HomeMachine.file, "history",
+        "identity", "record", Tombstone.name, "founders", "joins", MachineBinding.file, "history",
         "cluster.keys", "addresses", OutlivedSurvivors.file, LeaveRequest.file,
     ]
 
@@ -60,7 +60,7 @@ struct SetupFiles {
     /// The advice if the state directory comes from another machine.
     var copyObjection: String? {
         guard let directory = try? Directory.open(statePath) else { return nil }
-        return HomeMachine.objection(to: directory)
+        return MachineBinding.objection(to: directory)
     }
 
     /// Whether the record is damaged, or electd has set one aside and begun `state` instead.
@@ -79,7 +79,7 @@ struct SetupFiles {
 
     /// Why a start of electd would not help; nil if it may.
     var reasonNotToStart: String? {
-        if let reason = tombstone?.sentence(at: statePath) ?? copyObjection { return reason }
+        if let reason = tombstone?.message(at: statePath) ?? copyObjection { return reason }
         guard Configuration.variables.isEmpty, configuration.places[.clusterName] == nil,
             (try? FileIdentity("\(statePath)/record")) == nil
         else {

@@ -69,7 +69,9 @@ struct ControlGroups {
     /// The threads that wait in the kernel.
     var waiting: [ProcessStatus] {
         processes.flatMap { entries(of: "/proc/\($0)/task") }
-            .compactMap { pid_t($0).flatMap { ProcessStatus(of: $0) } }.filter(\.isWaiting)
+            .compactMap { pid_t($0).flatMap { ProcessStatus(of: $0) } }.filter(
+                \.isInUninterruptibleSleep
+            )
     }
 
     func terminate() { send(SIGTERM, to: processes) }

@@ -54,7 +54,7 @@ struct HostReadiness: ~Copyable {
             return nil
         }
         if links == nil { links = try? InterfaceChanges() }
-        _ = try? links?.concern(0)
+        _ = try? links?.drainAndCheck(interface: 0)
         let isDue = searchAt <= now
         if isDue { searchAt = now + Self.searchInterval }
         for unit in units {

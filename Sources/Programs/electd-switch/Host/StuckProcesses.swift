@@ -31,7 +31,7 @@ struct StuckProcesses {
             let threads = ControlGroups(of: [unit]).waiting
             waiting += threads
             if let stuck = threads.first(where: before.contains) {
-                lines.append(.init(.stuck, unit, stuck.waitingText))
+                lines.append(.init(.stuck, unit, stuck.stuckDescription))
             }
         }
     }

@@ -82,7 +82,7 @@ extension World {
         }
     }
 
-    func lostMemoryHasACause(_ host: Int, _ lost: LostMemory) {
+    func lostMemoryHasACause(_ host: Int, _ lost: StateLoss) {
         if !hosts[host].isRotten, !hosts[host].hasFailed {
             violate("lostMemoryHasACause", "\(hosts[host].node): \(lost.reason)")
         }

@@ -304,7 +304,7 @@ extension World {
             process.isStarted, !process.isPaused
         else { return }
         let decree = hosts[host].page.decree
-        let news = process.observedAddresses.news(place, of: node) {
+        let news = process.observedAddresses.observe(place, of: node) {
             decree?.state.member(node)?.addresses.map { [Place($0)].compactMap(\.self) }
         }
         switch news {
@@ -324,7 +324,7 @@ extension World {
             now.map(\.id) == before.map(\.id)
             && now.map(\.allAddresses) == before.map(\.allAddresses)
         if isSame { return }
-        hosts[host].process?.observedAddresses.judgeAnew()
+        hosts[host].process?.observedAddresses.reset()
         for member in now where member.allAddresses != old?.state.member(member.id)?.allAddresses {
             for other in hosts.indices where hosts[other].node == member.id {
                 beginAnew(host, other)

@@ -4,7 +4,7 @@ import ElectTypes
 import Paxos
 
 // Long messages without receipts: those to release 0.3.0 and older, and the proposal of the first
-// decree. All other decrees use `Transfer`.
+// decree. All other decrees use `AcknowledgedMessage`.
 //
 // The first copy of a long message leaves at once. If the owner sends the same bytes again, a link may
 // be too narrow for that: its queue would drop the same fragments each time, and heartbeats with them.
@@ -19,17 +19,17 @@ import Paxos
 // too. Only the owner can recognize one, and may then have one more copy sent at once.
 
 /// A message of many fragments that was sent to a peer lately.
-struct LongMessage: Sendable {
+struct PacedMessage: Sendable {
     let peer: PublicKey
     let bytes: [UInt8]
     /// All copies have this number, so the receiver can combine their fragments.
     let number: UInt64
-    private(set) var askedAt: Instant
+    private(set) var requestedAt: Instant
     private var repetitions = 0
-    private var wasHurried = false
+    private var hasSentImmediateCopy = false
     /// The next fragment, and how many are left of this repetition.
-    private var place = 0
-    private var left = 0
+    private var nextIndex = 0
+    private var remainingFragments = 0
     private(set) var due = Instant.never
 
     /// Every queue has room for a message of this length, such as the heartbeat of 200 members.
@@ -37,7 +37,7 @@ struct LongMessage: Sendable {
     /// As many as the receiver collects.
     static let perPeerMax = Reassembly.messagesMax
     /// Longer than the time between two heartbeats, at which a leader offers its decree.
-    static let memory = Span.seconds(30)
+    static let retention = Span.seconds(30)
     static let firstGap = Span.milliseconds(2)
     /// About 140 kbit/s. The longest message then takes less than half of `Reassembly.timeout`.
     static let longestGap = Span.milliseconds(64)
@@ -46,31 +46,31 @@ struct LongMessage: Sendable {
         self.peer = peer
         self.bytes = bytes
         self.number = number
-        askedAt = now
+        requestedAt = now
     }
 
-    var isUnderWay: Bool { left > 0 }
+    var isUnderWay: Bool { remainingFragments > 0 }
 
-    var deadline: Instant { min(due, askedAt + Self.memory) }
+    var deadline: Instant { min(due, requestedAt + Self.retention) }
 
-    func isForgotten(at now: Instant) -> Bool { askedAt + Self.memory <= now }
+    func isForgotten(at now: Instant) -> Bool { requestedAt + Self.retention <= now }
 
     private var count: Int { Fragment.count(messageBytes: bytes.count) }
 
     /// Begins a repetition unless one is under way.
-    mutating func ask(at now: Instant) {
-        askedAt = now
+    mutating func requestRepetition(at now: Instant) {
+        requestedAt = now
         guard !isUnderWay else { return }
         // Each repetition begins one fragment later, in case a link drops every second datagram.
-        place = place + 1
-        left = count
+        nextIndex = nextIndex + 1
+        remainingFragments = count
         due = now
     }
 
     /// Returns whether a whole copy may leave at once. A narrow link gets only one such copy.
-    mutating func hurry() -> Bool {
-        defer { wasHurried = true }
-        return !wasHurried
+    mutating func claimImmediateCopy() -> Bool {
+        defer { hasSentImmediateCopy = true }
+        return !hasSentImmediateCopy
     }
 
     /// Returns the next fragment.
@@ -78,9 +78,9 @@ struct LongMessage: Sendable {
     /// - Parameter sharing: the number of repetitions that share this host's link; nil if the peer is
     ///   silent. Its silence says nothing about the rate of the link.
     mutating func next(sharing: Int?, at now: Instant) -> [UInt8] {
-        let fragment = Fragment.plaintext(of: bytes, number: number, place: place % count)
-        place = place + 1
-        left = left - 1
+        let fragment = Fragment.plaintext(of: bytes, number: number, index: nextIndex % count)
+        nextIndex = nextIndex + 1
+        remainingFragments = remainingFragments - 1
         // All silent peers are due at the same moments, so that hundreds of them wake the owner once.
         let tick = Span(nanoseconds: now.nanoseconds % Self.longestGap.nanoseconds)
         let gap =
@@ -95,36 +95,38 @@ extension Sessions {
     /// Returns the place of this message if the peer was sent it lately. Otherwise notes it.
     ///
     /// The bytes are compared because a reply, such as a Promise, has a new number each time.
-    mutating func recognize(
+    mutating func findOrRemember(
         _ bytes: [UInt8],
         number: UInt64,
         to peer: PublicKey,
         at now: Instant
     ) -> Int? {
-        guard bytes.count > LongMessage.burstBytes else { return nil }
-        let earlier = longMessages.indices.filter { longMessages[$0].peer == peer }
-        if let known = earlier.first(where: { longMessages[$0].bytes == bytes }) { return known }
-        if earlier.count >= LongMessage.perPeerMax,
-            let oldest = earlier.min(by: { longMessages[$0].askedAt < longMessages[$1].askedAt })
+        guard bytes.count > PacedMessage.burstBytes else { return nil }
+        let earlier = pacedMessages.indices.filter { pacedMessages[$0].peer == peer }
+        if let known = earlier.first(where: { pacedMessages[$0].bytes == bytes }) { return known }
+        if earlier.count >= PacedMessage.perPeerMax,
+            let oldest = earlier.min(by: {
+                pacedMessages[$0].requestedAt < pacedMessages[$1].requestedAt
+            })
         {
-            longMessages.remove(at: oldest)
+            pacedMessages.remove(at: oldest)
         }
         // All members get the same decree, so one copy of it is stored.
-        let shared = longMessages.last.flatMap { $0.bytes == bytes ? $0.bytes : nil } ?? bytes
-        longMessages.append(LongMessage(shared, number: number, to: peer, at: now))
+        let shared = pacedMessages.last.flatMap { $0.bytes == bytes ? $0.bytes : nil } ?? bytes
+        pacedMessages.append(PacedMessage(shared, number: number, to: peer, at: now))
         return nil
     }
 
     /// Returns the fragments that are due.
-    mutating func continueRepetitions(at now: Instant) -> [Outgoing] {
-        longMessages.removeAll { $0.isForgotten(at: now) }
-        let due = longMessages.indices.filter { longMessages[$0].due <= now }
+    mutating func sendPacedFragments(at now: Instant) -> [Outgoing] {
+        pacedMessages.removeAll { $0.isForgotten(at: now) }
+        let due = pacedMessages.indices.filter { pacedMessages[$0].due <= now }
         guard !due.isEmpty else { return [] }
-        let sharing = longMessages.count { $0.isUnderWay && isHeard($0.peer, at: now) }
-        return due.flatMap { at -> [Outgoing] in
-            let peer = longMessages[at].peer
+        let sharing = pacedMessages.count { $0.isUnderWay && isHeard($0.peer, at: now) }
+        return due.flatMap { index -> [Outgoing] in
+            let peer = pacedMessages[index].peer
             let share = isHeard(peer, at: now) ? sharing : nil
-            let fragment = longMessages[at].next(sharing: share, at: now)
+            let fragment = pacedMessages[index].next(sharing: share, at: now)
             return seal([fragment], as: .fragment, to: peer, at: now)
         }
     }

@@ -18,12 +18,12 @@ import Paxos
 /// ```
 struct Receipt: Equatable {
     let number: UInt64
-    let places: UInt128
+    let receivedBits: UInt128
 
     var plaintext: [UInt8] {
         var bytes: [UInt8] = []
         bytes.append(littleEndian: number)
-        bytes.append(littleEndian: places)
+        bytes.append(littleEndian: receivedBits)
         return bytes
     }
 }
@@ -32,25 +32,25 @@ extension Receipt {
     init?(plaintext: [UInt8]) {
         guard plaintext.count == 24 else { return nil }
         number = plaintext.littleEndian(at: 0, as: UInt64.self)
-        places = plaintext.littleEndian(at: 8, as: UInt128.self)
+        receivedBits = plaintext.littleEndian(at: 8, as: UInt128.self)
     }
 }
 
 /// The long message that is on its way to a peer.
-struct Transfer: Sendable {
+struct AcknowledgedMessage: Sendable {
     let peer: PublicKey
     let bytes: [UInt8]
     let number: UInt64
     let priority: TransferPriority
     /// The places without a receipt that are not in flight, in the order in which they are sent.
     private var waiting: [Int]
-    private(set) var inFlight: [(place: Int, until: Instant)] = []
+    private(set) var inFlight: [(index: Int, until: Instant)] = []
     /// The fragments that were sent since the last receipt.
     private var unanswered = 0
     private var hasBegun = false
     /// How many fragments may be in flight. Timely receipts widen it, so that a distant peer needs
     /// fewer round trips.
-    private var window = Transfer.windowMin
+    private var window = AcknowledgedMessage.windowMin
     private(set) var forgetAt: Instant
 
     /// Every queue has room for so many fragments.
@@ -95,26 +95,26 @@ struct Transfer: Sendable {
     /// The lowest goes first: peers that answer, then voters, then the message that is nearest its end.
     var rank: (Int, TransferPriority, Int) { (unanswered / window, priority, waiting.count) }
 
-    mutating func askAgain(at now: Instant) {
+    mutating func requestAgain(at now: Instant) {
         guard !isComplete else { return }
         unanswered = min(unanswered, Self.unansweredMax - 1)
         forgetAt = now + Reassembly.timeout
     }
 
     mutating func nextFragment(at now: Instant) -> [UInt8] {
-        let place = waiting.removeFirst()
-        inFlight.append((place, now + Self.timeout))
+        let index = waiting.removeFirst()
+        inFlight.append((index, now + Self.timeout))
         unanswered = unanswered + 1
         hasBegun = true
-        return Fragment.plaintext(of: bytes, number: number, place: place)
+        return Fragment.plaintext(of: bytes, number: number, index: index)
     }
 
     mutating func acknowledge(_ receipt: Receipt, at now: Instant) {
         guard receipt.number == number, !isComplete else { return }
-        func hasArrived(_ place: Int) -> Bool { receipt.places >> place & 1 == 1 }
+        func hasArrived(_ index: Int) -> Bool { receipt.receivedBits >> index & 1 == 1 }
         // A fragment that a later one has overtaken is probably lost.
-        if let last = inFlight.lastIndex(where: { hasArrived($0.place) }) {
-            land(last + 1)
+        if let last = inFlight.lastIndex(where: { hasArrived($0.index) }) {
+            requeueOldest(last + 1)
             window = last == 0 ? min(window + 1, Self.windowMax) : Self.windowMin
         }
         waiting.removeAll(where: hasArrived)
@@ -124,55 +124,62 @@ struct Transfer: Sendable {
 
     mutating func expire(at now: Instant) {
         let late = inFlight.count { $0.until <= now }
-        land(late)
+        requeueOldest(late)
         if late > 0 { window = Self.windowMin }
     }
 
     /// The oldest fragments are no longer in flight.
-    private mutating func land(_ count: Int) {
-        for _ in 0..<count { waiting.append(inFlight.removeFirst().place) }
+    private mutating func requeueOldest(_ count: Int) {
+        for _ in 0..<count { waiting.append(inFlight.removeFirst().index) }
     }
 }
 
 extension Sessions {
     /// The fragments in flight to all peers. In a large cluster they have half the bytes of one
     /// round of heartbeats, which the link must be able to queue anyway.
-    private var transferWindow: Int { max(Transfer.windowMin, peers.count / 8) }
+    private var totalWindow: Int { max(AcknowledgedMessage.windowMin, peers.count / 8) }
 
     /// A peer has one transfer at a time. If that is advancing, the new message counts as lost.
-    mutating func request(_ new: Transfer, at now: Instant) {
-        guard let index = transfers.firstIndex(where: { $0.peer == new.peer }) else {
-            return transfers.append(new)
+    mutating func request(_ new: AcknowledgedMessage, at now: Instant) {
+        guard let index = acknowledgedMessages.firstIndex(where: { $0.peer == new.peer }) else {
+            return acknowledgedMessages.append(new)
         }
-        if transfers[index].bytes == new.bytes {
-            transfers[index].askAgain(at: now)
-        } else if !transfers[index].isAdvancing {
-            transfers[index] = new
+        if acknowledgedMessages[index].bytes == new.bytes {
+            acknowledgedMessages[index].requestAgain(at: now)
+        } else if !acknowledgedMessages[index].isAdvancing {
+            acknowledgedMessages[index] = new
         }
     }
 
     mutating func acknowledge(_ receipt: Receipt, from peer: PublicKey, at now: Instant) {
-        guard let index = transfers.firstIndex(where: { $0.peer == peer }) else { return }
-        transfers[index].acknowledge(receipt, at: now)
+        guard let index = acknowledgedMessages.firstIndex(where: { $0.peer == peer }) else {
+            return
+        }
+        acknowledgedMessages[index].acknowledge(receipt, at: now)
     }
 
     /// Returns the fragments for which the window has room.
-    mutating func continueTransfers(at now: Instant) -> [Outgoing] {
-        transfers.removeAll { $0.forgetAt <= now }
-        for index in transfers.indices { transfers[index].expire(at: now) }
-        var room = transferWindow - transfers.reduce(0) { $0 + $1.inFlight.count }
+    mutating func sendAcknowledgedFragments(at now: Instant) -> [Outgoing] {
+        acknowledgedMessages.removeAll { $0.forgetAt <= now }
+        for index in acknowledgedMessages.indices { acknowledgedMessages[index].expire(at: now) }
+        var room = totalWindow - acknowledgedMessages.reduce(0) { $0 + $1.inFlight.count }
         var outgoing: [Outgoing] = []
-        while room > 0, let index = nextTransfer {
-            let fragment = transfers[index].nextFragment(at: now)
-            outgoing += seal([fragment], as: .trackedFragment, to: transfers[index].peer, at: now)
+        while room > 0, let index = nextAcknowledgedMessage {
+            let fragment = acknowledgedMessages[index].nextFragment(at: now)
+            outgoing += seal(
+                [fragment],
+                as: .trackedFragment,
+                to: acknowledgedMessages[index].peer,
+                at: now
+            )
             room -= 1
         }
         return outgoing
     }
 
-    private var nextTransfer: Int? {
-        transfers.indices.filter { transfers[$0].canSend }.min {
-            transfers[$0].rank < transfers[$1].rank
+    private var nextAcknowledgedMessage: Int? {
+        acknowledgedMessages.indices.filter { acknowledgedMessages[$0].canSend }.min {
+            acknowledgedMessages[$0].rank < acknowledgedMessages[$1].rank
         }
     }
 }

@@ -5,7 +5,7 @@ import Linux
 import Systemd
 
 /// Gives the same answers as `systemctl is-active`, over one lasting connection.
-final class BusQuestions: UnitQuestions {
+final class BusUnitQueries: UnitStateQueries {
     private var bus: UnitBus?
     private var unanswered = 0
 
@@ -24,11 +24,11 @@ final class BusQuestions: UnitQuestions {
         return try? bus?.ask("ActiveState", of: hasType ? UnitName(unit) : "\(unit).service")
     }
 
-    func nextAnswer() -> (question: UInt64, isActive: Bool)? {
+    func nextAnswer() -> (query: UInt64, isActive: Bool)? {
         do {
-            guard let (question, state) = try bus?.nextReply() else { return nil }
+            guard let (query, state) = try bus?.nextReply() else { return nil }
             unanswered -= 1
-            return (question, ActiveState(state.text).isUp)
+            return (query, ActiveState(state.text).isUp)
         } catch {
             bus = nil
             return nil

@@ -6,12 +6,12 @@ public import Linux
 ///
 /// Once a copy has written and sent, the original is an older image of it, and loses its identity
 /// (R23, copies and old images). So a copy must not start at all.
-public enum HomeMachine {
+public enum MachineBinding {
     public static let file = "machine"
     private static let source = "/etc/machine-id"
 
     /// A hash, because machine-id(5) asks programs not to store the id itself.
-    private static var mark: [UInt8]? {
+    private static var machineHash: [UInt8]? {
         // The file is empty, or says `uninitialized`, before the first boot is complete.
         guard let id = try? File.contents(source, limit: 64), id.count >= 32 else { return nil }
         return SHA256Digest.checksum(Array("electd ".utf8) + id.prefix(32))
@@ -19,15 +19,15 @@ public enum HomeMachine {
 
     /// Does nothing if the directory has its mark, or if the machine gets a new id at each boot.
     public static func claim(_ path: String) throws(SystemError) {
-        guard let mark, try !File.open(source).isInMemory else { return }
+        guard let machineHash, try !File.open(source).isInMemory else { return }
         let directory = try Directory.create(path, mode: 0o700)
         if try directory.contains(file) { return }
-        try directory.replace(file, with: mark, mode: 0o600, durable: true)
+        try directory.replace(file, with: machineHash, mode: 0o600, durable: true)
     }
 
     /// Why electd must not start on this directory; nil if it may.
     public static func objection(to directory: borrowing Directory) -> String? {
-        guard let stored = try? directory.contents(file, limit: 64), stored != mark else {
+        guard let stored = try? directory.contents(file, limit: 64), stored != machineHash else {
             return nil
         }
         return "\(directory.path) was made under another \(source), and a copy would expel the "

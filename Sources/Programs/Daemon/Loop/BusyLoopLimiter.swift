@@ -6,7 +6,7 @@ internal import Election
 ///
 /// A deadline in the past is normal for a turn or two. After many such turns in a row it is a bug,
 /// and the loop then sleeps briefly in each turn. The other deadlines are late by that much at most.
-struct SpinBrake {
+struct BusyLoopLimiter {
     static let limit = 200
     static let delay = Span.milliseconds(2)
 

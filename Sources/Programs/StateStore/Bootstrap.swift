@@ -11,7 +11,7 @@ public import Paxos
 internal import Session
 public import RecordFormat
 
-public enum FoundingError: Error, Equatable, Sendable, CustomStringConvertible {
+public enum BootstrapError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The host belongs to a cluster of these members.
     case isMember(path: String, cluster: ClusterID, members: [String])
     /// Prepared with another name or list. `members` have their addresses if only the addresses
@@ -42,26 +42,26 @@ public enum FoundingError: Error, Equatable, Sendable, CustomStringConvertible {
         case .isJoining(let path):
             "\(path): electd was started before init, and waits to join a cluster; to create one "
                 + "instead, stop electd, run init again, and start electd"
-        case .wasRemoved(let sentence): sentence
+        case .wasRemoved(let message): message
         case .unusable(let path, let reason): "\(path): \(reason)"
-        case .inUse(let sentence): sentence
+        case .inUse(let message): message
         case .system(let error): "\(error)"
         }
     }
 }
 
-public enum Founding: Hashable, Sendable {
+public enum BootstrapResult: Hashable, Sendable {
     case prepared(NodeID)
     /// The directory was already prepared with the same list.
     case alreadyPrepared(NodeID)
 }
 
 /// Creates the state directory of a founder. Its parent must exist.
-public func prepareToFound(
+public func prepareToBootstrap(
     at path: String,
     name: String,
     list: InitialList
-) throws(FoundingError) -> Founding {
+) throws(BootstrapError) -> BootstrapResult {
     if let point = MountPoint.missing(above: path),
         (try? FileIdentity("\(path)/\(StateFile.record)")) == nil
     {
@@ -81,16 +81,16 @@ public func prepareToFound(
     } catch {
         inUse = error
     }
-    let memory: Memory<SHA256Digest>
+    let stored: StoredState<SHA256Digest>
     let tombstone: Tombstone?
     do throws(SystemError) {
         tombstone = try Tombstone(in: directory)
-        memory = try directory.recall(SHA256Digest.self)
+        stored = try directory.loadState(SHA256Digest.self)
     } catch {
         throw .system(error)
     }
-    if let tombstone { throw .wasRemoved(tombstone.sentence(at: path)) }
-    if case .whole(_, let record, _) = memory, !record.isUnused {
+    if let tombstone { throw .wasRemoved(tombstone.message(at: path)) }
+    if case .whole(_, let record, _) = stored, !record.isUnused {
         let founders = try? directory.contents(InitialList.file, limit: 1 << 20)
         if record.node.name == name, founders == list.lines { return .alreadyPrepared(record.node) }
         let found = try compare(record, path, name, list)
@@ -99,10 +99,10 @@ public func prepareToFound(
         return found
     }
     if let inUse {
-        guard case .whole = memory else { throw .inUse(inUse.description) }
+        guard case .whole = stored else { throw .inUse(inUse.description) }
         throw .isJoining(path: path)
     }
-    switch memory {
+    switch stored {
     case .none, .whole: break
     case .lost(let lost):
         throw .unusable(path: path, reason: "\(lost.reason); move this directory away first")
@@ -134,14 +134,14 @@ private func compare(
     _ path: String,
     _ name: String,
     _ list: InitialList
-) throws(FoundingError) -> Founding {
-    let isNamedSo = record.node.name == name
-    if case .bootstrap(let prepared) = record.origin, isNamedSo, prepared == list {
+) throws(BootstrapError) -> BootstrapResult {
+    let hasSameName = record.node.name == name
+    if case .bootstrap(let prepared) = record.origin, hasSameName, prepared == list {
         return .alreadyPrepared(record.node)
     }
     if let decided = record.decided {
         // The members may have changed since `init`.
-        if isNamedSo, list.isOfMembers(decided.state) { return .alreadyPrepared(record.node) }
+        if hasSameName, list.isOfMembers(decided.state) { return .alreadyPrepared(record.node) }
         let members = decided.state.members.map { member in
             InitialList.Entry(name: member.id.name, addresses: member.allAddresses).text
         }
@@ -149,7 +149,7 @@ private func compare(
     }
     guard case .bootstrap(let prepared) = record.origin else { throw .isJoining(path: path) }
     let members =
-        isNamedSo && prepared.names == list.names ? prepared.entries.map(\.text) : prepared.names
+        hasSameName && prepared.names == list.names ? prepared.entries.map(\.text) : prepared.names
     throw .isPrepared(path: path, asName: record.node.name, members: members)
 }
 
