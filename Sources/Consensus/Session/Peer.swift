@@ -21,62 +21,6 @@ public struct PeerIdentity: Hashable, Sendable {
     public let versions: VersionRange
 }
 
-/// The encrypted payload that each side sends in the handshake.
-///
-/// ```
-///   0  1  oldest version        1  1  newest version
-///   2  1  length of the name    3  63 name, padded with zeros
-///  65  1  the sender's cluster keys, see `KeyFlags`; a name of 63 bytes ends here
-/// ```
-///
-/// The length is fixed, so that datagrams of one kind have the same length.
-struct Introduction: Equatable {
-    static let bytesCount = 66
-    static let nameBytesMax = HostName.lengthLimit
-
-    struct KeyFlags: OptionSet {
-        let rawValue: UInt8
-        /// The sender can keep an old key beside a new one. Releases before 0.2.0 cannot,
-        /// and send 0.
-        static let keepsSeveral = KeyFlags(rawValue: 1)
-        /// The sender has a newer key than that of this handshake.
-        static let hasNewer = KeyFlags(rawValue: 2)
-    }
-
-    let name: String
-    let versions: VersionRange
-    var keys: KeyFlags = []
-
-    init(name: String, versions: VersionRange) {
-        precondition(
-            HostName.isValid(name.utf8),
-            "\(name.debugDescription) is not the name of a host"
-        )
-        self.name = name
-        self.versions = versions
-    }
-
-    /// Ignores the bytes after the name, which a later version may use.
-    init?(bytes: [UInt8]) {
-        guard bytes.count == Self.bytesCount,
-            let versions = VersionRange(oldest: bytes[0], newest: bytes[1]),
-            bytes[2] <= Self.nameBytesMax
-        else { return nil }
-        let name = bytes[3..<(3 + Int(bytes[2]))]
-        guard HostName.isValid(name) else { return nil }
-        self.init(name: String(decoding: name, as: UTF8.self), versions: versions)
-        if name.count < Self.nameBytesMax { keys = KeyFlags(rawValue: bytes[65]) }
-    }
-
-    var bytes: [UInt8] {
-        var bytes = [versions.oldest, versions.newest, UInt8(name.utf8.count)]
-        bytes.append(contentsOf: name.utf8)
-        bytes.append(contentsOf: repeatElement(0, count: Self.bytesCount - bytes.count))
-        if name.utf8.count < Self.nameBytesMax { bytes[65] = keys.rawValue }
-        return bytes
-    }
-}
-
 struct PeerState: Sendable {
     let key: PublicKey
     /// Empty if it is not a member.
@@ -146,46 +90,4 @@ struct PeerState: Sendable {
     }
 
     var lastHeard: Instant? { sessions.map(\.lastHeard).max() }
-}
-
-/// A handshake that this host started. It waits for message 2.
-struct OutgoingHandshake: Sendable {
-    /// Message 1 goes to all addresses at once, because any of them may be unreachable.
-    var endpoints: [SocketAddress]
-    /// The peer at these addresses; nil if its key is unknown. The session with any other peer that
-    /// replies is kept, and reported to the owner.
-    let expected: PublicKey?
-    /// Whether to give up after the current message 1, because the peer may be gone.
-    var isSingleAttempt: Bool
-    /// Whether this handshake only checks that the peer has the newest cluster key.
-    var isKeyProbe = false
-
-    struct Attempt: Sendable {
-        let localIndex: UInt32
-        let handshakeKey: HandshakeKey
-        let noise: NoiseHandshake
-        let message1: [UInt8]
-        let begun: Instant
-    }
-    var attempt: Attempt
-    var retryAt: Instant
-    var retryDelay: Span
-
-    mutating func resetBackoff() {
-        retryAt = .zero
-        retryDelay = .zero
-    }
-}
-
-/// A handshake that a peer started. This host has sent message 2 and waits for message 3.
-struct HalfOpen: Sendable {
-    let message1: [UInt8]
-    let message2: [UInt8]
-    let source: SocketAddress
-    let localIndex: UInt32
-    let remoteIndex: UInt32
-    let handshakeKey: HandshakeKey
-    let noise: NoiseHandshake
-    let begun: Instant
-    var answers = 1
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import CLinux
-public import SystemPackage
+internal import SystemPackage
 
 public struct InterfaceAddress: Hashable, Sendable {
     public var interface: String
@@ -157,21 +157,5 @@ public struct InterfaceAddress: Hashable, Sendable {
         precondition(destination.count == 6, "an Ethernet address of \(destination.count) bytes")
         let result = unsafe clinux_interface_send(index, destination, type, payload, payload.count)
         try checked(result, "send", "from \(interface)")
-    }
-}
-
-public struct InterfaceChanges: ~Copyable {
-    private let owned: OwnedDescriptor
-
-    public init() throws(SystemError) {
-        owned = OwnedDescriptor(try checked(clinux_interface_changes_open(), "netlink"))
-    }
-
-    public var descriptor: FileDescriptor { owned.descriptor }
-
-    /// Reads all pending changes. Returns whether this interface has lost an address, has gone up
-    /// or down, or was removed.
-    public func drainAndCheck(interface index: UInt32) throws(SystemError) -> Bool {
-        try checked(clinux_interface_changes_take(owned.number, index), "netlink") != 0
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import CLinux
 internal import Glibc
+internal import SystemPackage
 
 /// Sends signals, and sets how this process reacts to them. `SignalSource` receives them in a loop.
 package enum Signals {
@@ -27,4 +29,10 @@ package enum Signals {
         unsafe sigemptyset(&none)
         unsafe sigprocmask(SIG_SETMASK, &none, nil)
     }
+}
+
+/// Makes a write to a closed pipe or socket fail with an error instead of ending the process.
+public func ignoreSIGPIPE() {
+    let ignored = clinux_signal_ignore(SIGPIPE)
+    precondition(ignored == 0, "SIGPIPE cannot be ignored: \(Errno(rawValue: -ignored))")
 }

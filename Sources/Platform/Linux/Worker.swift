@@ -8,7 +8,6 @@
 // Jobs run one at a time, in the order of `submit`, because the protocol depends on the order of
 // writes. If the disk hangs, only this thread hangs, and the process can still end.
 
-internal import CLinux
 internal import Synchronization
 public import SystemPackage
 
@@ -123,28 +122,4 @@ public struct Worker: ~Copyable, Sendable {
             done.signal()
         }
     }
-}
-
-/// All signals are blocked in the thread, and the process may end before it.
-package func startThread(
-    stackBytes: Int,
-    _ body: @escaping @Sendable () -> Void
-) throws(SystemError) {
-    let box = unsafe Unmanaged.passRetained(ThreadBody(body))
-    let started = unsafe clinux_thread_start(
-        { context in
-            guard let context = unsafe context else { return }
-            unsafe Unmanaged<ThreadBody>.fromOpaque(context).takeRetainedValue().run()
-        },
-        box.toOpaque(),
-        stackBytes
-    )
-    if started < 0 { unsafe box.release() }
-    try checked(started, "pthread_create")
-}
-
-private final class ThreadBody: Sendable {
-    let run: @Sendable () -> Void
-
-    init(_ run: @escaping @Sendable () -> Void) { self.run = run }
 }

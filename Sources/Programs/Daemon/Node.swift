@@ -382,64 +382,6 @@ final class Node {
     }
 }
 
-struct NodeSettings {
-    var join: [String]
-    /// At the start. `JobControl` has the present value.
-    let holdLimit: Span
-    var restartGrace = Span.zero
-    var switchDirectory = ""
-    /// electd-switch applies it. The daemon needs it for the silence that the job survives.
-    var stopGuard: Span?
-    var moveAfter = Span.zero
-    var versions: ClosedRange<UInt8> = WireVersion.supported
-    /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
-    /// that need ten are broken.
-    var diskTimeout = Span.seconds(10)
-    /// The files that the daemon uses, for `electctl doctor`; nil in tests.
-    var setup: Setup?
-    /// The configuration, until it has been compared with the decree.
-    var uncheckedFile: Configuration?
-}
-
-/// The replica and its current answer. The answer changes only in a step or when it expires, so it
-/// is computed once, even if programs ask 100,000 times a second.
-struct CachedReplica: ~Copyable {
-    private var replica: Replica<SHA256Digest>
-    private var cached: Answer?
-
-    init(_ replica: consuming Replica<SHA256Digest>) { self.replica = replica }
-
-    mutating func step(_ input: Input, at now: Instant) -> Effects {
-        cached = nil
-        return replica.step(input, at: now)
-    }
-
-    /// `now` must not go back between two calls.
-    mutating func answer(at now: Instant) -> Answer {
-        if let cached, cached.standing == .unsure || now < cached.validUntil { return cached }
-        let answer = replica.answer(at: now)
-        cached = answer
-        return answer
-    }
-
-    var deadline: Instant? { replica.deadline }
-    var renewedAt: Instant { replica.renewedAt }
-    var patchBases: [PatchBase] { replica.patchBases }
-    var heartbeats: Bool { replica.heartbeats }
-    var runsJobs: Bool { replica.runsJobs }
-    var unreadyMembers: [NodeID] { replica.unreadyMembers }
-    var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
-    var unitDifferences: [UnitDifference] { replica.unitDifferences }
-    var heardTimerRuns: [Inventory.Item] { replica.heardItems(of: .timers) }
-    var jobMemory: JobMemory? { replica.jobMemory }
-    var outlived: [NodeID] { replica.outlived }
-    var hasAskedToLeave: Bool { replica.hasAskedToLeave }
-    func electionFacts(at now: Instant) -> ElectionFacts { replica.electionFacts(at: now) }
-    func jobState(at now: Instant) -> JobState? { replica.jobState(at: now) }
-    func view(at now: Instant) -> View { replica.view(at: now) }
-    func mayRestart(at now: Instant) -> Bool { replica.mayRestart(at: now) }
-}
-
 extension NodeID {
     /// The node that a session has authenticated (R2, identity).
     fileprivate init(_ peer: PeerIdentity) {

@@ -27,3 +27,8 @@ extension [Timer] {
         for timer in self where timer.fire != nil && timer.isDue(at: now) { timer.fire?(now) }
     }
 }
+
+func earlier(_ a: Instant?, _ b: Instant?) -> Instant? {
+    guard let a, let b else { return a ?? b }
+    return min(a, b)
+}

@@ -282,45 +282,6 @@ final class ControlServer {
     }
 }
 
-/// The part of the daemon that the control socket needs. Tests replace it.
-protocol ControlHost: AnyObject {
-    func leader(at now: Instant) -> LeaderReply
-
-    /// A complete Varlink reply, which the daemon caches.
-    func leaderBytes(at now: Instant) -> [UInt8]
-
-    func status(at now: Instant) -> Status
-
-    var name: String { get }
-
-    func historyBytes(limit: Int) -> [UInt8]
-
-    func members(at now: Instant) -> MembersReply
-
-    func timing(at now: Instant) -> TimingReply
-
-    func metrics(at now: Instant) -> String
-
-    /// Returns the time when the measurement is done.
-    func beginMeasuring(at now: Instant) -> Instant
-
-    func measured(at now: Instant) -> MeasureReply
-
-    func rotateKey(_ request: RotateKey) throws(ControlError) -> RotateKeyReply
-
-    var sequence: UInt64 { get }
-
-    /// Takes the holds and the statements about readiness.
-    var jobs: JobControl { get set }
-
-    func warn(_ text: String)
-
-    func makeRequestID() -> RequestID
-
-    /// The result of a command arrives later, or before this returns.
-    func ask(_ request: Election.Request)
-}
-
 extension ControlServer {
     /// The most connections of a user who may change nothing: a monitor that leaks connections must
     /// not lock out electd-switch, which starts the job of the leader.
@@ -384,31 +345,5 @@ extension ControlServer {
         guard acceptAgainAt != nil else { return }
         acceptAgainAt = nil
         try? loop.modify(listener.descriptor, .readable, token: Token.listener)
-    }
-}
-
-/// Root, the group `electd-admin` and the daemon's own user may change something. All others may
-/// only read.
-struct AdminRights: Sendable {
-    static let groupName = "electd-admin"
-
-    private let ownUser: UInt32
-    private let group: UInt32?
-
-    /// - Parameter group: the ID of `electd-admin`; nil if this host does not have that group.
-    init(ownUser: UInt32, group: UInt32?) {
-        self.ownUser = ownUser
-        self.group = group
-    }
-
-    func allow(_ peer: PeerCredentials, groups: [UInt32]) -> Bool {
-        if peer.user == 0 || peer.user == ownUser { return true }
-        guard let group else { return false }
-        return peer.group == group || groups.contains(group)
-    }
-
-    func allow(_ stream: borrowing UnixStream) -> Bool {
-        guard let peer = try? stream.peerCredentials() else { return false }
-        return allow(peer, groups: (try? stream.peerGroups()) ?? [])
     }
 }

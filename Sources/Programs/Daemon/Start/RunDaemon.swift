@@ -3,9 +3,7 @@
 internal import Config
 internal import Control
 internal import Election
-internal import Glibc
 internal import Linux
-internal import SystemPackage
 internal import Systemd
 
 public struct Options: Sendable {
@@ -100,92 +98,3 @@ private func run(
 //
 // `RestartSteps=` (systemd 254) would also delay restarts after crashes, and it counts restarts of
 // long ago.
-
-enum RestartDelay {
-    /// How long a process that fails lasts. This allows 15 starts in a minute.
-    static let minimumLifetime = Span.seconds(4)
-
-    static func remainingDelay(since began: Instant, at now: Instant) -> Span {
-        let end = began + minimumLifetime
-        return end > now ? end - now : .zero
-    }
-
-    /// Returns success if a signal asked the process to stop meanwhile.
-    static func wait(
-        _ message: String,
-        since began: Instant,
-        _ notifier: Notifier = Notifier()
-    ) -> ExitCode {
-        let delay = remainingDelay(since: began, at: .now())
-        guard notifier.isSupervised, delay > .zero else { return .failure }
-        // `STOPPING=1` also turns off the watchdog.
-        notifier.notify("STATUS=\(message.printable)", "STOPPING=1")
-        do throws(SystemError) {
-            let signals = try SignalSource(Server.signalNumbers)
-            var poller = try Poller()
-            try poller.add(signals.descriptor, .readable, token: Token.signals)
-            _ = try poller.wait(timeout: delay)
-            // SIGHUP: the configuration has changed, so let systemd restart the daemon now.
-            return switch try signals.next() {
-            case nil, SIGHUP: .failure
-            default: .success
-            }
-        } catch {
-            return .failure
-        }
-    }
-}
-
-/// Why the daemon cannot start or continue. A restart helps only after `failed`.
-enum StartupError: Error, Equatable {
-    case configuration(String)
-    case removed(String)
-    case failed(String)
-
-    var exitCode: ExitCode {
-        switch self {
-        case .configuration: .configuration
-        case .removed: .removed
-        case .failed: .failure
-        }
-    }
-
-    var message: String {
-        switch self {
-        case .configuration(let text), .removed(let text), .failed(let text): text
-        }
-    }
-}
-
-extension StartupError {
-    /// - Parameter what: the consequence; empty if the error says enough.
-    static func refused(_ error: SystemError, _ consequence: String = "") -> StartupError {
-        let message = consequence.isEmpty ? "\(error)" : "\(error): \(consequence)"
-        return .failed(error.remedy.map { "\(message); \($0)" } ?? message)
-    }
-}
-
-extension SystemError {
-    fileprivate var remedy: String? {
-        switch (operation, errno) {
-        case (SystemError.bind, .addressInUse): "another program has that port, see 'ss -lunp'"
-        case (SystemError.bind, .addressNotAvailable): "this host has no such address, see Listen="
-        case (SystemError.bind, .operationNotSupportedByDevice):
-            "this host has no such interface, or not yet, see Listen="
-        case (SystemError.bind, .permissionDenied): "take a port above 1023"
-        case (_, .permissionDenied), (_, .notPermitted):
-            "it must belong to the user that electd runs as"
-        case (SystemError.makeDirectory, .noSuchFileOrDirectory):
-            "the directory above it must exist"
-        case (_, .readOnlyFileSystem):
-            "if the disk is writable, the sandbox of the service forbids it: run 'systemctl edit "
-                + "electd' and add the lines '[Service]' and 'ReadWritePaths=\(directory)'"
-        default: nil
-        }
-    }
-
-    private var directory: String {
-        operation == SystemError.makeDirectory
-            ? subject : FilePath(subject).removingLastComponent().string
-    }
-}

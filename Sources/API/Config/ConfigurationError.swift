@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// All problems of a configuration, so that one start shows every mistake.
+public struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvertible {
+    public var problems: [ConfigurationProblem]
+    /// The value of `Runtime=`, if that line is valid and differs from the default.
+    package var runtimeDirectory: String?
+
+    public init(problems: [ConfigurationProblem]) {
+        precondition(!problems.isEmpty, "a configuration error without a problem")
+        self.problems = problems
+    }
+
+    public init(file: String, _ message: String) {
+        self.init(problems: [
+            ConfigurationProblem(
+                place: ConfigurationLocation(file: file, line: 0),
+                message: message
+            )
+        ])
+    }
+
+    public var description: String {
+        problems.map(\.description).joined(separator: "\n")
+    }
+}
+
+public struct ConfigurationProblem: Hashable, Sendable, CustomStringConvertible {
+    public var place: ConfigurationLocation
+    public var message: String
+
+    public init(place: ConfigurationLocation, message: String) {
+        self.place = place
+        self.message = message
+    }
+
+    public var description: String { "\(place): \(message)" }
+}
+
+/// Editors and terminals open `file:line` on a click.
+public struct ConfigurationLocation: Hashable, Sendable, CustomStringConvertible {
+    public var file: String
+    /// Counted from 1; 0 is the whole file.
+    public var line: Int
+
+    public init(file: String, line: Int) {
+        self.file = file
+        self.line = line
+    }
+
+    public var description: String { line == 0 ? file : "\(file):\(line)" }
+}

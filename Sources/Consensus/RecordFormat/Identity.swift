@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Paxos
+
+/// The file `identity`: the host's static key pair.
+///
+///     magic │ format │ private key │ public key │ checksum
+///       8       4          32            32          32
+///
+/// The public key identifies this incarnation of the host (R2, identity). The host's name is only
+/// in the record.
+public struct Identity: Hashable, Sendable {
+    /// X25519.
+    public let privateKey: [UInt8]
+    public let publicKey: PublicKey
+
+    /// Anyone who can read the file can impersonate this host.
+    public static let fileMode: UInt32 = 0o600
+
+    public static let fileLength = 76 + checksumLength
+
+    private static let magic = Array("electkey".utf8)
+    private static let format: [UInt8] = [0, 0, 0, 1]
+
+    public init(privateKey: [UInt8], publicKey: PublicKey) {
+        invariant(privateKey.count == PublicKey.length, "\(privateKey.count) bytes of a key")
+        self.privateKey = privateKey
+        self.publicKey = publicKey
+    }
+
+    public func encoded<Hash: Checksum>(_ hash: Hash.Type) -> [UInt8] {
+        sealed(Self.magic + Self.format + privateKey + publicKey.bytes, hash)
+    }
+
+    /// Returns nil if the file is damaged.
+    public init?<Hash: Checksum>(_ file: [UInt8], _ hash: Hash.Type) throws(Unreadable) {
+        guard let bytes = unsealed(file, hash), bytes.starts(with: Self.magic),
+            bytes.count >= 12
+        else { return nil }
+        guard Array(bytes[8..<12]) == Self.format else {
+            let format = bytes[8..<12].reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
+            throw .format(StateFile.identity, format)
+        }
+        guard bytes.count == 76, let key = PublicKey(bytes[44..<76]) else { return nil }
+        self.init(privateKey: Array(bytes[12..<44]), publicKey: key)
+    }
+}
+
+extension Identity: CustomStringConvertible, CustomReflectable {
+    public var description: String { "identity \(Array(publicKey.bytes.prefix(4)))" }
+
+    /// Hides the private key from reflection.
+    public var customMirror: Mirror { Mirror(self, children: []) }
+}

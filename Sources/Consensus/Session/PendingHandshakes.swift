@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Paxos
+
+/// A handshake that this host started. It waits for message 2.
+struct OutgoingHandshake: Sendable {
+    /// Message 1 goes to all addresses at once, because any of them may be unreachable.
+    var endpoints: [SocketAddress]
+    /// The peer at these addresses; nil if its key is unknown. The session with any other peer that
+    /// replies is kept, and reported to the owner.
+    let expected: PublicKey?
+    /// Whether to give up after the current message 1, because the peer may be gone.
+    var isSingleAttempt: Bool
+    /// Whether this handshake only checks that the peer has the newest cluster key.
+    var isKeyProbe = false
+
+    struct Attempt: Sendable {
+        let localIndex: UInt32
+        let handshakeKey: HandshakeKey
+        let noise: NoiseHandshake
+        let message1: [UInt8]
+        let begun: Instant
+    }
+    var attempt: Attempt
+    var retryAt: Instant
+    var retryDelay: Span
+
+    mutating func resetBackoff() {
+        retryAt = .zero
+        retryDelay = .zero
+    }
+}
+
+/// A handshake that a peer started. This host has sent message 2 and waits for message 3.
+struct HalfOpen: Sendable {
+    let message1: [UInt8]
+    let message2: [UInt8]
+    let source: SocketAddress
+    let localIndex: UInt32
+    let remoteIndex: UInt32
+    let handshakeKey: HandshakeKey
+    let noise: NoiseHandshake
+    let begun: Instant
+    var answers = 1
+}

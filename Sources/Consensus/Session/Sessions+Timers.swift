@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import ElectTypes
+
+extension Sessions {
+    /// When to call `wake`. Every mutating call can change it.
+    public var deadline: Instant? {
+        var earliest = Instant.never
+        for opening in outgoingHandshakes {
+            earliest = min(earliest, opening.retryAt)
+        }
+        for peer in peers {
+            for session in peer.sessions {
+                earliest = min(earliest, end(of: session, with: peer))
+            }
+            earliest = min(earliest, rekeyTime(of: peer, by: earliest), expiry(of: peer))
+            earliest = min(earliest, peer.keyProbeDeadline)
+        }
+        for index in pacedMessages.indices {
+            earliest = min(earliest, pacedMessages[index].deadline)
+        }
+        for index in acknowledgedMessages.indices {
+            earliest = min(earliest, acknowledgedMessages[index].deadline)
+        }
+        return earliest == .never ? nil : earliest
+    }
+
+    /// An early or late call does no harm.
+    public mutating func wake(
+        at now: Instant,
+        using random: inout some RandomNumberGenerator
+    ) -> SessionEffects {
+        var effects = SessionEffects()
+        endSessions(at: now, &effects, &random)
+        for peerIndex in peers.indices where rekeyTime(of: peers[peerIndex], by: now) <= now {
+            effects.outgoing += beginOnSuspicion(peerIndex, at: now, &random) ?? []
+        }
+        for peerIndex in peers.indices where peers[peerIndex].keyProbeDeadline <= now {
+            effects.outgoing += tryNewestKey(peerIndex, at: now, &random)
+        }
+        retryHandshakes(at: now, &effects, &random)
+        effects.outgoing += sendPacedFragments(at: now)
+        effects.outgoing += sendAcknowledgedFragments(at: now)
+        return effects
+    }
+
+    /// Sessions with a removed key are replaced at once and end within five seconds; the others
+    /// continue. Each member is asked for the newest key.
+    public mutating func replaceRing(
+        _ ring: KeyRing,
+        at now: Instant,
+        using random: inout some RandomNumberGenerator
+    ) -> SessionEffects {
+        guard ring != self.ring else { return wake(at: now, using: &random) }
+        // If a newer key was taken back, only new handshakes tell the members.
+        let isTakenBack = ring.first != self.ring.first && self.ring.keys.contains(ring.first)
+        self.ring = ring
+        halfOpen.removeAll { !ring.keys.contains($0.handshakeKey.clusterKey) }
+        var effects = SessionEffects()
+        for peerIndex in peers.indices {
+            for index in peers[peerIndex].sessions.indices
+            where !ring.keys.contains(peers[peerIndex].sessions[index].clusterKey)
+                && peers[peerIndex].sessions[index].endsAt == nil
+            {
+                peers[peerIndex].sessions[index].endsAt = now + limits.removedKeyLifetime
+            }
+            peers[peerIndex].keys?.isAhead = false
+            peers[peerIndex].keys?.hasNewer = false
+            let hasNewest = peers[peerIndex].sessions.contains { $0.clusterKey == ring.first }
+            peers[peerIndex].keys?.hasNewest = hasNewest && !isTakenBack
+            peers[peerIndex].keyProbeAt = now
+        }
+        var underWay: [OutgoingHandshake] = []
+        for opening in outgoingHandshakes where !opening.isKeyProbe {
+            let isListed = underWay.contains {
+                $0.expected == opening.expected && $0.endpoints == opening.endpoints
+            }
+            if !isListed { underWay.append(opening) }
+        }
+        outgoingHandshakes = []
+        for handshake in underWay {
+            effects.outgoing += open(
+                handshake.endpoints,
+                expecting: handshake.expected,
+                isSingleAttempt: handshake.isSingleAttempt,
+                at: now,
+                &random
+            )
+        }
+        let due = wake(at: now, using: &random)
+        effects.outgoing += due.outgoing
+        effects.events += due.events
+        return effects
+    }
+
+    private mutating func endSessions(
+        at now: Instant,
+        _ effects: inout SessionEffects,
+        _ random: inout some RandomNumberGenerator
+    ) {
+        for peerIndex in peers.indices.reversed() {
+            let peer = peers[peerIndex]
+            let hasExpired = expiry(of: peer) <= now
+            let ended = peer.sessions.filter { hasExpired || end(of: $0, with: peer) <= now }
+            guard hasExpired || !ended.isEmpty else { continue }
+            effects.events += ended.map { .ended($0.description) }
+            peers[peerIndex].sessions.removeAll { session in
+                ended.contains { $0.localIndex == session.localIndex }
+            }
+            guard hasExpired else { continue }
+            peers.remove(at: peerIndex)
+            // The owner still wants a session with the host at these addresses.
+            let again = begin(at: peer.found, expecting: nil, at: now, using: &random)
+            effects.outgoing += again.outgoing
+        }
+    }
+
+    private mutating func retryHandshakes(
+        at now: Instant,
+        _ effects: inout SessionEffects,
+        _ random: inout some RandomNumberGenerator
+    ) {
+        outgoingHandshakes.removeAll {
+            $0.isSingleAttempt && now - $0.attempt.begun >= limits.attemptLifetime
+        }
+        for index in outgoingHandshakes.indices where outgoingHandshakes[index].retryAt <= now {
+            if now - outgoingHandshakes[index].attempt.begun >= limits.attemptLifetime {
+                renewAttempt(index, at: now, &random)
+            }
+            let backoff = Backoff(from: limits.retryFirst, to: limits.retryMax)
+            outgoingHandshakes[index].retryDelay = backoff.delay(
+                after: outgoingHandshakes[index].retryDelay
+            )
+            outgoingHandshakes[index].retryAt = now + outgoingHandshakes[index].retryDelay
+            effects.outgoing += Self.message1(of: outgoingHandshakes[index])
+        }
+    }
+
+    mutating func restart(
+        _ index: Int,
+        at now: Instant,
+        _ random: inout some RandomNumberGenerator
+    ) {
+        renewAttempt(index, at: now, &random)
+        outgoingHandshakes[index].retryDelay = limits.retryFirst
+        outgoingHandshakes[index].retryAt = now + limits.retryFirst
+    }
+
+    private mutating func renewAttempt(
+        _ index: Int,
+        at now: Instant,
+        _ random: inout some RandomNumberGenerator
+    ) {
+        let handshakeKey = outgoingHandshakes[index].attempt.handshakeKey
+        outgoingHandshakes[index].attempt = makeAttempt(under: handshakeKey, at: now, &random)
+    }
+
+    /// The time at which a session ends if no datagram arrives on it.
+    ///
+    /// If both sides start a handshake at the same time, each may consider the other's session the
+    /// newest. So a replaced session on which the peer still sends stays, even if it is silent.
+    private func end(of session: LiveSession, with peer: PeerState) -> Instant {
+        var silent = Instant.never
+        if let replaced = session.replaced, session.localIndex != peer.lastUsedSession {
+            silent = max(replaced, session.lastHeard) + limits.silence
+        }
+        return min(silent, session.endsAt ?? .never)
+    }
+
+    /// Returns `never` for a time after `limit`, which saves the search among the handshakes.
+    private func rekeyTime(of peer: PeerState, by limit: Instant) -> Instant {
+        guard let session = peer.sessions.last else { return .never }
+        let described = session.description
+        let grace = described.role == .initiator ? .zero : limits.rekeyGrace
+        var due = described.established + limits.rekeyAfter + grace
+        if session.sealed >= limits.rekeyDatagrams || session.endsAt != nil {
+            due = described.established
+        }
+        due = max(due, peer.nextHandshakeAllowedAt)
+        guard due <= limit,
+            !outgoingHandshakes.contains(where: { $0.expected == peer.key && !$0.isKeyProbe })
+        else { return .never }
+        return due
+    }
+
+    private func expiry(of peer: PeerState) -> Instant {
+        guard !peer.isMember else { return .never }
+        return peer.lastHeard.map { $0 + limits.nonMemberLifetime } ?? .zero
+    }
+}

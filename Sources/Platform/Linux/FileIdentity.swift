@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import SystemPackage
+
+public struct FileIdentity: Hashable, Sendable {
+    private let device: DeviceID
+    private let inode: Inode
+
+    /// Returns nil if there is no file. Does not follow a symbolic link.
+    public init?(_ path: String) throws(SystemError) {
+        do throws(SystemError) {
+            self.init(try FileSystem.status(of: path, followingLink: false))
+        } catch {
+            if error.errno == .noSuchFileOrDirectory || error.errno == .notDirectory { return nil }
+            throw error
+        }
+    }
+
+    package init(_ status: Stat) {
+        device = status.deviceID
+        inode = status.inode
+    }
+}

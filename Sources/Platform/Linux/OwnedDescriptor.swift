@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import CLinux
+internal import SystemPackage
+
+/// A file descriptor that is closed exactly once, when its owner ends. After that its number may
+/// belong to another file.
+struct OwnedDescriptor: ~Copyable, Sendable {
+    let number: Int32
+
+    init(_ number: Int32) {
+        precondition(number >= 0, "no descriptor: \(number)")
+        self.number = number
+    }
+
+    var descriptor: FileDescriptor { FileDescriptor(rawValue: number) }
+
+    /// - Parameter path: only for the error message.
+    func status(path: String) throws(SystemError) -> Stat {
+        try checked("stat", path) { try descriptor.stat() }
+    }
+
+    deinit { clinux_close(number) }
+}

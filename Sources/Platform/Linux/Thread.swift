@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import CLinux
+
+/// All signals are blocked in the thread, and the process may end before it.
+package func startThread(
+    stackBytes: Int,
+    _ body: @escaping @Sendable () -> Void
+) throws(SystemError) {
+    let box = unsafe Unmanaged.passRetained(ThreadBody(body))
+    let started = unsafe clinux_thread_start(
+        { context in
+            guard let context = unsafe context else { return }
+            unsafe Unmanaged<ThreadBody>.fromOpaque(context).takeRetainedValue().run()
+        },
+        box.toOpaque(),
+        stackBytes
+    )
+    if started < 0 { unsafe box.release() }
+    try checked(started, "pthread_create")
+}
+
+private final class ThreadBody: Sendable {
+    let run: @Sendable () -> Void
+
+    init(_ run: @escaping @Sendable () -> Void) { self.run = run }
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import CLinux
+public import SystemPackage
+
+/// Another thread wakes a loop by this event (eventfd(2)). Several signals before `clear()` count
+/// as one.
+public struct WakeEvent: ~Copyable, Sendable {
+    private let owned: OwnedDescriptor
+
+    /// - Parameter blocking: whether `clear()` waits for a signal.
+    public init(blocking: Bool = false) throws(SystemError) {
+        owned = OwnedDescriptor(try checked(clinux_event_open(blocking ? 1 : 0), "eventfd"))
+    }
+
+    public var descriptor: FileDescriptor { owned.descriptor }
+
+    public func signal() {
+        // This fails only if 2^64 - 1 signals are pending, and then the loop wakes anyway.
+        _ = clinux_event_add(owned.number)
+    }
+
+    /// Look for work only after this, or a signal may be lost.
+    public func clear() {
+        _ = clinux_event_take(owned.number)
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Linux
+internal import SystemPackage
+
+/// The owners of the descriptors share the poller.
+final class EventLoop {
+    private var poller: Poller
+
+    init() throws(SystemError) {
+        poller = try Poller()
+    }
+
+    func wait(timeout: Span?) throws(SystemError) -> [Ready] { try poller.wait(timeout: timeout) }
+
+    func add(
+        _ descriptor: FileDescriptor,
+        _ interest: Interest,
+        token: UInt64
+    ) throws(SystemError) {
+        try poller.add(descriptor, interest, token: token)
+    }
+
+    func modify(
+        _ descriptor: FileDescriptor,
+        _ interest: Interest,
+        token: UInt64
+    ) throws(SystemError) {
+        try poller.modify(descriptor, interest, token: token)
+    }
+
+    func remove(_ descriptor: FileDescriptor) throws(SystemError) {
+        try poller.remove(descriptor)
+    }
+}
+
+enum Token {
+    static let timer: UInt64 = 1
+    static let signals: UInt64 = 2
+    static let worker: UInt64 = 3
+    static let resolver: UInt64 = 4
+    static let companionFiles: UInt64 = 5
+    static let sockets: ClosedRange<UInt64> = 0x100...0xFFFE
+    /// Tokens from here on belong to local programs.
+    static let listener: UInt64 = 0xFFFF
+    /// Tokens are never reused.
+    static let firstConnection: UInt64 = 0x1_0000
+
+    static func socket(_ index: Int) -> UInt64 { sockets.lowerBound + UInt64(index) }
+}

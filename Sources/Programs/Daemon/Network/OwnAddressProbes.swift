@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Linux
+
+/// Sends a datagram to each of this host's own addresses, as a peer would, to see whether the
+/// firewall drops it.
+struct OwnAddressProbes {
+    private struct Target {
+        var text: String
+        var address: SocketAddress
+        var datagram: [UInt8]
+        var isHeard = false
+    }
+
+    private var targets: [Target] = []
+
+    init() {}
+
+    /// An address that this host does not have is left out.
+    mutating func begin(_ addresses: [(text: String, address: SocketAddress)]) {
+        var random = SystemRandomNumberGenerator()
+        targets = addresses.filter(\.address.isOfThisHost).map { text, address in
+            let datagram = (0..<24).map { _ in UInt8.random(in: .min ... .max, using: &random) }
+            return Target(text: text, address: address, datagram: datagram)
+        }
+        send()
+    }
+
+    mutating func send() {
+        for (index, target) in targets.enumerated().reversed() where !target.isHeard {
+            let address = target.address
+            let source = SocketAddress(
+                high: address.high,
+                low: address.low,
+                port: 0,
+                scope: address.scope
+            )
+            guard var socket = try? UDPSocket(bind: source, receiveBufferBytes: 0) else {
+                targets.remove(at: index)
+                continue
+            }
+            _ = socket.send(target.datagram, to: address)
+        }
+    }
+
+    mutating func markIfAnswered(_ datagram: [UInt8]) -> Bool {
+        guard let index = targets.firstIndex(where: { $0.datagram == datagram }) else {
+            return false
+        }
+        targets[index].isHeard = true
+        return true
+    }
+
+    var results: [OwnAddress] { targets.map { OwnAddress(address: $0.text, heard: $0.isHeard) } }
+}

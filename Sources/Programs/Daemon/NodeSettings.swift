@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Config
+internal import Control
+internal import ElectTypes
+internal import Wire
+
+struct NodeSettings {
+    var join: [String]
+    /// At the start. `JobControl` has the present value.
+    let holdLimit: Span
+    var restartGrace = Span.zero
+    var switchDirectory = ""
+    /// electd-switch applies it. The daemon needs it for the silence that the job survives.
+    var stopGuard: Span?
+    var moveAfter = Span.zero
+    var versions: ClosedRange<UInt8> = WireVersion.supported
+    /// How long a write of a leader may hang. Disks that need a second to wake up are common; disks
+    /// that need ten are broken.
+    var diskTimeout = Span.seconds(10)
+    /// The files that the daemon uses, for `electctl doctor`; nil in tests.
+    var setup: Setup?
+    /// The configuration, until it has been compared with the decree.
+    var uncheckedFile: Configuration?
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Linux
+
+/// Root, the group `electd-admin` and the daemon's own user may change something. All others may
+/// only read.
+struct AdminRights: Sendable {
+    static let groupName = "electd-admin"
+
+    private let ownUser: UInt32
+    private let group: UInt32?
+
+    /// - Parameter group: the ID of `electd-admin`; nil if this host does not have that group.
+    init(ownUser: UInt32, group: UInt32?) {
+        self.ownUser = ownUser
+        self.group = group
+    }
+
+    func allow(_ peer: PeerCredentials, groups: [UInt32]) -> Bool {
+        if peer.user == 0 || peer.user == ownUser { return true }
+        guard let group else { return false }
+        return peer.group == group || groups.contains(group)
+    }
+
+    func allow(_ stream: borrowing UnixStream) -> Bool {
+        guard let peer = try? stream.peerCredentials() else { return false }
+        return allow(peer, groups: (try? stream.peerGroups()) ?? [])
+    }
+}

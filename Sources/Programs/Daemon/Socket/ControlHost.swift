@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Election
+internal import JobRules
+
+/// The part of the daemon that the control socket needs. Tests replace it.
+protocol ControlHost: AnyObject {
+    func leader(at now: Instant) -> LeaderReply
+
+    /// A complete Varlink reply, which the daemon caches.
+    func leaderBytes(at now: Instant) -> [UInt8]
+
+    func status(at now: Instant) -> Status
+
+    var name: String { get }
+
+    func historyBytes(limit: Int) -> [UInt8]
+
+    func members(at now: Instant) -> MembersReply
+
+    func timing(at now: Instant) -> TimingReply
+
+    func metrics(at now: Instant) -> String
+
+    /// Returns the time when the measurement is done.
+    func beginMeasuring(at now: Instant) -> Instant
+
+    func measured(at now: Instant) -> MeasureReply
+
+    func rotateKey(_ request: RotateKey) throws(ControlError) -> RotateKeyReply
+
+    var sequence: UInt64 { get }
+
+    /// Takes the holds and the statements about readiness.
+    var jobs: JobControl { get set }
+
+    func warn(_ text: String)
+
+    func makeRequestID() -> RequestID
+
+    /// The result of a command arrives later, or before this returns.
+    func ask(_ request: Election.Request)
+}

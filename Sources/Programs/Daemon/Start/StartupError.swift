@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Linux
+internal import SystemPackage
+
+/// Why the daemon cannot start or continue. A restart helps only after `failed`.
+enum StartupError: Error, Equatable {
+    case configuration(String)
+    case removed(String)
+    case failed(String)
+
+    var exitCode: ExitCode {
+        switch self {
+        case .configuration: .configuration
+        case .removed: .removed
+        case .failed: .failure
+        }
+    }
+
+    var message: String {
+        switch self {
+        case .configuration(let text), .removed(let text), .failed(let text): text
+        }
+    }
+}
+
+extension StartupError {
+    /// - Parameter what: the consequence; empty if the error says enough.
+    static func refused(_ error: SystemError, _ consequence: String = "") -> StartupError {
+        let message = consequence.isEmpty ? "\(error)" : "\(error): \(consequence)"
+        return .failed(error.remedy.map { "\(message); \($0)" } ?? message)
+    }
+}
+
+extension SystemError {
+    fileprivate var remedy: String? {
+        switch (operation, errno) {
+        case (SystemError.bind, .addressInUse): "another program has that port, see 'ss -lunp'"
+        case (SystemError.bind, .addressNotAvailable): "this host has no such address, see Listen="
+        case (SystemError.bind, .operationNotSupportedByDevice):
+            "this host has no such interface, or not yet, see Listen="
+        case (SystemError.bind, .permissionDenied): "take a port above 1023"
+        case (_, .permissionDenied), (_, .notPermitted):
+            "it must belong to the user that electd runs as"
+        case (SystemError.makeDirectory, .noSuchFileOrDirectory):
+            "the directory above it must exist"
+        case (_, .readOnlyFileSystem):
+            "if the disk is writable, the sandbox of the service forbids it: run 'systemctl edit "
+                + "electd' and add the lines '[Service]' and 'ReadWritePaths=\(directory)'"
+        default: nil
+        }
+    }
+
+    private var directory: String {
+        operation == SystemError.makeDirectory
+            ? subject : FilePath(subject).removingLastComponent().string
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Election
+public import Linux
+import Paxos
+
+/// A host writes this file before it ends for good: it was removed (R22, leaving), or gives way to
+/// a survivor (R25, recovery). So a later start does not vote or join with the old identity.
+public struct Tombstone: Hashable, Sendable {
+    /// Which host has left which cluster, why and when.
+    public let text: String
+    /// The voter that was recovered without this host. It is the second line, which older releases
+    /// do not read.
+    public let survivor: String?
+
+    public static let name = "tombstone"
+    private static let limit = 4096
+
+    /// - Parameter decree: the newest decree of this host.
+    public init(of name: String, by decree: Decree?, survivor: String? = nil, time: String) {
+        let cluster = decree.map { "\($0.state.name) (\($0.cluster))" } ?? "unknown"
+        self.survivor = survivor
+        text =
+            survivor.map {
+                "\(name) learned at \(time) that the cluster \(cluster) "
+                    + "was recovered on \($0) without it"
+            }
+            ?? "\(name) was removed from the cluster \(cluster), as it learned by decree "
+            + "\(decree?.slot ?? 0) at \(time)"
+    }
+
+    public init?(in directory: borrowing Directory) throws(SystemError) {
+        guard try directory.contains(Self.name) else { return nil }
+        let bytes = try directory.contents(Self.name, limit: Self.limit)
+        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
+        text = lines.first ?? ""
+        survivor = lines.dropFirst().first
+    }
+
+    public func write(in directory: borrowing Directory) throws(SystemError) {
+        let bytes = Array((text + "\n" + (survivor.map { $0 + "\n" } ?? "")).utf8)
+        try directory.replace(Self.name, with: bytes, mode: 0o600, durable: true)
+    }
+
+    /// The text, and what to do.
+    public func message(at path: String) -> String {
+        guard let survivor else {
+            return
+                "\(text): it no longer votes; to have it join again, as a new host, run 'electctl "
+                + "token' on a member and 'electctl join' here"
+        }
+        return "\(text): it no longer votes; to follow, run 'electctl token' on \(survivor) and "
+            + "'electctl join' here; if the recovery was a mistake, stop electd on \(survivor), "
+            + "delete \(path)/tombstone, and start electd here"
+    }
+}
