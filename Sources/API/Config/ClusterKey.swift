@@ -84,6 +84,7 @@ extension ClusterKey {
     }
 }
 
+/// Why a file cannot be used as the cluster key.
 private enum KeyFileError: Error {
     case system(Errno)
     case notAFile

@@ -74,7 +74,8 @@ public struct Configuration: Hashable, Sendable {
 
     static let defaultListen = ["0.0.0.0:7377", "[::]:7377"].compactMap { try? Endpoint($0) }
 
-    /// Without a name of its own a machine is `localhost`.
+    /// Whether the host has a usable name. A machine whose host name is not set yet calls itself
+    /// `localhost`.
     public var hasOwnName: Bool {
         places[.nodeName] != nil || !["localhost", "localhost.localdomain"].contains(nodeName)
     }

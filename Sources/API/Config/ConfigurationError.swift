@@ -25,6 +25,7 @@ public struct ConfigurationError: Error, Hashable, Sendable, CustomStringConvert
     }
 }
 
+/// One mistake in the configuration, and where it is.
 public struct ConfigurationProblem: Hashable, Sendable, CustomStringConvertible {
     public var place: ConfigurationLocation
     public var message: String
@@ -37,7 +38,7 @@ public struct ConfigurationProblem: Hashable, Sendable, CustomStringConvertible 
     public var description: String { "\(place): \(message)" }
 }
 
-/// Editors and terminals open `file:line` on a click.
+/// Where a key was set. It prints as `file:line`, which editors and terminals can open.
 public struct ConfigurationLocation: Hashable, Sendable, CustomStringConvertible {
     public var file: String
     /// Counted from 1; 0 is the whole file.

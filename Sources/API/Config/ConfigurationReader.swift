@@ -4,8 +4,9 @@ import ElectTypes
 import Linux
 import SystemPackage
 
-/// The last value of a key wins, a list grows with each assignment, and an empty assignment removes
-/// all earlier ones.
+/// Builds a `Configuration` from the assignments of all files, and collects their mistakes. The
+/// last value of a key wins, a list grows with each assignment, and an empty assignment removes all
+/// earlier ones.
 struct ConfigurationReader {
     private var configuration = Configuration()
     private var problems: [ConfigurationProblem] = []
@@ -298,7 +299,7 @@ extension Configuration {
     }
 }
 
-/// More than 1 MiB is an error: it must be a device or a log.
+/// Reads a configuration file. The limit stops a path that names a device or a log by mistake.
 func contents(of path: String, limit: Int = 1 << 20) throws(Errno) -> [UInt8] {
     do { return try File.contents(ofFileOrPipe: path, limit: limit) } catch { throw error.errno }
 }

@@ -5,7 +5,7 @@
 // Comment lines inside a continued line are skipped, so each item of a long list can have a
 // comment.
 
-/// The lines of a continued value are joined by one space.
+/// A line `Key=value`. The lines of a continued value are joined by one space.
 struct Assignment: Equatable {
     var section: String
     var key: String
@@ -13,12 +13,14 @@ struct Assignment: Equatable {
     var place: ConfigurationLocation
 }
 
+/// A line `[Section]`.
 struct SectionHeader: Equatable {
     var name: String
     var place: ConfigurationLocation
 }
 
-/// An invalid line becomes a problem, and the next line is read.
+/// The parsed lines of one file or variable. Parsing continues after an invalid line, so that all
+/// problems are reported together.
 struct ConfigurationText {
     private(set) var assignments: [Assignment] = []
     private(set) var sections: [SectionHeader] = []

@@ -107,6 +107,7 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
+/// Why a text is not an `Endpoint`. Each case has that text.
 public enum EndpointError: Error, Hashable, Sendable, CustomStringConvertible {
     case openBracket(String)
     case notAnIPv6Address(String)

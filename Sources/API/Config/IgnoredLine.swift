@@ -57,7 +57,8 @@ extension Configuration {
             (.preemptAfter, .preemptAfter, milliseconds(preemptAfter)),
         ]
         let differing = own.filter { places[$0.key] != nil && agreed[$0.setting] != $0.value }
-        // One of these two may be refused without the other.
+        // The cluster checks the heartbeat against the lease, so the advice changes both in one
+        // command.
         let pair = differing.filter { $0.key == .lease || $0.key == .heartbeat }
         return differing.compactMap { line in
             let together = pair.contains { $0.key == line.key } ? pair : [line]

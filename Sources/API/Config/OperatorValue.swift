@@ -121,7 +121,8 @@ public enum OperatorValue {
     }
 }
 
-/// In a message the reason follows the name of the key: `Priority= '-1' must be …`.
+/// Why a value is invalid. In a message the reason follows the name of the key: `Priority= '-1'
+/// must be …`.
 public struct OperatorValueError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String
 

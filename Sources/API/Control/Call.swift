@@ -39,6 +39,7 @@ public struct Call: Hashable, Sendable {
     }
 }
 
+/// The capacity of the control socket.
 package enum SocketLimit {
     /// Each connection costs a descriptor and 3 KiB.
     package static let connections = 4096
@@ -106,6 +107,7 @@ public struct CallDecoder {
     }
 }
 
+/// The fields of a Varlink call other than its parameters.
 private struct Head: Decodable {
     var method: String
     var more: Bool?
@@ -247,6 +249,7 @@ public struct Reply<Content: Decodable> {
     }
 }
 
+/// A Varlink reply, which has either parameters or an error.
 private struct Envelope<Content: Decodable>: Decodable {
     var result: Result<Content, ControlError>
     var continues: Bool

@@ -113,6 +113,7 @@ public struct ClusterSettings: Hashable, Sendable {
     }
 }
 
+/// A change, and the options that all changing methods share.
 public struct ChangeRequest: Hashable, Sendable {
     public var change: Change
     /// Also make the change if it leaves no spare voter. No change may remove the majority.
@@ -181,6 +182,7 @@ extension ClusterSettings: Decodable, JSONWritable {
     }
 }
 
+/// The reply to a change that has been decided.
 public struct ChangeReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The slot of the decree that made the change.
     public var decree: UInt64

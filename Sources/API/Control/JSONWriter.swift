@@ -189,6 +189,7 @@ private func hexadecimal(_ value: UInt8) -> UInt8 {
     value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
 }
 
+/// A value that can write itself as JSON, for a reply or a file.
 public protocol JSONWritable {
     func write(to writer: inout JSONWriter)
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+/// Whether a member votes, and whether it may lead.
 public enum MemberRole: String, CaseIterable, Hashable, Sendable, Decodable {
     /// Votes and may lead.
     case voter
@@ -144,6 +145,7 @@ public struct AnnouncedHost: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
+/// The reply of ListMembers.
 public struct MembersReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The slot of the newest decree.
     public var decree: UInt64

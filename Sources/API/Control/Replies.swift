@@ -3,6 +3,7 @@
 import FoundationEssentials
 import Glibc
 
+/// The reply of GetStatus.
 public struct StatusReply: Hashable, Sendable, Decodable, JSONWritable {
     public var status: Status
 
@@ -53,6 +54,7 @@ public struct WatchReply: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
+/// The reply of GetMetrics.
 public struct MetricsReply: Hashable, Sendable, Decodable, JSONWritable {
     /// All metrics in the text format of Prometheus.
     public var text: String
@@ -88,6 +90,7 @@ public struct TransferReply: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
+/// The reply of Varlink's GetInfo.
 public struct ServiceInfo: Hashable, Sendable, Decodable, JSONWritable {
     public var vendor: String
     public var product: String
@@ -114,6 +117,7 @@ public struct ServiceInfo: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
+/// The Varlink interfaces that electd serves.
 public enum Interface: String, CaseIterable, Hashable, Sendable {
     case electd = "io.electd"
     /// The interface that every Varlink service has.
@@ -127,6 +131,7 @@ public enum Interface: String, CaseIterable, Hashable, Sendable {
     }
 }
 
+/// The reply of Varlink's GetInterfaceDescription.
 public struct InterfaceDescription: Hashable, Sendable, Decodable, JSONWritable {
     public var description: String
 
@@ -204,6 +209,7 @@ extension HistoryEntry {
     package var changeWithReason: String { change + (reason.map { " (\($0))" } ?? "") }
 }
 
+/// The reply of GetHistory.
 public struct HistoryReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The entries, the oldest first.
     public var entries: [HistoryEntry]
@@ -245,6 +251,7 @@ public struct RotateKey: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
+/// The reply of RotateKey.
 public struct RotateKeyReply: Hashable, Sendable, Decodable, JSONWritable {
     /// Whether a change of the key is in progress or ended with this call. If not, all members have
     /// this key.

@@ -88,6 +88,7 @@ extension Change {
     }
 }
 
+/// The request to hand the leadership over to another host.
 public struct Transfer: Hashable, Sendable {
     /// The next leader, or nil for the best candidate.
     public var to: String?

@@ -31,6 +31,7 @@ package struct SetReady: Hashable, Sendable {
     }
 }
 
+/// The reply of SetReady.
 package struct SetReadyReply: Decodable, JSONWritable {
     /// Whether the readiness of the host depends on that name.
     package var counts: Bool

@@ -237,6 +237,7 @@ extension Status {
         return moved == other
     }
 
+    /// The contents of `status.json`, in a form in which ``moments`` can be updated in place.
     public var movingJSON: MovingText {
         var writer = JSONWriter(capacity: 2048)
         write(to: &writer)
@@ -250,7 +251,8 @@ extension Status {
 extension Status {
     public var environment: [UInt8] { movingEnvironment.bytes }
 
-    /// Only the end of validity can change.
+    /// The contents of `status.env`, in a form in which the end of validity can be updated in
+    /// place.
     public var movingEnvironment: MovingText {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(1024)

@@ -64,9 +64,9 @@ public struct Bound: Hashable, Sendable, Decodable, JSONWritable {
 
 /// The margins that the lease leaves for the leader's job, in nanoseconds.
 public struct JobTiming: Hashable, Sendable, Decodable, JSONWritable {
-    /// The longest silence of the network that the job survives.
+    /// The longest network outage that the job survives.
     public var silence: UInt64
-    /// From SIGTERM to SIGKILL, after a longer silence.
+    /// The time from SIGTERM to SIGKILL, if an outage lasts longer.
     public var timeToStop: UInt64
     /// The longest delay of a renewal in the last day; nil if this host has not led in that time.
     public var delay: UInt64?
@@ -92,6 +92,7 @@ public struct JobTiming: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
+/// The reply of GetTiming: the settings, the measurements, and the bounds that follow from them.
 public struct TimingReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The length of the lease, in milliseconds.
     public var lease: UInt64
@@ -249,6 +250,7 @@ public struct MeasuredHost: Hashable, Sendable, Decodable, JSONWritable {
     }
 }
 
+/// The reply of Measure, which probes the network paths between all members.
 public struct MeasureReply: Hashable, Sendable, Decodable, JSONWritable {
     /// The members in the decree's order.
     public var hosts: [MeasuredHost]

@@ -7,17 +7,19 @@ import Wire
 // The key, the cluster and the write number of a record are in the head of the copy, where they can
 // be read separately.
 
-/// These tags never change.
+/// The fields of a record. They are stored on disk, so the numbers never change.
 private enum Tag {
     static let name: UInt8 = 1, origin: UInt8 = 2, founder: UInt8 = 3, decided: UInt8 = 4
     static let promised: UInt8 = 5, acceptedBallot: UInt8 = 6, accepted: UInt8 = 7
     static let maxLease: UInt8 = 8, isRemoved: UInt8 = 9
 }
 
+/// The fields of an entry in the list of initial members.
 private enum FounderTag {
     static let name: UInt8 = 1, address: UInt8 = 2
 }
 
+/// The values of `Tag.origin`.
 private enum OriginKind {
     static let bootstrap: UInt8 = 1, join: UInt8 = 2
 }
@@ -114,6 +116,7 @@ extension Record {
     }
 }
 
+/// The decoded fields of a record, before they are checked against each other.
 private struct Parts<Hash: RecordHash> {
     var name = ""
     var isFounder = false
@@ -183,6 +186,7 @@ extension InitialList.Entry {
 // Head and checksum are the same in all formats, so a copy of a newer release is recognised and
 // never overwritten.
 
+/// Which of the two copies in the file `record` is meant.
 public enum Side: Int, Hashable, Sendable, CaseIterable {
     case a = 0
     case b = 1
@@ -192,6 +196,7 @@ public enum Side: Int, Hashable, Sendable, CaseIterable {
     var other: Side { self == .a ? .b : .a }
 }
 
+/// A copy of the record whose checksum is right, and whose content is not decoded yet.
 public struct RecordCopy: Hashable, Sendable {
     /// One local fault of the disk cannot damage both copies at this distance.
     public static let areaLength = 1 << 20

@@ -75,7 +75,7 @@ public struct RecordSlots<Hash: RecordHash>: Hashable, Sendable {
         return RecordWrite(side: side, id: id, bytes: newest)
     }
 
-    /// Notes that a write is synced. Has no effect if a later write to the same side has begun.
+    /// Records that a write is synced. Has no effect if a later write to the same side has begun.
     public mutating func done(_ write: RecordWrite) {
         guard self[write.side] == .writing(write.id) else { return }
         self[write.side] = .holds(write.id)

@@ -3,6 +3,8 @@
 public import Election
 import Paxos
 
+/// The file operations that loading and creating a host's state need, so that tests can simulate
+/// crashes.
 public protocol StateDirectory: ~Copyable {
     associatedtype Failure: Error
 
@@ -24,6 +26,7 @@ public protocol StateDirectory: ~Copyable {
     func sync() throws(Failure)
 }
 
+/// What a host finds in its state directory.
 public enum StoredState<Hash: RecordHash>: Hashable, Sendable {
     case none
     /// Call `renew` before anything else.

@@ -14,7 +14,7 @@ import Paxos
 ///
 /// ```
 ///   0  8  number of the message
-///   8 16  one bit for each place
+///   8 16  one bit for each fragment
 /// ```
 struct Receipt: Equatable {
     let number: UInt64
@@ -36,13 +36,14 @@ extension Receipt {
     }
 }
 
-/// The long message that is on its way to a peer.
+/// A long message that is being sent with a sliding window, to a peer that acknowledges fragments.
 struct AcknowledgedMessage: Sendable {
     let peer: PublicKey
     let bytes: [UInt8]
     let number: UInt64
     let priority: TransferPriority
-    /// The places without a receipt that are not in flight, in the order in which they are sent.
+    /// The indices of the fragments that are neither acknowledged nor in flight, in the order of
+    /// sending.
     private var waiting: [Int]
     private(set) var inFlight: [(index: Int, until: Instant)] = []
     /// The fragments that were sent since the last receipt.
@@ -58,9 +59,9 @@ struct AcknowledgedMessage: Sendable {
     static let windowMax = 8
     /// After this time a fragment counts as lost. Without receipts, the window then allows 140 kbit/s.
     static let timeout = Span.milliseconds(128)
-    /// After so many fragments without a receipt, each further one needs a request of the owner.
+    /// After so many fragments without a receipt, each further one needs a request of the caller.
     static let unansweredMax = 8
-    /// The owner repeats a message until it has the reply, so a complete one is not sent again at once.
+    /// The caller repeats a message until it has the reply, so a complete one is not sent again at once.
     static let replyTime = Span.milliseconds(500)
 
     init(
@@ -80,8 +81,8 @@ struct AcknowledgedMessage: Sendable {
 
     private var isComplete: Bool { waiting.isEmpty && inFlight.isEmpty }
 
-    /// Such a transfer does not give way to another message. Otherwise a slow peer would get no
-    /// decree at all while they change quickly.
+    /// Whether the message is making progress. A newer message does not replace it then, because a
+    /// slow peer would otherwise get no decree at all while decrees change quickly.
     var isAdvancing: Bool {
         !inFlight.isEmpty || (hasBegun && !isComplete && unanswered < Self.unansweredMax)
     }
@@ -128,7 +129,7 @@ struct AcknowledgedMessage: Sendable {
         if late > 0 { window = Self.windowMin }
     }
 
-    /// The oldest fragments are no longer in flight.
+    /// Moves the oldest fragments in flight back to the end of `waiting`.
     private mutating func requeueOldest(_ count: Int) {
         for _ in 0..<count { waiting.append(inFlight.removeFirst().index) }
     }
@@ -139,7 +140,8 @@ extension Sessions {
     /// round of heartbeats, which the link must be able to queue anyway.
     private var totalWindow: Int { max(AcknowledgedMessage.windowMin, peers.count / 8) }
 
-    /// A peer has one transfer at a time. If that is advancing, the new message counts as lost.
+    /// Queues a message. A peer gets one at a time, so the new message is dropped while another is
+    /// advancing.
     mutating func request(_ new: AcknowledgedMessage, at now: Instant) {
         guard let index = acknowledgedMessages.firstIndex(where: { $0.peer == new.peer }) else {
             return acknowledgedMessages.append(new)

@@ -7,9 +7,9 @@
 ///   message 2   version kind  receiver(4) sender(4)  Noise: e, s, intro   proof(16)  188 bytes
 ///   message 3   version kind  receiver(4)            Noise: s, intro      proof(16)  152 bytes
 ///   whole       version kind  receiver(4) counter(8) ciphertext, tag(16)
-///   fragment    the same; inside: number(8) length(4) place(2) chunk
+///   fragment    the same; inside: number(8) length(4) index(2) chunk
 ///   tracked     a fragment that asks for a receipt
-///   receipt     as whole; inside: number(8) places(16)
+///   receipt     as whole; inside: number(8) bitmap(16)
 /// ```
 ///
 /// Every datagram has 152 bytes free for a message 3 in front of it. Message 1 is as long as
@@ -28,6 +28,7 @@ extension DatagramKind {
     var isHandshake: Bool { self == .message1 || self == .message2 || self == .message3 }
 }
 
+/// The lengths of datagrams and their parts, in bytes.
 enum DatagramSize {
     /// The largest datagram. IPv6 guarantees 1,280 bytes, of which 48 are headers.
     static let max = 1_200

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The sender of a dropped datagram gets no reply, because that would reveal this host. Most causes
-/// also occur in a healthy network; the counts show persistent faults.
+/// Why a datagram was dropped. The sender of a dropped datagram gets no reply, because that would
+/// reveal this host. Most causes also occur in a healthy network; the counts show persistent
+/// faults.
 public enum DropCause: Int, CaseIterable, Sendable {
     /// Too short, too long, or of an unknown kind.
     case malformed
@@ -29,6 +30,7 @@ public enum DropCause: Int, CaseIterable, Sendable {
     case incomplete
 }
 
+/// The number of dropped datagrams for each cause.
 public struct DropCounts: Sendable, Equatable {
     private var counts = [UInt64](repeating: 0, count: DropCause.allCases.count)
 

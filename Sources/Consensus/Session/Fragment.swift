@@ -5,7 +5,7 @@
 /// ```
 ///   0  8  number of the message, chosen by the sender
 ///   8  4  length of the message
-///  12  2  place: this chunk starts at place × 1,004
+///  12  2  index: this chunk starts at index × 1,004
 ///  14     chunk: 1,004 bytes; the last one is shorter
 /// ```
 ///

@@ -2,6 +2,7 @@
 
 import ElectTypes
 
+/// The keys and counters of an established session, which encrypt and decrypt its datagrams.
 struct LiveSession: Sendable {
     let description: EstablishedSession
     /// The number of this session in received datagrams.
@@ -14,8 +15,8 @@ struct LiveSession: Sendable {
 
     /// The HMAC of message 1, by which the responder recognises a late copy.
     let message1Proof: [UInt8]
-    /// The responder recognises a copy by it. The initiator sends it with each datagram until the
-    /// first reply.
+    /// The last handshake message. The initiator puts it before each datagram until the first reply
+    /// arrives, and the responder keeps it to recognise those repetitions.
     private(set) var message3: [UInt8]
     private(set) var window = ReplayWindow()
     private(set) var sealed: UInt64 = 0

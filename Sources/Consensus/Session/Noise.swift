@@ -3,6 +3,7 @@
 internal import Crypto
 public import Paxos
 
+/// Why a handshake message was rejected.
 enum HandshakeError: Error, Equatable {
     /// Shorter than its keys and tags.
     case truncated

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The source address of each member's newest datagram.
+/// Detects that a member has moved, from the source address of its newest datagram.
 ///
-/// The owner learns once whether this address is in the member list, and again when this changes:
+/// The caller learns once whether that address is in the member list, and again when this changes:
 ///
 ///     n1 sends from 9    not an address of n1    elsewhere
 ///     n1 sends from 9    reported already
@@ -33,8 +33,8 @@ public struct ObservedAddresses<Node: Hashable & Sendable, Address: Hashable & S
     /// Must be called when the addresses of members have changed.
     public mutating func reset() { observations = [] }
 
-    /// Notes the source of an authenticated datagram. Returns a change that the owner does not
-    /// know.
+    /// Records the source of an authenticated datagram. Returns whether the member is at a listed
+    /// address or elsewhere, or nil if that has been reported already.
     ///
     /// - Parameter known: returns, for each name in the member's entry, the addresses to which it
     ///   resolves; nil if the node is not a member. While a name is not resolved, `elsewhere` is

@@ -6,7 +6,7 @@ import Paxos
 // Long messages without receipts: those to release 0.3.0 and older, and the proposal of the first
 // decree. All other decrees use `AcknowledgedMessage`.
 //
-// The first copy of a long message leaves at once. If the owner sends the same bytes again, a link may
+// The first copy of a long message leaves at once. If the caller sends the same bytes again, a link may
 // be too narrow for that: its queue would drop the same fragments each time, and heartbeats with them.
 // The receiver does not report which fragments it has. So each repetition is half as fast as the one
 // before, until the link carries it:
@@ -16,9 +16,9 @@ import Paxos
 //     repetition 2    |   |   |   |   |   |   |   |   every 4 ms, and so on up to 64 ms
 //
 // While a repetition is under way, requests for another one are ignored. An outage slows the repetitions
-// too. Only the owner can recognize one, and may then have one more copy sent at once.
+// too. Only the caller can recognize one, and may then have one more copy sent at once.
 
-/// A message of many fragments that was sent to a peer lately.
+/// A recently sent message of many fragments, kept so that its repetitions can be slowed down.
 struct PacedMessage: Sendable {
     let peer: PublicKey
     let bytes: [UInt8]
@@ -34,9 +34,10 @@ struct PacedMessage: Sendable {
 
     /// Every queue has room for a message of this length, such as the heartbeat of 200 members.
     static let burstBytes = 2 * Fragment.chunkBytes
-    /// As many as the receiver collects.
+    /// As many messages as the receiver can reassemble at once.
     static let perPeerMax = Reassembly.messagesMax
-    /// Longer than the time between two heartbeats, at which a leader offers its decree.
+    /// How long a message is remembered. A leader repeats its decree with each heartbeat, so this
+    /// is longer than any heartbeat interval.
     static let retention = Span.seconds(30)
     static let firstGap = Span.milliseconds(2)
     /// About 140 kbit/s. The longest message then takes less than half of `Reassembly.timeout`.
@@ -81,7 +82,7 @@ struct PacedMessage: Sendable {
         let fragment = Fragment.plaintext(of: bytes, number: number, index: nextIndex % count)
         nextIndex = nextIndex + 1
         remainingFragments = remainingFragments - 1
-        // All silent peers are due at the same moments, so that hundreds of them wake the owner once.
+        // All silent peers are due at the same moments, so that hundreds of them wake the caller once.
         let tick = Span(nanoseconds: now.nanoseconds % Self.longestGap.nanoseconds)
         let gap =
             sharing.map { Self.firstGap * ($0 << min(repetitions, 5)) } ?? Self.longestGap - tick
@@ -92,7 +93,8 @@ struct PacedMessage: Sendable {
 }
 
 extension Sessions {
-    /// Returns the place of this message if the peer was sent it lately. Otherwise notes it.
+    /// Returns the index of this message if it was recently sent to the peer. Otherwise remembers
+    /// it, and returns nil.
     ///
     /// The bytes are compared because a reply, such as a Promise, has a new number each time.
     mutating func findOrRemember(

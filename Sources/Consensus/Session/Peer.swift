@@ -3,6 +3,7 @@
 import ElectTypes
 public import Paxos
 
+/// The protocol versions that a host supports.
 public struct VersionRange: Hashable, Sendable {
     public let oldest: UInt8
     public let newest: UInt8
@@ -14,6 +15,7 @@ public struct VersionRange: Hashable, Sendable {
     }
 }
 
+/// Who a peer is, according to its handshake.
 public struct PeerIdentity: Hashable, Sendable {
     public let key: PublicKey
     /// The handshake does not prove the name.
@@ -21,9 +23,10 @@ public struct PeerIdentity: Hashable, Sendable {
     public let versions: VersionRange
 }
 
+/// The addresses and sessions of one peer.
 struct PeerState: Sendable {
     let key: PublicKey
-    /// Empty if it is not a member.
+    /// The peer's addresses in the member list; empty if it is not a member.
     private(set) var configured: [SocketAddress] = []
     /// The source of its newest datagram.
     private(set) var roamed: SocketAddress?
@@ -45,7 +48,7 @@ struct PeerState: Sendable {
     var keys: PeerKeyStatus?
     /// When to check again whether the peer has the newest cluster key.
     var keyProbeAt = Instant.never
-    /// No suspicion starts a handshake before this time.
+    /// Limits how often missing replies or undecryptable datagrams start a new handshake.
     var nextHandshakeAllowedAt = Instant.zero
 
     init(key: PublicKey) { self.key = key }
@@ -65,7 +68,7 @@ struct PeerState: Sendable {
         sessions.firstIndex { $0.localIndex != lastUsedSession }
     }
 
-    /// Notes the source of the peer's newest datagram as one more address. It never replaces the
+    /// Records the source of the peer's newest datagram as one more address. It never replaces the
     /// configured ones, because an attacker can send a captured datagram from another address.
     mutating func heard(from source: SocketAddress) {
         if roamed != source {

@@ -8,7 +8,7 @@ struct OutgoingHandshake: Sendable {
     /// Message 1 goes to all addresses at once, because any of them may be unreachable.
     var endpoints: [SocketAddress]
     /// The peer at these addresses; nil if its key is unknown. The session with any other peer that
-    /// replies is kept, and reported to the owner.
+    /// replies is kept, and reported to the caller.
     let expected: PublicKey?
     /// Whether to give up after the current message 1, because the peer may be gone.
     var isSingleAttempt: Bool

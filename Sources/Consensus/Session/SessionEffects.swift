@@ -3,29 +3,33 @@
 public import ElectTypes
 public import Paxos
 
-/// The owner must send the datagrams, and then handle the events in order.
+/// The output of `Sessions`. The caller must send the datagrams, and then handle the events in
+/// order.
 public struct SessionEffects: Sendable, Equatable {
     public internal(set) var outgoing: [Outgoing] = []
     public internal(set) var events: [SessionEvent] = []
 }
 
+/// A datagram to send, and its destination.
 public struct Outgoing: Sendable, Hashable {
     /// At most 1,200 bytes.
     public let datagram: [UInt8]
     public let endpoint: SocketAddress
 }
 
+/// The encrypted datagrams of one message.
 public struct Sealed: Sendable, Equatable {
     /// The number for sending the same bytes again.
     public let number: UInt64
     public let outgoing: [Outgoing]
 }
 
+/// Something that the caller of `Sessions` must handle, or may want to log.
 public enum SessionEvent: Sendable, Hashable {
     /// A decrypted message. It may arrive twice, if the peer did not receive the reply.
     case message([UInt8], over: EstablishedSession, from: SocketAddress)
 
-    /// The owner must send its Hello *at once*, in either role: the peer may not know the session
+    /// The caller must send its Hello *at once*, in either role: the peer may not know the session
     /// before it receives a datagram.
     case established(EstablishedSession, from: SocketAddress)
 
@@ -48,6 +52,7 @@ public enum SessionEvent: Sendable, Hashable {
     case ended(EstablishedSession)
 }
 
+/// Describes a session to the caller, without its keys.
 public struct EstablishedSession: Sendable, Hashable {
     public let peer: PeerIdentity
     public let role: HandshakeRole
@@ -60,6 +65,7 @@ public struct EstablishedSession: Sendable, Hashable {
     public let established: Instant
 }
 
+/// Whether this host or the peer began a handshake.
 public enum HandshakeRole: Sendable, Hashable {
     case initiator
     case responder

@@ -2,7 +2,7 @@
 
 import ElectTypes
 
-/// Only tests change them.
+/// The timeouts and capacities of `Sessions`. Only tests change them.
 struct SessionLimits: Sendable, Equatable {
     /// The first delay before message 1 is repeated. It doubles each time…
     var retryFirst = Span.milliseconds(10)
@@ -30,14 +30,15 @@ struct SessionLimits: Sendable, Equatable {
     /// A session ends this long after its cluster key was removed.
     var removedKeyLifetime = Span.seconds(5)
     var keyProbeInterval = Span.seconds(600)
-    /// The shortest time between handshakes that a suspicion starts.
+    /// The shortest time between handshakes that are started because a peer seems to have lost its
+    /// session.
     var suspicionInterval = Span.seconds(1)
-    /// The same time, after another host has replied at the peer's address.
+    /// Replaces `suspicionInterval` after another host has replied at the peer's address.
     var wrongPeerInterval = Span.seconds(30)
     var helloInterval = Span.milliseconds(10)
     /// A peer that is not a member is forgotten after this silence.
     var nonMemberLifetime = Span.seconds(300)
-    /// One more session ends the oldest that the peer does not use.
+    /// Beyond this number, a new session ends the oldest one that the peer does not use.
     var sessionsPerPeerMax = 4
     /// Includes peers that are not members.
     var peersMax = 256

@@ -3,7 +3,7 @@
 public import ElectTypes
 public import Paxos
 
-// Before the first decree, the owner knows addresses but no keys, so any peer that replies is
+// Before the first decree, the caller knows addresses but no keys, so any peer that replies is
 // accepted. If such a peer becomes silent, this host also tries the address at which it was found:
 //
 //     begin at B ──▶ n2 replies from B       B is where n2 was found
@@ -48,7 +48,7 @@ extension Sessions {
         )
     }
 
-    /// Starts a handshake with a member for which the owner has a message but no session. Unlike
+    /// Starts a handshake with a member for which the caller has a message but no session. Unlike
     /// `begin`, it gives up after a few seconds.
     public mutating func demand(
         _ peer: PublicKey,
@@ -214,8 +214,8 @@ extension Sessions {
 //       message 3 and Hello  ─────────▶  session
 //                  ◀───────────────────  Hello
 //
-// They never change an existing session: message 1 may be a recording, and the responder does not
-// know before message 3.
+// These messages never change an existing session, because message 1 may be a replay, and the
+// responder cannot know that before message 3.
 
 extension Sessions {
     mutating func receiveMessage1(
@@ -271,8 +271,8 @@ extension Sessions {
         return nil
     }
 
-    /// The initiator makes a new message 1 by then, so the old one can only be a recording when it
-    /// comes again.
+    /// Drops the handshakes whose message 3 has not arrived in time. The initiator has made a new
+    /// message 1 by then, so the old one can only be a replay if it arrives again.
     private mutating func forgetHalfOpen(at now: Instant) {
         while let oldest = halfOpen.first, now - oldest.begun >= limits.halfOpenLifetime {
             recordUnfinished(halfOpen.removeFirst())
@@ -284,11 +284,13 @@ extension Sessions {
         unfinished.append(Self.proof(of: half.message1))
     }
 
-    /// Members have priority, so that recorded messages from elsewhere cannot block them.
+    /// Makes room for another half-open handshake. Members have priority, so that replayed messages
+    /// from elsewhere cannot block them.
     private mutating func makeRoom(for source: SocketAddress, at now: Instant) -> Bool {
         let sameSource = halfOpen.indices.filter { halfOpen[$0].source == source }
         if sameSource.count >= limits.halfOpenMaxPerSource {
-            // The first may be a recording that pretends to come from there.
+            // The oldest one may be a replay with a forged source, so it is replaced after a round
+            // trip.
             guard now - halfOpen[sameSource[0]].begun >= limits.roundTrip else { return false }
             recordUnfinished(halfOpen.remove(at: sameSource[0]))
         }

@@ -25,7 +25,8 @@ extension Sessions {
         return earliest == .never ? nil : earliest
     }
 
-    /// An early or late call does no harm.
+    /// Does what is due: expires and renews sessions, repeats handshakes, and sends paced
+    /// fragments. An early or late call does no harm.
     public mutating func wake(
         at now: Instant,
         using random: inout some RandomNumberGenerator
@@ -109,7 +110,7 @@ extension Sessions {
             }
             guard hasExpired else { continue }
             peers.remove(at: peerIndex)
-            // The owner still wants a session with the host at these addresses.
+            // The caller still wants a session with the host at these addresses.
             let again = begin(at: peer.found, expecting: nil, at: now, using: &random)
             effects.outgoing += again.outgoing
         }
@@ -167,7 +168,8 @@ extension Sessions {
         return min(silent, session.endsAt ?? .never)
     }
 
-    /// Returns `never` for a time after `limit`, which saves the search among the handshakes.
+    /// When the peer's session needs new keys. Returns `never` for a time after `limit`, which
+    /// saves the search among the handshakes.
     private func rekeyTime(of peer: PeerState, by limit: Instant) -> Instant {
         guard let session = peer.sessions.last else { return .never }
         let described = session.description

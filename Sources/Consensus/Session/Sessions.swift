@@ -5,7 +5,7 @@ public import Paxos
 
 /// All encrypted sessions of a host; see "Sessions" in docs/wire-format.adoc.
 ///
-/// The owner sends the datagrams that it gets back, and calls `wake` at `deadline`. Time and random
+/// The caller sends the datagrams that it gets back, and calls `wake` at `deadline`. Time and random
 /// numbers are arguments, so a simulated run can be repeated exactly.
 ///
 /// ```
@@ -44,7 +44,7 @@ public struct Sessions: Sendable {
     public internal(set) var drops = DropCounts()
 
     /// - Parameters:
-    ///   - keepsSeveralKeys: whether the owner keeps an old key until all members have the new one.
+    ///   - keepsSeveralKeys: whether the caller keeps an old key until all members have the new one.
     ///   - random: also used for the first message number, because a peer may still have fragments
     ///     of an earlier run.
     public init(
@@ -94,8 +94,8 @@ public struct Sessions: Sendable {
         position(of: peer).map { peers[$0].paths.hasAnswered(at: address) } ?? false
     }
 
-    /// An empty list means that the peer is no longer a member: its sessions continue, but no
-    /// handshake is started.
+    /// Sets the addresses of a member. An empty list means that the peer is no longer a member: its
+    /// sessions continue, but no handshake is started.
     public mutating func setEndpoints(_ endpoints: [SocketAddress], of peer: PublicKey) {
         guard peer != key else { return }
         guard let peerIndex = position(of: peer) else {

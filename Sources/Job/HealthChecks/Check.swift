@@ -10,7 +10,8 @@ final class Check {
     private enum Test {
         case command(CommandGuard)
         case query(UInt64)
-        /// The time was over. A process that waits for a hung disk survives SIGKILL.
+        /// The command has timed out and was killed, but has not ended yet. A process that waits
+        /// for a hung disk survives SIGKILL.
         case killed(CommandGuard)
     }
 
@@ -33,7 +34,7 @@ final class Check {
     private var failures = 0
     private var lastFailure: String?
     private(set) var due = Instant.zero
-    /// Nil before the first result.
+    /// What to report to electd; nil before the first result.
     private(set) var report: SetReady?
 
     /// If this process wakes later than this, the whole host may have stood still.
@@ -53,8 +54,9 @@ final class Check {
 
     func advance(at now: Instant) {
         runTests(at: now)
-        // Until then electd may have the result of an earlier checker. Afterwards the host is not
-        // ready in any case, and its status must say why.
+        // A new checker holds back its first failures while electd may still have a valid result of
+        // the previous checker. Once that has expired, the host is not ready anyway, and its status
+        // must say why.
         if report == nil, let lastFailure, began + settings.validity <= now {
             updateReport(lastFailure)
         }

@@ -7,11 +7,11 @@ import Glibc
 import Linux
 import SystemPackage
 
-/// Asks systemd for the state of units, without a new process for each question. It never waits.
+/// Asks systemd for the state of units, without a new process for each query. It never waits.
 package protocol UnitStateQueries: AnyObject {
     /// Readable when an answer may have arrived.
     var descriptor: Int32? { get }
-    /// Returns the number of the question; nil if it cannot be sent.
+    /// Returns the number of the query; nil if it cannot be sent.
     func ask(_ unit: String) -> UInt64?
     func nextAnswer() -> (query: UInt64, isActive: Bool)?
 }
@@ -21,7 +21,8 @@ package struct Checker {
     private let units: (any UnitStateQueries)?
     private let log: (String) -> Void
     private let notifier = Notifier(mayBeWrapped: true)
-    /// It has no effect, but its reply tells of a reload.
+    /// Sent while no check has a result. electd ignores it, but its reply shows whether the
+    /// configuration was reloaded.
     private static let placeholderReport = SetReady(name: "Unit=", isReady: true)
     /// Sandboxes such as gVisor refuse netlink's notifications, so there the links are polled.
     private static let linkPollInterval = Span.milliseconds(100)
@@ -52,7 +53,8 @@ package struct Checker {
         }
     }
 
-    /// A check that stays keeps its result, and its running test.
+    /// Creates the checks of a configuration. One that was configured before keeps its result and
+    /// its running test.
     private func checks(
         of configuration: Configuration,
         keeping old: [Check]

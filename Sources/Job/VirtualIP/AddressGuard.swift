@@ -54,7 +54,7 @@ package struct AddressGuard {
         return Set(lines.map { String(decoding: $0, as: UTF8.self) })
     }
 
-    // The side of the holder.
+    // MARK: Called by the holder of an address
 
     static var isUnderRun: Bool { !inheritedPipes.isEmpty }
 

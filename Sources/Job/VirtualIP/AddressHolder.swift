@@ -21,7 +21,8 @@ struct AddressHolder: ~Copyable {
 
     private let virtualIP: InterfaceAddress
     private let pagePath: String
-    /// For hosts without systemd. Otherwise electd-switch watches the carrier.
+    /// Reports a lost carrier to electd. Hosts without systemd need this, because they have no
+    /// electd-switch to watch the carrier.
     private let readiness: ReadyReporter
     /// Set only under `electctl run`. electd-switch checks a unit's address itself, and a standalone
     /// holder is never told to stop, so a hand-over would wait for it in vain.

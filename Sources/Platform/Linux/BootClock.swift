@@ -7,6 +7,7 @@ internal import CLinux
 internal import Glibc
 internal import SystemPackage
 
+/// The clock of all leases and deadlines, and the IDs that say whether two readings are comparable.
 public enum BootClock {
     /// Nanoseconds since the host booted, suspend included.
     public static func now() -> Int64 { clinux_boot_time() }

@@ -8,7 +8,9 @@ internal import CLinux
 internal import Glibc
 internal import SystemPackage
 
+/// Waits for the descendants of this process, and sends signals to them.
 public enum Children {
+    /// A child has ended, or was stopped.
     public struct StateChange: Equatable, Sendable {
         public var process: Int32
         /// The exit status, or 128 plus the signal that ended it; nil if it stopped (SIGSTOP).

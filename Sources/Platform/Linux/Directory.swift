@@ -77,7 +77,8 @@ public struct Directory: ~Copyable, Sendable {
         }
     }
 
-    /// In a directory of another user root follows no link, which could lead to any file of root.
+    /// Opens a file of this directory. If the directory belongs to another user, root follows no
+    /// symbolic link, because that user could point it at any of root's files.
     public func open(_ name: String, _ access: File.Access = .read) throws(SystemError) -> File {
         let extra = newOwner?.user ?? 0 == 0 ? 0 : CLINUX_NO_FOLLOW
         return try File.open(in: owned.number, name, access, extra, path: path(of: name))
@@ -160,6 +161,7 @@ public struct Directory: ~Copyable, Sendable {
 // R1, one process for each state directory. The lock is on the open directory (flock), so it needs
 // no file and ends with the process. /proc/locks names the holder.
 
+/// Why a directory could not be locked.
 public enum LockError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The process ID of the holder, if the kernel tells.
     case locked(path: String, holder: Int32?)
@@ -182,7 +184,7 @@ public enum LockError: Error, Equatable, Sendable, CustomStringConvertible {
 }
 
 extension Directory {
-    /// Locks the directory until this value ends.
+    /// Locks the directory until this value is destroyed.
     public func lock() throws(LockError) {
         let locked = clinux_lock(descriptor.rawValue)
         if locked == 0 { return }

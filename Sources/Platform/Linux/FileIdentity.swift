@@ -2,6 +2,7 @@
 
 package import SystemPackage
 
+/// The device and inode of a file, which show whether a path still leads to the same file.
 public struct FileIdentity: Hashable, Sendable {
     private let device: DeviceID
     private let inode: Inode

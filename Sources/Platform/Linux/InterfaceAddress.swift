@@ -3,6 +3,7 @@
 internal import CLinux
 internal import SystemPackage
 
+/// An IP address on a network interface of this host. Virtual IPs are added and removed through it.
 public struct InterfaceAddress: Hashable, Sendable {
     public var interface: String
 
@@ -15,8 +16,8 @@ public struct InterfaceAddress: Hashable, Sendable {
     /// 0…32 for IPv4, 0…128 for IPv6.
     public var prefixLength: Int
 
-    /// Whether the address expires as soon as one that follows a lease. The host's own addresses
-    /// are permanent, or last longer (DHCP).
+    /// Whether the address looks like a virtual IP of electd, because it expires within about a
+    /// minute. The host's own addresses are permanent, or last longer (DHCP).
     public var isFloating = false
 
     /// The longest lease, and a margin.
@@ -70,7 +71,8 @@ public struct InterfaceAddress: Hashable, Sendable {
         }
     }
 
-    /// Whether this text is the number of one address, and no interface of this host has it.
+    /// Whether the text is a numeric address that no interface of this host has. False for a name,
+    /// a wildcard and loopback.
     package static func isAbsent(_ host: String) -> Bool {
         guard let address = SocketAddress(numericHost: host, port: 0), let present = try? all()
         else { return false }

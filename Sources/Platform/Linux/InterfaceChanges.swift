@@ -3,6 +3,7 @@
 internal import CLinux
 public import SystemPackage
 
+/// Becomes readable when a network interface or one of its addresses changes (rtnetlink(7)).
 public struct InterfaceChanges: ~Copyable {
     private let owned: OwnedDescriptor
 

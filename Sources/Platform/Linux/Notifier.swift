@@ -108,6 +108,7 @@ public final class Notifier {
     }
 }
 
+/// The datagram socket to `$NOTIFY_SOCKET`.
 private struct ManagerSocket {
     private let descriptor: Int32
     private let address: sockaddr_un

@@ -19,6 +19,8 @@ public struct Interest: OptionSet, Sendable {
     public static let writable = Interest(rawValue: UInt32(CLINUX_WRITABLE))
 }
 
+/// A descriptor that `Poller.wait` has found ready, identified by the token under which it was
+/// added.
 public struct Ready: Equatable, Sendable {
     public var token: UInt64
 
@@ -35,6 +37,7 @@ public struct Ready: Equatable, Sendable {
     public var error: Bool { state & UInt32(CLINUX_ERROR) != 0 }
 }
 
+/// Waits for many descriptors at once (epoll(7)).
 public struct Poller: ~Copyable {
     private let descriptor: OwnedDescriptor
     private var ready: [Ready] = []

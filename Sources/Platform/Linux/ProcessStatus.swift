@@ -12,7 +12,8 @@ package struct ProcessStatus: Equatable, Sendable {
     package let isInUninterruptibleSleep: Bool
     /// Whether it has CAP_NET_ADMIN.
     package let mayConfigureNetwork: Bool
-    /// It grows whenever the thread has run.
+    /// Changes whenever the thread has run, so two equal statuses mean that it has made no
+    /// progress.
     private let contextSwitches: String
 
     /// Returns nil if the thread has ended or is hidden.

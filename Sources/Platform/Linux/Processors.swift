@@ -2,7 +2,7 @@
 
 internal import CLinux
 
-/// Only benchmarks need this (sched_setaffinity(2)).
+/// The processors on which a thread may run (sched_setaffinity(2)). Only benchmarks need this.
 public struct Processors: Equatable, Sendable {
     private var words = [UInt64](repeating: 0, count: Self.wordCount)
     private static let wordCount = Int(CLINUX_PROCESSOR_WORDS)

@@ -7,6 +7,7 @@ internal import CLinux
 internal import Synchronization
 public import SystemPackage
 
+/// Why a host name could not be resolved.
 public enum ResolverError: Error, Equatable, Sendable, CustomStringConvertible {
     case failed(host: String, reason: String)
 
@@ -21,6 +22,7 @@ public enum ResolverError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 }
 
+/// The result of the lookup that was started under `id`.
 public struct ResolverAnswer: Sendable {
     public var id: UInt64
 
@@ -28,6 +30,7 @@ public struct ResolverAnswer: Sendable {
     public var result: Result<[SocketAddress], ResolverError>
 }
 
+/// Resolves host names in the background. Its descriptor becomes readable when there are answers.
 public struct Resolver: ~Copyable {
     /// May block. The port is set afterwards.
     public typealias LookUp = @Sendable (String) throws(ResolverError) -> [SocketAddress]
@@ -87,7 +90,7 @@ public struct Resolver: ~Copyable {
         var port: UInt16
     }
 
-    /// Lives on if a thread hangs.
+    /// The state that the threads share with the loop. It outlives the resolver if a thread hangs.
     private final class Shared: Sendable {
         struct State {
             var waiting: [Query] = []

@@ -6,6 +6,7 @@
 public import CLinux
 internal import SystemPackage
 
+/// The memory order of an atomic load, as in C11.
 @frozen public enum LoadOrdering: Sendable {
     case relaxed
 
@@ -13,6 +14,7 @@ internal import SystemPackage
     case acquire
 }
 
+/// The memory order of an atomic store, as in C11.
 @frozen public enum StoreOrdering: Sendable {
     case relaxed
 
@@ -20,6 +22,7 @@ internal import SystemPackage
     case release
 }
 
+/// The memory order of a fence, as in C11.
 @frozen public enum Fence: Sendable {
     /// Earlier loads happen before all later accesses.
     case acquire

@@ -2,7 +2,8 @@
 
 internal import CLinux
 
-/// All signals are blocked in the thread, and the process may end before it.
+/// Runs `body` on a new, detached thread. All signals are blocked in the thread, and the process
+/// may end before it.
 package func startThread(
     stackBytes: Int,
     _ body: @escaping @Sendable () -> Void
@@ -20,6 +21,7 @@ package func startThread(
     try checked(started, "pthread_create")
 }
 
+/// Carries a closure through the context pointer of pthread_create(3).
 private final class ThreadBody: Sendable {
     let run: @Sendable () -> Void
 

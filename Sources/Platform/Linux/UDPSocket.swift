@@ -10,6 +10,7 @@
 internal import CLinux
 public import SystemPackage
 
+/// What the kernel did with a datagram.
 public enum SendResult: Equatable, Sendable {
     /// The kernel accepted the datagram. It may still be lost.
     case sent
@@ -21,6 +22,7 @@ public enum SendResult: Equatable, Sendable {
     case failed(Errno)
 }
 
+/// The length and source of a datagram that was received into the caller's buffer.
 public struct Arrival: Equatable, Sendable {
     public var count: Int
 
@@ -31,13 +33,14 @@ public struct Arrival: Equatable, Sendable {
     public var isTruncated: Bool
 }
 
+/// A bound, non-blocking UDP socket.
 public struct UDPSocket: ~Copyable {
     private let owned: OwnedDescriptor
 
     /// The peers on whose port no process listened, until `drainErrors` returns them.
     private var unreachable: [SocketAddress] = []
 
-    /// Later peers are dropped.
+    /// Further reports are dropped, so that forged ICMP messages cannot use up memory.
     private static let unreachableMax = 64
 
     public static let receiveBufferBytes = 1 << 20

@@ -7,6 +7,7 @@
 internal import CLinux
 public import SystemPackage
 
+/// Why a Unix socket could not be opened for listening.
 public enum ListenError: Error, Equatable, Sendable, CustomStringConvertible {
     case inUse(String)
 
@@ -40,6 +41,7 @@ public enum ListenError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 }
 
+/// A listening Unix stream socket, created here or inherited from the service manager.
 public struct UnixListener: ~Copyable {
     private let owned: OwnedDescriptor
 

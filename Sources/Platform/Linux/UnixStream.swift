@@ -7,6 +7,7 @@
 internal import CLinux
 public import SystemPackage
 
+/// The result of one read from a stream.
 public enum Received: Equatable, Sendable {
     /// At least one byte.
     case bytes(Int)
@@ -17,6 +18,7 @@ public enum Received: Equatable, Sendable {
     case closed
 }
 
+/// The result of a write to a Unix socket.
 public enum Sent: Equatable, Sendable {
     /// Perhaps not all bytes.
     case bytes(Int)
@@ -27,6 +29,7 @@ public enum Sent: Equatable, Sendable {
     case closed
 }
 
+/// One end of a connection over a Unix socket.
 public struct UnixStream: ~Copyable, Sendable {
     private let owned: OwnedDescriptor
 
@@ -108,6 +111,7 @@ public struct UnixStream: ~Copyable, Sendable {
 // SO_PEERCRED has only the primary group, so supplementary groups need SO_PEERGROUPS. Both describe
 // the peer at the time when it connected.
 
+/// The process at the other end of a Unix socket, as the kernel identifies it.
 public struct PeerCredentials: Hashable, Sendable {
     /// 0 if the process is in another PID namespace.
     public var process: Int32

@@ -3,8 +3,8 @@
 internal import CLinux
 public import SystemPackage
 
-/// Another thread wakes a loop by this event (eventfd(2)). Several signals before `clear()` count
-/// as one.
+/// Lets another thread wake an event loop (eventfd(2)). Several signals before `clear()` count as
+/// one.
 public struct WakeEvent: ~Copyable, Sendable {
     private let owned: OwnedDescriptor
 

@@ -11,6 +11,7 @@
 internal import Synchronization
 public import SystemPackage
 
+/// The result of the job that was submitted under `id`.
 public struct Completion: Equatable, Sendable {
     public var id: UInt64
 
@@ -19,6 +20,8 @@ public struct Completion: Equatable, Sendable {
     public var duration: Span
 }
 
+/// Runs blocking jobs on a thread of its own. Its descriptor becomes readable when one has
+/// completed.
 public struct Worker: ~Copyable, Sendable {
     /// May block. Its error is in the `Completion`.
     public typealias Job = @Sendable () throws(SystemError) -> Void
@@ -68,7 +71,7 @@ public struct Worker: ~Copyable, Sendable {
         }
     }
 
-    /// Lives on if a job hangs.
+    /// The state that the thread shares with the loop. It outlives the worker if a job hangs.
     private final class Shared: Sendable {
         struct State {
             var waiting: [(id: UInt64, job: Job)] = []

@@ -11,6 +11,7 @@ internal import Session
 internal import StateStore
 internal import RecordFormat
 
+/// Whether the daemon is stopping or restarting, and with which code it will exit.
 struct Lifetime {
     /// The exit code; nil while the process continues to run.
     private(set) var exit: ExitCode?
@@ -133,7 +134,8 @@ extension Node {
         lifetime.end(with: .removed)
     }
 
-    /// Stores that this cluster has kept a leader beside a survivor (R25, recovery).
+    /// Stores the voters that were recovered by mistake, while this cluster still had a leader
+    /// (R25, recovery).
     func storeOutlived() {
         let survivors = replica.outlived
         guard survivors != state.outlived,

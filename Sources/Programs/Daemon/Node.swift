@@ -16,7 +16,7 @@ internal import Wire
 /// Runs one replica: passes input and the current time to it, and carries out the effects in their
 /// order. The replica decides everything.
 ///
-///     input ──▶ step ──▶ withdraw ▶ write ▶ send ▶ publish ▶ tell
+///     input ──▶ step ──▶ withdraw ▶ write ▶ send ▶ publish ▶ emit
 ///       ▲                             │
 ///       └── stored ──── worker ◀──────┘
 final class Node {
@@ -203,7 +203,7 @@ final class Node {
             switch event {
             case .message(let bytes, let session, let source):
                 let node = NodeID(session.peer)
-                // Note the address first, because the reply to the message may go there.
+                // Check the address first, because the reply to the message may go there.
                 checkSourceAddress(of: node, source, at: now)
                 checkName(of: node, at: source, at: now)
                 receive(bytes, from: node, over: session, at: now)

@@ -5,13 +5,15 @@ internal import Control
 internal import ElectTypes
 internal import Wire
 
+/// The parts of the configuration that the node needs while it runs.
 struct NodeSettings {
     var join: [String]
-    /// At the start. `JobControl` has the present value.
+    /// The value at the start. After a reload, only `JobControl` has the present one.
     let holdLimit: Span
     var restartGrace = Span.zero
     var switchDirectory = ""
-    /// electd-switch applies it. The daemon needs it for the silence that the job survives.
+    /// `StopGuard=`, which electd-switch applies. The daemon needs it to calculate the outage
+    /// tolerance.
     var stopGuard: Span?
     var moveAfter = Span.zero
     var versions: ClosedRange<UInt8> = WireVersion.supported

@@ -11,6 +11,7 @@ public import Paxos
 internal import Session
 public import RecordFormat
 
+/// Why a state directory cannot be used to create a cluster.
 public enum BootstrapError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The host belongs to a cluster of these members.
     case isMember(path: String, cluster: ClusterID, members: [String])
@@ -50,6 +51,7 @@ public enum BootstrapError: Error, Equatable, Sendable, CustomStringConvertible 
     }
 }
 
+/// What `prepareToBootstrap` has done, and the identity of this host.
 public enum BootstrapResult: Hashable, Sendable {
     case prepared(NodeID)
     /// The directory was already prepared with the same list.
@@ -154,7 +156,8 @@ private func compare(
 }
 
 extension InitialList {
-    /// The record drops the list with the first decree, but a container runs `init` at each start.
+    /// A separate file keeps the list, because the record drops it with the first decree, and a
+    /// container repeats `init` at each start.
     fileprivate static let file = "founders"
 
     fileprivate var lines: [UInt8] { entries.flatMap { Array("\($0.text)\n".utf8) } }
@@ -179,7 +182,7 @@ extension InitialList.Entry {
 }
 
 extension Directory {
-    /// Both files are durable, or neither exists.
+    /// Creates a key pair and its first record. Both files are durable, or neither exists.
     public func makeIdentity(
         name: String,
         origin: Origin

@@ -5,7 +5,7 @@ public import Linux
 internal import Paxos
 internal import RecordFormat
 
-/// A host and its cluster, by the state directory. It can be read while electd runs.
+/// What the state directory says about a host and its cluster. It can be read while electd runs.
 public struct HostState: Sendable {
     private let record: Record
 

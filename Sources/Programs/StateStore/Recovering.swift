@@ -8,6 +8,7 @@ public import Linux
 internal import Paxos
 internal import RecordFormat
 
+/// Why `electctl recover` cannot use a state directory.
 public enum RecoveringError: Error, Equatable, Sendable, CustomStringConvertible {
     case nothing(path: String, reason: String)
     case root(RootError)

@@ -21,7 +21,7 @@ struct History: ~Copyable {
 
     /// The entries of this run, with their times. They are the last ones of `lines`.
     private var entriesOfThisRun: [(entry: HistoryEntry, at: Instant)] = []
-    /// By the wall clock, in Unix seconds.
+    /// When the host booted, in Unix seconds. It changes if the wall clock is set.
     private var bootTime: Int?
     private var last: ClusterState?
     private var newest: HistoryEntry?
@@ -139,6 +139,7 @@ struct History: ~Copyable {
     }
 }
 
+/// Reads and writes the file `history`. After the start, only the worker thread uses it.
 private final class HistoryFile: Sendable {
     private let directory: Directory
 

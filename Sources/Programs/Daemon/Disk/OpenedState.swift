@@ -18,6 +18,7 @@ internal import Session
 internal import StateStore
 internal import RecordFormat
 
+/// The locked state directory of a running daemon, and what was read from it at the start.
 struct OpenedState: ~Copyable {
     /// Holds the lock as long as the process lives.
     let directory: Directory
@@ -26,7 +27,7 @@ struct OpenedState: ~Copyable {
     let recordFile: RecordFile
     let warnings: [String]
     let wantedCluster: ClusterID?
-    /// As they were last read or written.
+    /// The contents of the files `outlived` and `leaving`, kept so that only changes are written.
     var outlived: [NodeID]
     var hasAskedToLeave: Bool
 

@@ -111,7 +111,8 @@ struct RecordWriter: ~Copyable {
     }
 }
 
-/// Only the worker uses this file; the lock is for the compiler.
+/// The file `record` with its two copies. Only the worker thread uses it; the lock merely makes it
+/// `Sendable`.
 final class RecordFile: RecordDestination {
     private let file: File
     private let slots: Mutex<RecordSlots<SHA256Digest>>

@@ -3,7 +3,8 @@
 internal import Linux
 internal import SystemPackage
 
-/// The owners of the descriptors share the poller.
+/// A shared reference to the poller, so that each part of the daemon can register its own
+/// descriptors.
 final class EventLoop {
     private var poller: Poller
 
@@ -34,6 +35,7 @@ final class EventLoop {
     }
 }
 
+/// Identifies the source of an event in the poller.
 enum Token {
     static let timer: UInt64 = 1
     static let signals: UInt64 = 2

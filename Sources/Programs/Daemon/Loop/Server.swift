@@ -16,6 +16,7 @@ internal import Linux
 internal import Paxos
 internal import SystemPackage
 
+/// Runs the event loop of the daemon, and dispatches each event to the node or the control socket.
 final class Server {
     private let loop: EventLoop
     private var timer: BootTimer
@@ -92,7 +93,8 @@ final class Server {
 
     var wasAskedToExit: Bool { node.lifetime.isStopping || node.lifetime.isRestarting }
 
-    /// Ends a debug build, so that every test with a real daemon finds such a bug.
+    /// Logs the timer that keeps the loop busy. A debug build also traps, so that every test with a
+    /// real daemon finds such a bug.
     private func reportSpin() {
         let owner = timers.first { $0.isDue(at: .now()) }?.owner ?? "the event loop"
         let text = "a deadline of \(owner) stays in the past: report this bug, and restart electd"

@@ -13,6 +13,7 @@ internal import Config
 internal import Election
 internal import Linux
 
+/// Caches the resolved addresses of the members, and schedules their lookups.
 struct AddressBook {
     struct Query: Equatable {
         var id: UInt64
@@ -89,7 +90,7 @@ struct AddressBook {
         return true
     }
 
-    /// Returns a message for each invalid address.
+    /// Replaces the addresses and names to resolve. Returns a message for each invalid one.
     mutating func setEndpoints(_ texts: [String], at now: Instant) -> [String] {
         var objections: [String] = []
         entries.removeAll { !texts.contains($0.text) }

@@ -121,7 +121,9 @@ extension KeyRing {
     }
 }
 
+/// Decides whether the cluster key may be rotated now, and which members still lack the new key.
 struct KeyChange {
+    /// Another member, as far as it matters for the rotation.
     struct Other {
         let id: NodeID
         let isUp: Bool
@@ -245,7 +247,8 @@ extension Node {
         )
     }
 
-    /// Continues `keyChangeInterval` after a change in an earlier run, whose end wrote the file of keys.
+    /// Keeps `keyChangeInterval` in force across a restart. The end of a rotation writes the file
+    /// of keys, so its modification time says when that was.
     func restoreKeyChangeTime() {
         let path = "\(state.directory.path)/\(StoredKeys.file)"
         guard !replacedKeys.isEmpty, let file = try? FileSystem.status(of: path) else { return }

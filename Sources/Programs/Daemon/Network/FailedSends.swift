@@ -30,7 +30,7 @@ struct FailedSends {
     }
 
     private var counts: [Failure: UInt64] = [:]
-    /// The addresses that were named since the last calm minute.
+    /// The addresses that have had their warning. A minute without a failure clears the list.
     private var named: [SocketAddress] = []
     private var failedAt = Instant.zero
     private var warnings: [String] = []

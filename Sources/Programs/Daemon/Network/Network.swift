@@ -14,6 +14,8 @@ internal import Paxos
 internal import Session
 internal import SystemPackage
 
+/// Connects the sockets, the resolver and the encrypted sessions, so that the node deals only with
+/// messages.
 struct Network: ~Copyable {
     struct Received {
         var events: [SessionEvent]
@@ -66,7 +68,7 @@ struct Network: ~Copyable {
         try loop.add(resolver.descriptor, .readable, token: Token.resolver)
     }
 
-    /// Returns a remark for each interface that was created again.
+    /// Returns a warning for each interface that was created again.
     mutating func refreshInterfaces(at now: Instant) -> [String] {
         let warnings = sockets.refreshInterfaces(at: now)
         if !warnings.isEmpty {
@@ -136,7 +138,8 @@ struct Network: ~Copyable {
         sockets.reserve(for: Array(members.keys))
     }
 
-    /// Without a session the message is lost, and the replica repeats it if needed.
+    /// Sends a message of the replica. Without a session it is lost, and the replica repeats it if
+    /// needed.
     mutating func send(_ envelope: Envelope, _ bytes: [UInt8], at now: Instant) {
         let key = envelope.to.key
         // Two runs use different numbers, because a peer may still have fragments of the last run.
@@ -173,7 +176,8 @@ struct Network: ~Copyable {
         contacts.contains { $0.isOnDemand && $0.node == node }
     }
 
-    /// Returns a message for each invalid address.
+    /// Sets the hosts with which to keep sessions, and starts the missing handshakes. Returns a
+    /// message for each invalid address.
     mutating func connect(to wanted: [Contact], at now: Instant) -> [String] {
         guard wanted != contacts else { return [] }
         for former in contacts where !wanted.contains(where: { $0.node == former.node }) {

@@ -44,6 +44,7 @@ struct OwnAddressProbes {
         }
     }
 
+    /// Returns whether the datagram is one of these probes.
     mutating func markIfAnswered(_ datagram: [UInt8]) -> Bool {
         guard let index = targets.firstIndex(where: { $0.datagram == datagram }) else {
             return false

@@ -48,7 +48,8 @@ struct Obstacle: Equatable {
     }
 }
 
-/// Each function returns a warning the first time.
+/// Remembers the mistakes that were found, so that each function returns its warning only the first
+/// time.
 struct SetupMistakes {
     private(set) var obstacle: Obstacle?
     var joinNotice = JoinNotice()
@@ -69,6 +70,7 @@ struct SetupMistakes {
         return isNew ? "\(found.message); \(found.remedy)" : nil
     }
 
+    /// A handshake at `source` was answered with this host's own key.
     mutating func handleOwnKey(_ source: SocketAddress) -> String? {
         guard !ownAddresses.contains(source) else { return nil }
         ownAddresses = ownAddresses.suffix(15) + [source]

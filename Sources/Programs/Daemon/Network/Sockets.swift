@@ -96,7 +96,7 @@ struct Sockets {
     }
 
     /// Binds again to interfaces that were created again: a socket keeps the old interface index.
-    /// Returns a remark for each.
+    /// Returns a warning for each.
     mutating func refreshInterfaces(at now: Instant) -> [String] {
         guard let deadline, deadline <= now else { return [] }
         self.deadline = now + Self.checkInterval

@@ -2,8 +2,8 @@
 
 internal import Linux
 
-/// Root, the group `electd-admin` and the daemon's own user may change something. All others may
-/// only read.
+/// Decides who may change the cluster through the socket. Root, the group `electd-admin` and the
+/// daemon's own user may change something. All others may only read.
 struct AdminRights: Sendable {
     static let groupName = "electd-admin"
 

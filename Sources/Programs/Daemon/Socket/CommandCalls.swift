@@ -22,7 +22,7 @@ struct PendingCommand {
     var checkAt: Instant
     /// Whether the last check found that there cannot.
     var wasBlocked = false
-    /// Why the caller waits no longer.
+    /// The error to reply with, once this host has given up waiting for the command.
     var obstacle: ControlError?
 
     var deadline: Instant { min(until ?? .never, checkAt) }
@@ -46,7 +46,7 @@ extension ControlServer {
             checkAt: now
         )
         connection.waitsFor = .command(pending)
-        // Without a time limit, a refusal for now could keep the caller waiting forever.
+        // Retry a postponed command only if it has a timeout, or the caller could wait forever.
         host.ask(.command(ask, retriesIfPostponed: pending.until != nil))
     }
 

@@ -9,6 +9,8 @@ internal import Election
 internal import Linux
 internal import Paxos
 
+/// A local program's connection to the control socket: its buffers, and what its current call waits
+/// for.
 final class Connection {
     enum Wait {
         case none

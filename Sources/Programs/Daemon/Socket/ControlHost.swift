@@ -32,7 +32,7 @@ protocol ControlHost: AnyObject {
 
     var sequence: UInt64 { get }
 
-    /// Takes the holds and the statements about readiness.
+    /// Receives the holds and readiness reports of local programs.
     var jobs: JobControl { get set }
 
     func warn(_ text: String)

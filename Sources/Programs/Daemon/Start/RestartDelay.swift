@@ -4,6 +4,7 @@ internal import Control
 internal import Glibc
 internal import Linux
 
+/// Delays the exit of a daemon that has failed, so that systemd keeps restarting it.
 enum RestartDelay {
     /// How long a process that fails lasts. This allows 15 starts in a minute.
     static let minimumLifetime = Span.seconds(4)

@@ -6,6 +6,7 @@ internal import Election
 internal import Linux
 internal import Systemd
 
+/// The command line of electd.
 public struct Options: Sendable {
     public var configuration: String?
     public var stateDirectory: String?
@@ -25,6 +26,7 @@ public struct Options: Sendable {
     }
 }
 
+/// What the daemon takes from its environment variables.
 public struct RunEnvironment: Sendable {
     public var credentialsDirectory: String?
     public var hasJournal: Bool
@@ -39,6 +41,7 @@ public struct RunEnvironment: Sendable {
     }
 }
 
+/// Runs the daemon until it stops, and returns its exit code.
 public func runDaemon(_ options: Options, in environment: RunEnvironment) -> Int32 {
     let began = Instant.now()
     // Otherwise a message on standard error could be written into the record.

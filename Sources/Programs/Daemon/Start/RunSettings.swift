@@ -6,6 +6,7 @@ internal import Election
 internal import Linux
 internal import Paxos
 
+/// A validated configuration together with its cluster keys.
 struct RunSettings {
     var configuration: Configuration
     /// The keys of the key file, the newest first.

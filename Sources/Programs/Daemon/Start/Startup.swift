@@ -13,6 +13,7 @@ internal import SystemPackage
 internal import Systemd
 internal import Wire
 
+/// Assembles a `Server` from the configuration, or waits for a missing prerequisite.
 struct Startup {
     private let options: Options
     private let environment: RunEnvironment

@@ -17,7 +17,7 @@ final class WaitingRun {
     private let since = Instant.now()
     private let sinceText = timestamp(unixSeconds: WallClock.seconds)
     private var control: ControlServer?
-    /// It takes no step, because this host cannot lead yet.
+    /// Required by `ControlHost`. It is never stepped, because this host cannot lead yet.
     var jobs = JobControl(holdLimit: .zero)
 
     static let interval = Span.milliseconds(500)
