@@ -330,7 +330,7 @@ let tests: [Target] = [
     unitTests("JobRulesTests", dependencies: ["Control", "ElectTypes", "JobRules"]),
     unitTests(
         "ElectdSwitchTests",
-        dependencies: ["electd-switch", "Control", "ElectTypes", "JobRules"]
+        dependencies: ["electd-switch", "Control", "ElectTypes", "FakeElectd", "JobRules", "Linux"]
     ),
     unitTests("VirtualIPTests", dependencies: ["Control", "ElectTypes", "Linux", "VirtualIP"]),
     unitTests("SystemdTests", dependencies: ["Systemd", "Linux", system]),

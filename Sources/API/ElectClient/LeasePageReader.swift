@@ -41,6 +41,9 @@ public struct LeasePageReader: ~Copyable {
     /// shows another boot id.
     private var isOfThisBoot: Bool
     private var openedAt: Instant
+    /// The last fields that `readForRunningJob` has read while no write was in progress.
+    /// With `?` it would get a default value, which the assignment to `self` in `init` rules out.
+    private var lastComplete: Optional<LeaseFields>
 
     /// Opens and maps the page.
     public init(path: String = LeasePageReader.usualPath) throws(ClientError) {
@@ -62,6 +65,7 @@ public struct LeasePageReader: ~Copyable {
         page = mapped
         isOfThisBoot = isInMemory
         openedAt = .now()
+        lastComplete = nil
     }
 
     /// Whether the times of the page are on a clock that differs from this process's.
@@ -95,6 +99,10 @@ public struct LeasePageReader: ~Copyable {
     public mutating func lease(guard nanoseconds: Int64 = 0) -> Lease? {
         precondition(nanoseconds >= 0, "a guard of \(nanoseconds) ns would lengthen the lease")
         guard let seen = readConsistently({ LeaseSnapshot($0) }) else { return nil }
+        return lease(in: seen, guard: nanoseconds)
+    }
+
+    private mutating func lease(in seen: LeaseSnapshot, guard nanoseconds: Int64) -> Lease? {
         let now = Instant.now()
         let isForeign = !seen.clock.agrees(with: clock)
         let isOurs =
@@ -112,14 +120,47 @@ public struct LeasePageReader: ~Copyable {
 
     /// Returns all fields of the page, or nil if it cannot be read within 10 ms.
     public func read() -> LeaseFields? {
-        readConsistently { page in
-            let start = LeasePageLayout.wordsOffset
-            let words = (0..<LeasePageLayout.wordCount).map {
-                page.load64(at: start + 8 * $0, .relaxed)
-            }
-            let answer = page.load32(at: LeasePageLayout.answerOffset, .relaxed)
-            return LeaseFields(answer: answer, words: words)
+        readConsistently(Self.fields)
+    }
+
+    /// The page if this host leads, for a process that ends the job otherwise. It makes the checks of
+    /// `lease(guard:)` on the result of `readForRunningJob`.
+    package mutating func leaseForRunningJob() -> LeaseFields? {
+        guard let fields = readForRunningJob(), lease(in: LeaseSnapshot(fields), guard: 0) != nil
+        else { return nil }
+        return fields
+    }
+
+    /// Like `read`, but a daemon that is descheduled in the middle of a renewal does not hide the lease.
+    ///
+    /// Keeping the previous reading would not do: a caller may sleep until that reading ends, and the
+    /// lease may have been withdrawn since. So this uses the half-written page, if only its times and
+    /// its decree differ from a complete reading. Each time is one atomic word, and so has the old
+    /// value or the new one. Both are valid, because the daemon publishes only leases that it has, and
+    /// gives nothing up before its write is complete (R16, no cached answer).
+    package mutating func readForRunningJob() -> LeaseFields? {
+        if let fields = read() {
+            lastComplete = fields
+            return fields
         }
+        guard var expected = lastComplete else { return nil }
+        let fields = Self.fields(of: page)
+        expected.decree = fields.decree
+        expected.validUntil = fields.validUntil
+        expected.writtenAt = fields.writtenAt
+        // A difference between two passes means that the daemon has just continued.
+        guard fields == Self.fields(of: page) else { return read() }
+        return fields == expected ? fields : nil
+    }
+
+    private static func fields(of page: borrowing SharedMapping) -> LeaseFields {
+        let words = (0..<LeasePageLayout.wordCount).map {
+            page.load64(at: LeasePageLayout.wordsOffset + 8 * $0, .relaxed)
+        }
+        // The daemon stores the answer first, so a follower's times never appear under `leader`.
+        SharedMapping.fence(.acquire)
+        let answer = page.load32(at: LeasePageLayout.answerOffset, .relaxed)
+        return LeaseFields(answer: answer, words: words)
     }
 
     /// Reads under the sequence lock: a result counts if the sequence was even before, and
@@ -181,6 +222,14 @@ private struct LeaseSnapshot {
     var epoch: UInt64
     var validUntil: UInt64
     var clock: LeaseClock
+
+    init(_ fields: LeaseFields) {
+        answer = fields.answer.rawValue
+        bootID = (word(fields.bootID[0..<8]), word(fields.bootID[8..<16]))
+        epoch = fields.epoch
+        validUntil = fields.validUntil
+        clock = fields.clock
+    }
 
     init(_ page: borrowing SharedMapping) {
         answer = page.load32(at: LeasePageLayout.answerOffset, .relaxed)

@@ -116,7 +116,7 @@ package struct Checker {
             let failure = reporter.failure?.description
             if let failure, failure != logged { log("cannot report: \(failure)") }
             logged = failure
-            notifier.finishTurn(extraTime: page?.lease() == nil ? .zero : extraTime(page?.read()))
+            notifier.finishTurn(extraTime: extraTime(page?.leaseForRunningJob()))
             if reporter.configuredAt != configuredAt { continue }
             var due = checks.reduce(min(reporter.due, notifier.due)) { min($0, $1.due) }
             if links == nil, checks.contains(where: { $0.condition.kind == .link }) {

@@ -136,15 +136,13 @@ struct AddressHolder: ~Copyable {
     /// The time to remove the address unless the lease is renewed; nil if this host does not lead.
     private mutating func removalTime(_ now: Instant) -> Instant? {
         if page == nil { page = try? LeasePageReader(path: pagePath) }
-        guard page?.lease() != nil, let fields = page?.read(), fields.answer == .leader else {
-            return nil
-        }
+        guard let fields = page?.leaseForRunningJob() else { return nil }
         let removeAt = fields.jobEnd().killAt
         return removeAt > now ? removeAt : nil
     }
 
-    private func leaseLeft(_ now: Instant) -> Span {
-        guard isHeld, let fields = page?.read() else { return .zero }
+    private mutating func leaseLeft(_ now: Instant) -> Span {
+        guard isHeld, let fields = page?.readForRunningJob() else { return .zero }
         return max(.zero, Instant(fields.validUntil) - now)
     }
 

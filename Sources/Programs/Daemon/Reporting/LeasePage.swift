@@ -205,6 +205,8 @@ struct LeasePage: ~Copyable {
     private func store(_ fields: LeaseFields) {
         let odd = beginWriting()
         mapping.store32(fields.answer.rawValue, at: LeasePageLayout.answerOffset, .relaxed)
+        // `LeasePageReader.readForRunningJob` must not see new times under the old answer.
+        SharedMapping.fence(.release)
         for (index, word) in fields.words.enumerated() {
             mapping.store64(word, at: LeasePageLayout.wordsOffset + 8 * index, .relaxed)
         }

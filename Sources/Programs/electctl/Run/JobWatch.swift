@@ -328,7 +328,7 @@ struct JobWatch: ~Copyable {
         // This also opens a page that was created again.
         _ = page.leads()
         // If electd was stopped while it wrote, the previous reading stays valid.
-        if let fields = page.read() { tenure.see(fields, at: now) }
+        if let fields = page.readForRunningJob() { tenure.see(fields, at: now) }
     }
 
     private mutating func wait(until instant: Instant, _ forSignals: Bool = true)

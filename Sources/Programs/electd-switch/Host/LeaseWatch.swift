@@ -30,8 +30,7 @@ struct LeaseWatch: ~Copyable {
     /// Returns nil if this host has no lease or the page is unreadable.
     mutating func times() -> LeaseTimes? {
         if page == nil { page = try? LeasePageReader(path: RuntimeFile.lease.path(in: runtime)) }
-        // `lease()` opens a replaced page again, and checks boot and clock.
-        guard page?.lease() != nil, let fields = page?.read() else { return nil }
+        guard let fields = page?.leaseForRunningJob() else { return nil }
         return LeaseTimes(fields, stopGuard: stopGuard, now: .now())
     }
 
