@@ -2,6 +2,7 @@
 
 internal import Glibc
 
+/// Finds out where symbolic links lead.
 public enum SymbolicLink {
     /// Returns nil if the path is not a symbolic link.
     public static func target(of path: String) -> String? {
