@@ -27,7 +27,7 @@ public struct Configuration: Hashable, Sendable {
     }
 
     public var clusterName = ""
-    public var clusterKeyPath = "/etc/electd/cluster.key"
+    public var clusterKeyPath: String
     public var join: [Endpoint] = []
     public var nodeName = ""
     /// Addresses of this host, never names.
@@ -58,9 +58,9 @@ public struct Configuration: Hashable, Sendable {
     public static let defaultHoldLimit = Span.seconds(120)
     public var ready = ReadySettings()
     /// An absolute path.
-    public var stateDirectory = "/var/lib/electd"
+    public var stateDirectory: String
     /// An absolute path.
-    public var runtimeDirectory = "/run/electd"
+    public var runtimeDirectory: String
     /// Nil means a third of what is left of the lease when it is published.
     public var stopGuard: Span?
     /// The services that are killed if a demotion fails or is late.
@@ -70,7 +70,17 @@ public struct Configuration: Hashable, Sendable {
     /// The line that last set each key. Keys that no file sets are missing.
     public internal(set) var places: [ConfigurationKey: ConfigurationLocation] = [:]
 
-    public static let defaultPath = "/etc/electd/electd.conf"
+    package let instance: Instance
+
+    public static var defaultPath: String { Instance.current.configurationFile }
+
+    /// The defaults.
+    init(of instance: Instance) {
+        self.instance = instance
+        clusterKeyPath = instance.keyFile
+        stateDirectory = instance.stateDirectory
+        runtimeDirectory = instance.runtimeDirectory
+    }
 
     static let defaultListen = ["0.0.0.0:7377", "[::]:7377"].compactMap { try? Endpoint($0) }
 

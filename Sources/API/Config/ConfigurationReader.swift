@@ -8,24 +8,34 @@ import SystemPackage
 /// last value of a key wins, a list grows with each assignment, and an empty assignment removes all
 /// earlier ones.
 struct ConfigurationReader {
-    private var configuration = Configuration()
+    private var configuration: Configuration
     private var problems: [ConfigurationProblem] = []
     private var isHeartbeatGiven = false
     private var isListenGiven = false
 
+    private init(of instance: Instance) { configuration = Configuration(of: instance) }
+
     static func read(
         _ files: [ConfigurationText],
         main: String,
+        instance: Instance = .default,
         hostName: String,
         clusterName: String? = nil
     ) throws(ConfigurationError) -> Configuration {
-        var reader = ConfigurationReader()
+        var reader = ConfigurationReader(of: instance)
         reader.configuration.clusterName = clusterName ?? ""
         for file in files { reader.read(file) }
         reader.finish(main: main, hostName: hostName)
+        // At boot, such an instance could take the port of the default cluster.
+        if instance != .default, !reader.isListenGiven, clusterName == nil {
+            reader.report(
+                ConfigurationLocation(file: main, line: 0),
+                "each instance needs its own UDP port: add a line such as Listen=0.0.0.0:7379 to [Node]"
+            )
+        }
         if reader.problems.isEmpty { return reader.configuration }
         var error = ConfigurationError(problems: reader.problems)
-        if reader.configuration.runtimeDirectory != Configuration().runtimeDirectory {
+        if reader.configuration.runtimeDirectory != instance.runtimeDirectory {
             error.runtimeDirectory = reader.configuration.runtimeDirectory
         }
         throw error
@@ -66,7 +76,7 @@ struct ConfigurationReader {
     }
 
     private mutating func set(_ key: ConfigurationKey, _ text: String) throws(OperatorValueError) {
-        let defaults = Configuration()
+        let defaults = Configuration(of: configuration.instance)
         let isReset = text.isEmpty
         // The parts of lists and labels have their own quotes.
         let value = key.isList || key == .label ? text : try unquoted(text[...])
@@ -283,6 +293,7 @@ extension Configuration {
             files + variables.map { ConfigurationText(variable: $0) },
             main: files.isEmpty && !variables.isEmpty
                 ? ConfigurationKey.variablePrefix + "*" : main,
+            instance: Instance(reading: main),
             hostName: hostName ?? (try? Linux.hostName()) ?? "",
             clusterName: clusterName
         )

@@ -21,7 +21,7 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     /// Without brackets.
     public let host: String
     /// Never 0.
-    public let port: UInt16
+    public private(set) var port: UInt16
     public let kind: Kind
 
     /// Whether the address stands for all addresses of this host, as `0.0.0.0` and `::` do.
@@ -41,6 +41,12 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     public var description: String {
         kind == .ipv6 ? "[\(host)]:\(port)" : "\(host):\(port)"
+    }
+
+    package func with(port: UInt16) -> Endpoint {
+        var changed = self
+        changed.port = port
+        return changed
     }
 
     /// Whether both are the same address, even if they are written differently.

@@ -30,17 +30,12 @@ package enum SwitchFile: String, Sendable {
     case report, status
     case pid
 
-    package static let defaultRuntime = "/run/electd"
-
-    /// The generator leaves this empty file in its directory if the leader's target has units.
-    package static let jobMark = "electd-has-job"
-
     /// - Parameter runtime: the runtime directory of the daemon.
-    package static func directory(runtime: String = defaultRuntime) -> String {
+    package static func directory(runtime: String) -> String {
         "\(runtime)-switch"
     }
 
-    package func path(runtime: String = defaultRuntime) -> String {
+    package func path(runtime: String) -> String {
         "\(Self.directory(runtime: runtime))/\(rawValue)"
     }
 }

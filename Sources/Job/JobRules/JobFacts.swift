@@ -46,8 +46,6 @@ package struct JobFacts: Equatable {
 }
 
 extension JobState {
-    package static let companion = "electd-switch.service"
-
     package init(_ facts: JobFacts, at now: Instant) {
         let job = JobState(ofJobAlone: facts, at: now)
         let kind = job.kind
@@ -60,6 +58,9 @@ extension JobState {
         } else if let why = facts.abortedHandover, kind == .failed, reason != Self.cannotEnd {
             parts.append(Self.abortedHandover + why)
         }
+        if let line = facts.report.all(.twoClusters).first, reason != Self.cannotEnd {
+            parts.append("\(line.unit) belongs to two clusters: \(line.detail)")
+        }
         let text = parts.filter { !$0.isEmpty }.joined(separator: "; ")
         self.init(kind, unit: job.unit, reason: text, movesAt: job.movesAt)
     }
@@ -71,7 +72,8 @@ extension JobState {
         let awaited = facts.hasJob ? facts.report.awaitedUnit?.text : nil
 
         if facts.hasJob, let silence = facts.silence {
-            self.init(.unknown, unit: Self.companion, reason: silence)
+            let instance = facts.report.target.flatMap { Instance(target: $0.unit) } ?? .default
+            self.init(.unknown, unit: instance.unit(.companion), reason: silence)
         } else if let stuck = facts.report.all(.stuck, .undemoted).first, facts.hasJob {
             self.init(.failed, unit: stuck.unit.text, reason: Self.cannotEnd)
         } else if let end, gate != .closed || facts.hasHolder {
@@ -116,6 +118,8 @@ extension JobState {
             }
             let reason = words.joined(separator: ": ")
             self.init(.failed, unit: failure.unit.text, reason: reason, movesAt: series?.movesAt)
+        } else if let blocked = report.unitBlockedByOtherCluster {
+            self.init(.failed, unit: blocked.text)
         } else if let socket = report.first(.notListening) {
             self.init(.failed, unit: socket.unit.text, reason: JobState.notListening)
         } else if let line = report.first(.unobserved, .frozen) {

@@ -10,7 +10,7 @@ import ArgumentParser
 extension Electctl {
     /// The options whose next argument is their value, and therefore not the name of a command.
     private static let optionsWithValue = [
-        "--socket", "--config", "--state-dir", "--timeout", "--grace", "--as",
+        "--socket", "--config", "--state-dir", "--timeout", "--grace", "--as", "--instance",
     ]
 
     static func normalized(_ arguments: [String]) -> [String] {

@@ -31,9 +31,12 @@ struct Electctl: ParsableCommand {
         // If a standard stream is closed, a file that a command opens must not get its number.
         reserveStandardStreams()
         endOnSignalsAsProcessOne()
-        let arguments = normalized(Array(CommandLine.arguments.dropFirst()))
+        let words = normalized(Array(CommandLine.arguments.dropFirst()))
         do {
-            if let question = FastQuery(arguments) {
+            let selection = try Selection(words)
+            try selection.apply()
+            let arguments = selection.arguments
+            if !selection.wantsAll, let question = FastQuery(arguments) {
                 return try question.run()
             }
             if let objection = objection(toCommand: arguments) {
@@ -47,7 +50,7 @@ struct Electctl: ParsableCommand {
                 standardError(command is Electctl ? overview : helpMessage(for: KeyCommand.self))
                 throw Failure(.usage)
             }
-            try command.run()
+            try selection.run(&command)
         } catch let failure as Failure {
             if !failure.message.isEmpty { standardError("electctl: \(failure.message)") }
             Glibc.exit(failure.status.rawValue)
@@ -60,7 +63,7 @@ struct Electctl: ParsableCommand {
                     separator: "\n",
                     omittingEmptySubsequences: false
                 ).map(String.init)
-                lines[0] += hint(for: arguments, after: lines[0])
+                lines[0] += hint(for: words, after: lines[0])
                 standardError("electctl: \(lines.joined(separator: "\n"))")
                 Glibc.exit(Control.ExitCode.usage.rawValue)
             }

@@ -44,7 +44,9 @@ struct Companion: ~Copyable {
         .milliseconds(250), .milliseconds(100), .milliseconds(10)
     )
 
-    init(_ configuration: Configuration, target: UnitName) throws(SystemError) {
+    init(_ configuration: Configuration, target: UnitName?) throws(SystemError) {
+        let instance = configuration.instance
+        let target = target ?? instance.target(.leader)
         let runtime = configuration.runtimeDirectory
         let files = try SwitchDirectory(runtime: runtime)
         let signals = try SignalSource([SIGTERM, SIGINT, SIGUSR1])
@@ -54,9 +56,13 @@ struct Companion: ~Copyable {
         socket = RuntimeFile.socket.path(in: runtime)
         timers = TimerStamps(runtime: runtime)
         readiness = HostReadiness(socket: socket, moveAfter: configuration.moveAfter)
-        writesGates = target == Side.leader.target && runtime == SwitchFile.defaultRuntime
+        writesGates = target == instance.target(.leader) && runtime == instance.runtimeDirectory
         supervisor = Supervisor(holdLimit: configuration.holdLimit)
-        units = UnitWatch(target: target, fence: configuration.fence.map { UnitName($0) })
+        units = UnitWatch(
+            of: instance,
+            target: target,
+            fence: configuration.fence.map { UnitName($0) }
+        )
         lease = LeaseWatch(runtime: runtime, stopGuard: configuration.stopGuard)
     }
 
@@ -136,7 +142,9 @@ struct Companion: ~Copyable {
         limits = seen.set.limits(runtime: runtime)
         try files.write(.fence, seen.set.fence)
         guard writesGates, !seen.isShuttingDown else { return }
-        if GateFiles().update(to: seen.set.missingGates) { units.reload() }
+        if GateFiles(instance: seen.set.instance).update(to: seen.set.missingGates) {
+            units.reload()
+        }
     }
 
     private mutating func readHold() {
@@ -244,6 +252,11 @@ struct Companion: ~Copyable {
             log(
                 .warning,
                 "\(EscapingCommand.warning(line.unit, way: line.detail)); \(EscapingCommand.advice)"
+            )
+        } else if line.kind == .twoClusters {
+            log(
+                .error,
+                "\(line.unit) belongs to two clusters: \(line.detail); see 'electctl doctor'"
             )
         } else if line.statement == .unobserved {
             log(

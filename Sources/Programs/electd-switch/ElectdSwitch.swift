@@ -30,8 +30,13 @@ struct ElectdSwitch: ParsableCommand {
     @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
     var config: String?
 
-    @Option(help: ArgumentHelp("The target.", valueName: "unit"))
-    var target = "electd-leader.target"
+    @Option(
+        help: ArgumentHelp(
+            "Deprecated: another target than electd-leader.target.",
+            valueName: "unit"
+        )
+    )
+    var target: String?
 
     @Flag(name: .customLong("guard"), help: "Kill the units of the target before a lease ends.")
     var isGuard = false
@@ -66,13 +71,14 @@ struct ElectdSwitch: ParsableCommand {
     private func runToEnd() -> Control.ExitCode {
         ignoreSIGPIPE()
         if keepGates {
-            GateFiles().keep(UnitSet(UnitFiles(root: "").facts))
+            for set in UnitFiles(root: "").sets { GateFiles(instance: set.instance).keep(set) }
             return .success
         }
         if let generate {
             Generator().write(to: generate)
             return .success
         }
+        if let config { Instance.current = Instance(reading: config) }
         do throws(ConfigurationError) {
             return runToEnd(try Configuration(readingFrom: config))
         } catch {
@@ -80,7 +86,8 @@ struct ElectdSwitch: ParsableCommand {
             // A guard with default times is better than none. But the default lease belongs to the
             // cluster of the default file.
             let isDefault = config == nil || config == Configuration.defaultPath
-            let runtime = error.runtimeDirectory ?? (isDefault ? SwitchFile.defaultRuntime : nil)
+            let runtime =
+                error.runtimeDirectory ?? (isDefault ? Instance.current.runtimeDirectory : nil)
             guard isGuard, let runtime else { return .configuration }
             return runGuard(runtime: runtime, nil)
         }
@@ -91,7 +98,7 @@ struct ElectdSwitch: ParsableCommand {
         let stopGuard = configuration.stopGuard
         if isGuard { return runGuard(runtime: runtime, stopGuard) }
         do throws(SystemError) {
-            var companion = try Companion(configuration, target: UnitName(target))
+            var companion = try Companion(configuration, target: target.map { UnitName($0) })
             try companion.run()
             return .success
         } catch {
@@ -118,7 +125,7 @@ struct ElectdSwitch: ParsableCommand {
 func log(_ priority: Priority, _ text: String) {
     let prefix =
         ProcessEnvironment["JOURNAL_STREAM"] == nil ? "electd-switch: " : "<\(priority.rawValue)>"
-    for line in text.split(separator: "\n") {
+    for line in Instance.current.qualify(text).split(separator: "\n") {
         let bytes = Array("\(prefix)\(line)\n".utf8)
         FileDescriptor.standardError.writeOnce(bytes)
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import Control
 import Glibc
 import JobRules
@@ -123,7 +124,7 @@ struct Guard: ~Copyable {
         guard !files.has(.permitted) else { return nil }
         for unit in units { try? bus.stop(unit, alone: reachesVital) }
         // Requests that the service manager has not read are lost with the connection.
-        return states(of: [Side.leader.target] + units, bus)
+        return states(of: [Instance.current.target(.leader)] + units, bus)
     }
 
     private func states(of units: [UnitName], _ bus: borrowing UnitBus) -> [UnitName: UnitState]? {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import ArgumentParser
+import Config
 import Control
 import Daemon
 import Glibc
@@ -56,6 +57,7 @@ struct DaemonCommand: ParsableCommand {
     }
 
     private func runToEnd() -> Int32 {
+        if let config { Instance.current = Instance(reading: config) }
         let options = Options(
             configuration: config,
             stateDirectory: stateDir,

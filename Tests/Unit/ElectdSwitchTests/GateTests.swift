@@ -37,14 +37,53 @@ final class GateTests {
         return Generator(root: root).dropIns.mapValues { $0.map(\.text).joined() }
     }
 
+    @Test(
+        "a unit of an unknown or misspelt instance has a gate",
+        arguments: ["web", "W_b", "default", ""]
+    )
+    func unknownInstance(name: String) throws {
+        let texts = try generated(["a.service": "WantedBy=electd-leader@\(name).target"])
+        #expect(texts["a.service"]?.contains("ConditionPathExists=/run/electd@\(name)") == true)
+    }
+
+    @Test("a virtual IP follows the clusters that want it, whatever its template says")
+    func addressOfInstance() throws {
+        let unit: UnitName = "electd-address@10.0.0.1-24.service"
+        func gates() -> [String: Bool] {
+            (Generator(root: root).dropIns[unit] ?? []).filter { $0.name.hasPrefix("zz") }
+                .reduce(into: [:]) { $0[$1.name] = !$1.text.isEmpty }
+        }
+        _ = try generated([
+            "electd-address@.service": wanted, "electd-leader@web.target.wants/\(unit)": "",
+        ])
+        #expect(gates() == ["zz-electd-leader.conf": false, "zz-electd-leader@web.conf": true])
+        #expect(Generator(root: root).instancesWithJob == [Instance(name: "web")])
+        _ = try generated(["\(target).wants/\(unit)": ""])
+        #expect(gates() == ["zz-electd-leader.conf": true, "zz-electd-leader@web.conf": true])
+    }
+
+    @Test("a unit keeps its gate if another cluster needs it, and a shared dependency gets none")
+    func twoClusters() throws {
+        let texts = try generated([
+            "db.service": "Requires=shared.service\n\(wanted)",
+            "web.service": "Requires=db.service shared.service",
+            "electd-leader@web.target.requires/web.service": "",
+        ])
+        func gated(by directory: String) -> [UnitName] {
+            texts.filter { $0.value.contains("\(directory)/permitted") }.keys.sorted()
+        }
+        #expect(gated(by: "electd-switch") == ["db.service", "web.service"])
+        #expect(gated(by: "electd@web-switch") == ["web.service"])
+    }
+
     @Test("a unit is a job only when it is enabled, which a quadlet always is")
     func enabled() throws {
         let quadlet = "/etc/containers/systemd/b.container"
         for (file, text) in [("\(target).wants/a.service", ""), (quadlet, wanted)] {
             _ = try generated(["a.service": wanted])
-            #expect(!Generator(root: root).hasJob)
+            #expect(Generator(root: root).instancesWithJob.isEmpty)
             _ = try generated([file: text])
-            #expect(Generator(root: root).hasJob)
+            #expect(Generator(root: root).instancesWithJob == [.default])
             try FileManager.default.removeItem(atPath: root + "/etc")
         }
     }
@@ -64,7 +103,7 @@ final class GateTests {
         let units =
             "a.timer b.service c.socket c@.service data.mount db.service db@.service dump@.service"
         #expect(texts.filter { $1.contains("Condition") }.keys.sorted() == [UnitName](text: units))
-        #expect(texts["db@.service"] == DropIn.gate(.leader, of: "db@.service").text)
+        #expect(texts["db@.service"] == DropIn.gate(.leader, of: "db@.service", in: .default).text)
         #expect(texts["b.service"]?.contains("Before=shutdown.target") == true)
         #expect(texts["c.socket"]?.contains("After=") == false)
     }
@@ -202,7 +241,11 @@ final class GateTests {
             target: facts(needs: ["a.service", "b.mount"]),
             "a.service": facts(dropIns: ["zz-electd-leader.conf"]),
         ])
-        let files = GateFiles(directories: ["\(root)/absent", "\(root)/run"], generated: root)
+        let files = GateFiles(
+            instance: .default,
+            directories: ["\(root)/absent", "\(root)/run"],
+            generated: root
+        )
         #expect(files.update(to: set.missingGates))
         #expect(files.units == ["b.mount"])
         #expect(!files.update(to: set.missingGates))
@@ -212,10 +255,12 @@ final class GateTests {
 
     @Test("gates that outlast the package name none of its files, and have no old command")
     func lasting() throws {
-        let closed = "[Unit]\nConditionPathExists=\(SwitchFile.permitted.path())\n"
+        let closed = "[Unit]\nConditionPathExists=\(Instance.default.path(of: .permitted))\n"
         _ = try generated(["b.service.d/zz-electd.conf": "\(closed)[Service]\nExecCondition=+x\n"])
         let directory = "\(root)/etc/systemd/system"
-        GateFiles(directories: [directory]).keep(UnitSet([target: facts(needs: ["a.service"])]))
+        GateFiles(instance: .default, directories: [directory]).keep(
+            UnitSet([target: facts(needs: ["a.service"])])
+        )
         for unit in ["a.service", "b.service"] {
             #expect(
                 contents(of: "\(directory)/\(unit).d/zz-electd.conf")?.hasSuffix(closed) == true

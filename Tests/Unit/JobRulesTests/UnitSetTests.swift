@@ -72,7 +72,7 @@ struct UnitSetTests {
         facts["both.service"]?.declared = [target]
         facts["off.service"] = UnitFacts(
             needs: ["db.service"],
-            dropIns: [DropIn.memberName(.leader)]
+            dropIns: [DropIn.memberName(.leader, in: .default)]
         )
         let lines = UnitSet(facts).limits().filter { $0.kind != .ungated }
         #expect(
@@ -105,7 +105,7 @@ struct UnitSetTests {
             Side.follower.target: UnitFacts(needs: ["a.service"]),
             "a.service": UnitFacts(
                 needs: ["-.mount", "srv.mount"],
-                conditions: [SwitchFile.permitted.path()]
+                conditions: [Instance.default.path(of: .permitted)]
             ),
         ]
         for side in Side.allCases { facts[side.target]?.declared = ["a.service"] }

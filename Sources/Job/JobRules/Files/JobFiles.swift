@@ -79,7 +79,7 @@ package struct JobFiles {
     ) {
         self.report = report
         let target = report.target?.unit
-        let mayBeOld = target == nil || (target == Side.leader.target && units == .none)
+        let mayBeOld = target.map { Instance(target: $0) != nil && units == .none } ?? true
         hasJob = (mayBeOld && !isCompanionConnected ? generatorFoundJob() : nil) ?? (target != nil)
     }
 }

@@ -93,6 +93,8 @@ package struct UnitReport: Equatable, Sendable {
         case link
         case ungated, escapes
         case bothTargets = "both-targets"
+        /// The unit has the gates of two instances. The detail has both dependency chains.
+        case twoClusters = "two-clusters"
         case badFence = "bad-fence"
         /// `Fence=` names the unit, but the leader has no promotion.
         case idleFence = "idle-fence"
@@ -127,6 +129,12 @@ package struct UnitReport: Equatable, Sendable {
             if case .target(let gate) = line.statement { return (line.unit, gate) }
         }
         return nil
+    }
+
+    /// A unit of two clusters that is down. It looks as if an administrator had stopped it.
+    var unitBlockedByOtherCluster: UnitName? {
+        let down = lines.filter { $0.kind == .missing || $0.statement == .skipped }.map(\.unit)
+        return all(.twoClusters).map(\.unit).first(where: down.contains)
     }
 
     var hasUnitDown: Bool {

@@ -12,16 +12,22 @@ package struct DropIn: Equatable {
         self.text = text
     }
 
-    /// A target that the leader's services require, and that fails to start while they must stop.
-    /// This blocks automatic restarts, for which systemd checks no conditions. Its unit file has
-    /// the details.
-    package static let gateTarget: UnitName = "electd-gate.target"
-
     package static func isGenerated(_ name: String) -> Bool {
-        name.hasPrefix("zz-electd") || Side.allCases.map(memberName).contains(name)
+        let instance = Instance(name: UnitName(name).instance)
+        return name.hasPrefix("zz-electd")
+            || Side.allCases.contains { memberName($0, in: instance) == name }
     }
 
-    package static func memberName(_ side: Side) -> String { "10-electd-\(side).conf" }
+    package static func memberName(_ side: Side, in instance: Instance) -> String {
+        "10-electd-\(side)\(instance.suffix).conf"
+    }
+
+    /// Returns nil unless a drop-in with this name is a gate.
+    static func owner(ofGate name: String) -> Instance? {
+        let file = UnitName(name)
+        let isGate = ["zz-electd", "zz-electd-leader", "zz-electd-follower"].contains(file.prefix)
+        return isGate ? Instance(name: file.instance) : nil
+    }
 
     /// The drop-in for a dependency that only the job needs. `systemctl isolate` would stop such a
     /// unit, which could take the job down. With this drop-in, it stops only when the ordinary
@@ -49,26 +55,31 @@ package struct DropIn: Equatable {
     /// sorts last, so that no other drop-in resets the condition. It uses no command such as
     /// `ExecCondition=`, because that would run with the unit's files and environment, which the
     /// unit's user may control.
-    package static func gate(_ side: Side, of unit: UnitName) -> DropIn {
-        var text = "[Unit]\nConditionPathExists=\(side.gate.path())\nIgnoreOnIsolate=yes\n"
+    package static func gate(_ side: Side, of unit: UnitName, in instance: Instance) -> DropIn {
+        var text =
+            "[Unit]\nConditionPathExists=\(instance.path(of: side.gate))\nIgnoreOnIsolate=yes\n"
         // electd-address watches the lease itself, so it needs only the condition.
         if unit.isService, unit.virtualIP == nil {
             if side == .leader {
-                text += "Requires=\(gateTarget)\nAfter=\(gateTarget)\n"
+                text += "Requires=\(instance.gateTarget)\nAfter=\(instance.gateTarget)\n"
                 // At shutdown, even a service with `DefaultDependencies=no` must stop before
                 // systemd's final signals kill the guard.
                 text += "Conflicts=shutdown.target\nBefore=shutdown.target\n"
             }
-            text += "[Service]\nEnvironmentFile=-\(side.environment.path())\n"
+            text += "[Service]\nEnvironmentFile=-\(instance.path(of: side.environment))\n"
         }
-        return DropIn(name: "zz-electd-\(side).conf", text: text)
+        for (name, value) in instance.variables where unit.isService {
+            text += "[Service]\nEnvironment=\(name)=\(value)\n"
+        }
+        return DropIn(name: "zz-electd-\(side)\(instance.suffix).conf", text: text)
     }
 }
 
 extension UnitSet {
     /// Whether the unit needs the gate drop-in, but has not received it from electd's generator.
     func lacksGate(_ unit: UnitName, _ side: Side) -> Bool {
-        self[unit].hasFile && !self[unit].dropIns.contains(DropIn.gate(side, of: unit).name)
+        self[unit].hasFile
+            && !self[unit].dropIns.contains(DropIn.gate(side, of: unit, in: instance).name)
     }
 
     /// The text of the gate drop-in for each unit that lacks it. An instance is left out if its
@@ -80,7 +91,7 @@ extension UnitSet {
             for unit in units
             where lacksGate(unit, side) && (unit == unit.template || !units.contains(unit.template))
             {
-                texts[unit, default: ""] += DropIn.gate(side, of: unit).text
+                texts[unit, default: ""] += DropIn.gate(side, of: unit, in: instance).text
             }
         }
         return texts

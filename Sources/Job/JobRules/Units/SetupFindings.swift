@@ -11,8 +11,9 @@ extension UnitSet {
 
     /// Finds mistakes in the setup of the units, and the known limitations that apply to them; see
     /// electd-limits(7).
-    package func limits(runtime: String = SwitchFile.defaultRuntime) -> [UnitReport.Line] {
-        var lines = fenceFaults
+    package func limits(runtime: String? = nil) -> [UnitReport.Line] {
+        let runtime = runtime ?? instance.runtimeDirectory
+        var lines = fenceFaults + conflicts
         if !leader.units.contains(where: { self[$0].isPromotion }) {
             lines += fence.map { .init(.idleFence, $0) }
         }
@@ -40,7 +41,9 @@ extension UnitSet {
                 }
                 if group.members.contains(unit) {
                     lines += findings(onMember: unit, of: group.target)
-                } else if facts.dropIns.contains(DropIn.memberName(side)), unit == unit.template {
+                } else if facts.dropIns.contains(DropIn.memberName(side, in: instance)),
+                    unit == unit.template
+                {
                     // Instances are not reported, because each one that systemd has loaded inherits
                     // the template's drop-in, even if nobody meant to enable it.
                     lines.append(.init(.notEnabled, unit))
@@ -55,7 +58,11 @@ extension UnitSet {
     /// stay enabled for boot, because Debian does not restart a disabled unit in an upgrade.
     private func findings(onMember unit: UnitName, of target: UnitName) -> [UnitReport.Line] {
         let facts = self[unit]
-        if self[target].declared.contains(unit) || facts.isScript { return [] }
+        if self[target].declared.contains(unit) || facts.isScript
+            || (unit.virtualIP != nil && facts.bootTarget == nil)
+        {
+            return []
+        }
         guard facts.declared.contains(target) else { return [.init(.linkOnly, unit, target.text)] }
         return facts.bootTarget.map { [.init(.alsoEnabled, unit, "\($0) \(target)")] } ?? []
     }
@@ -99,6 +106,9 @@ extension UnitSet {
         guard leader.parents[unit] == nil, !unit.text.hasPrefix("systemd-") else { return false }
         if unit.isMount { return !Self.systemMounts.contains(unit.stem) }
         let facts = self[unit]
+        // Another cluster manages it. A virtual IP, however, gets that gate without anyone asking.
+        let owners = facts.dropIns.compactMap(DropIn.owner(ofGate:))
+        if unit.virtualIP == nil, owners.contains(where: { $0 != instance }) { return false }
         let isDaemon =
             unit.isService && facts.hasFile && !facts.isOneshot && facts.bootTarget == nil
         return (isDaemon || unit.isSocket) && !isVital(unit) && !fence.contains(unit)

@@ -7,7 +7,8 @@ package import ElectTypes
 package enum Side: String, CaseIterable {
     case leader, follower
 
-    package var target: UnitName { "electd-\(rawValue).target" }
+    /// The target in the default cluster.
+    package var target: UnitName { Instance.default.target(self) }
     package var gate: SwitchFile { self == .leader ? .permitted : .following }
     package var environment: SwitchFile {
         self == .leader ? .leaderEnvironment : .followerEnvironment

@@ -42,26 +42,31 @@ package struct UnitSet {
     package private(set) var fence: [UnitName] = []
     package private(set) var fenceFaults: [UnitReport.Line] = []
     package let facts: [UnitName: UnitFacts]
+    package let instance: Instance
     private let vital: VitalUnits
 
     package init(
         _ facts: [UnitName: UnitFacts],
-        target: UnitName = Side.leader.target,
+        of instance: Instance = .default,
+        target: UnitName? = nil,
         fence: [UnitName] = []
     ) {
         self.facts = facts
-        vital = VitalUnits(daemon: facts[VitalUnits.daemon] ?? UnitFacts())
+        self.instance = instance
+        vital = VitalUnits(facts, of: instance)
         var dependents = facts.mapValues(\.dependents)
         for (unit, facts) in facts {
             for other in facts.dependsOn { dependents[other, default: []].append(unit) }
             // The drop-ins of a template apply to its instances.
             if unit.template != unit { dependents[unit.template, default: []].append(unit) }
         }
-        leader = group(of: target, dependents)
+        leader = group(of: target ?? instance.target(.leader), dependents)
         // Only the electd-switch that manages the standard leader target also manages follower
-        // units. An instance with a custom target does not.
-        follower.target = Side.follower.target
-        if target == Side.leader.target { follower = group(of: follower.target, dependents) }
+        // units. One with a custom target does not.
+        follower.target = instance.target(.follower)
+        if leader.target == instance.target(.leader) {
+            follower = group(of: follower.target, dependents)
+        }
         for unit in fence {
             if let fault = fault(ofFence: unit) {
                 fenceFaults.append(.init(.badFence, unit, fault))
@@ -79,7 +84,9 @@ package struct UnitSet {
     func role(of unit: UnitName) -> UnitRole { self[unit].isPlaceholder ? .group : unit.role }
 
     /// The units whose facts are still needed to complete the set.
-    package var unread: [UnitName] {
+    package var unread: [UnitName] { ([self] + overlappingSets).flatMap(\.unreadOfOwnGroups) }
+
+    private var unreadOfOwnGroups: [UnitName] {
         let reached = Side.allCases.flatMap { side in
             let group = self[side]
             // Read the templates too, because if one belongs to the group, a single gate drop-in
@@ -89,7 +96,7 @@ package struct UnitSet {
                 + group.units.flatMap { self[$0].needs }.filter(\.isService)
                 + group.units.flatMap { self[$0].triggeredBy }
         }
-        return Set(reached + [VitalUnits.daemon]).filter { facts[$0] == nil }.sorted()
+        return Set(reached + [vital.daemon]).filter { facts[$0] == nil }.sorted()
     }
 
     func isVital(_ unit: UnitName) -> Bool { vital.contains(unit, self[unit], isChosen: true) }
@@ -113,13 +120,12 @@ package struct UnitSet {
         // System targets are never members: `Wants=network-online.target` is only there for
         // ordering.
         let members = Set(wanted).subtracting(VitalUnits.targets)
-        let targets = [target] + Side.allCases.map(\.target)
         func isVital(_ unit: UnitName) -> Bool {
             vital.contains(unit, self[unit], isChosen: members.contains(unit))
         }
         func next(_ unit: UnitName) -> [UnitName] {
             let all = (dependents[unit] ?? []) + (unit == target ? members : [])
-            return all.filter { !targets.contains($0) && $0.kind != .device }
+            return all.filter { $0 != target && Instance(target: $0) == nil && $0.kind != .device }
         }
 
         let reached = search(from: [target]) { isVital($0) ? [] : next($0) }
@@ -150,7 +156,7 @@ package struct UnitSet {
     /// Almost every service depends on these, and only a shutdown stops them.
     private static func isAlwaysThere(_ unit: UnitName) -> Bool {
         unit.kind == .slice || VitalUnits.targets.contains(unit)
-            || [DropIn.gateTarget, "-.mount"].contains(unit)
+            || [Instance(name: unit.instance).gateTarget, "-.mount"].contains(unit)
     }
 }
 

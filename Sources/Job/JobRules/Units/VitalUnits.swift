@@ -4,8 +4,6 @@ package import ElectTypes
 
 /// The units that boot, login, the network or electd need. electd never gates, stops or kills them.
 package struct VitalUnits {
-    package static let daemon: UnitName = "electd.service"
-
     package static let targets = Set(
         [
             "basic", "cryptsetup", "default", "emergency", "getty", "graphical", "halt", "local-fs",
@@ -40,9 +38,13 @@ package struct VitalUnits {
         UnitName("\($0).target")
     }
 
+    let daemon: UnitName
     private let neededByDaemon: Set<UnitName>
 
-    package init(daemon: UnitFacts) { neededByDaemon = Set(daemon.after + daemon.needs) }
+    package init(_ facts: [UnitName: UnitFacts], of instance: Instance) {
+        daemon = UnitName(instance.unit(.daemon))
+        neededByDaemon = Set(facts[daemon].map { $0.after + $0.needs } ?? [])
+    }
 
     /// Whether the unit is vital.
     ///
@@ -55,7 +57,7 @@ package struct VitalUnits {
         if Self.targets.contains(unit) || Self.names.contains(name) || isBootMount
             || unit.isLoginSession
             || Self.units.contains(unit.template) || neededByDaemon.contains(unit)
-            || facts.before.contains(Self.daemon)
+            || facts.before.contains(daemon)
         {
             return true
         }

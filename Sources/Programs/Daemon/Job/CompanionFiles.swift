@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Config
 internal import ElectTypes
 internal import JobRules
 internal import Linux
@@ -84,13 +85,14 @@ struct CompanionFiles: ~Copyable {
         let text = text(of: .report) ?? ""
         guard text != reportText || evenIfUnchanged else { return }
         let report = text == reportText ? files.report : UnitReport(text: text)
-        let isFirstDaemon = directory == SwitchFile.directory()
+        let instance = Instance.current
+        let hasGenerator = directory == SwitchFile.directory(runtime: instance.runtimeDirectory)
         reportText = text
         files.recordReport(
             report,
             isCompanionConnected: connection != nil,
-            generatorFoundJob: isFirstDaemon
-                ? FileSystem.exists("/run/systemd/generator/\(SwitchFile.jobMark)") : nil
+            generatorFoundJob: hasGenerator
+                ? FileSystem.exists("/run/systemd/generator/\(instance.jobMark)") : nil
         )
     }
 

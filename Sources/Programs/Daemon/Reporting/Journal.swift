@@ -4,6 +4,7 @@
 // Without that socket it writes lines with a priority in front (sd-daemon(3)). A journal that hangs
 // must not block the daemon: lines are dropped, and the next line reports how many.
 
+internal import Config
 internal import Control
 internal import Election
 internal import Glibc
@@ -40,7 +41,7 @@ struct JournalLines: ~Copyable {
 
     /// Each line of the text becomes an entry.
     mutating func log(_ priority: Priority, _ text: String, _ fields: [JournalField] = []) {
-        for line in text.split(separator: "\n") {
+        for line in Instance.current.qualify(text).split(separator: "\n") {
             let line = line.printable
             switch logEntry(priority, line, fields) {
             case .bytes: break

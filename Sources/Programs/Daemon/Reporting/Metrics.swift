@@ -313,7 +313,10 @@ extension Node {
             ("missing", report.all(.missing)),
             ("stray", report.all(.stray, .inherited, .undemoted)),
             ("stopping", report.all(.stopping)),
-            ("unguarded", report.all(.vital, .ungated, .escapes, .bothTargets, .badFence)),
+            (
+                "unguarded",
+                report.all(.vital, .ungated, .escapes, .bothTargets, .twoClusters, .badFence)
+            ),
         ]
         page.add(
             "electd_units",

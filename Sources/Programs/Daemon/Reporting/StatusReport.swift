@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Config
 internal import Control
 internal import Election
 internal import Linux
@@ -88,7 +89,7 @@ struct StatusReport {
             members: known.map { members($0, view) } ?? [],
             pausedUntil: view.pauseLeft.map { UInt64(now + $0) } ?? 0,
             cause: reason.code,
-            text: reason.sentence + Self.waiting(view)
+            text: Instance.current.qualify(reason.sentence + Self.waiting(view))
         )
     }
 

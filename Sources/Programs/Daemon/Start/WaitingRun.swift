@@ -93,7 +93,7 @@ extension WaitingRun: ControlHost {
             quorum: Status.Quorum(needed: 0, reachable: 0, voters: 0),
             members: [],
             cause: "no_decree",
-            text: missing.message
+            text: Instance.current.qualify(missing.message)
         )
         status.membersUntil = 0
         status.prerequisite = missing.code

@@ -6,6 +6,7 @@
 import Config
 import Control
 import ElectClient
+import ElectTypes
 import FoundationEssentials
 import Linux
 
@@ -26,7 +27,8 @@ extension Configuration {
 
     /// Refuses the default configuration if the operator has named the socket of another daemon.
     static func refuseDefault(beside socket: String) throws(Failure) {
-        guard socket != Electd.defaultSocket, let standard = try? Configuration(readingFrom: nil),
+        guard socket != Instance.current.socket,
+            let standard = try? Configuration(readingFrom: nil),
             standard.isForeign(socket: socket)
         else { return }
         throw Failure(

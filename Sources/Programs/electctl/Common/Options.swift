@@ -13,7 +13,7 @@ import SystemPackage
 struct SocketOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The socket of electd. Default: $ELECTD_SOCKET, or \(Electd.defaultSocket).",
+            "The socket of electd. Default: $ELECTD_SOCKET, or \(Instance.current.socket).",
             valueName: "path"
         ),
         completion: .file()

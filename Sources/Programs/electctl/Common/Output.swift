@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import Control
+import ElectTypes
 import Glibc
 import Linux
 import SystemPackage
@@ -9,7 +11,7 @@ import SystemPackage
 // nothing, and the exit status stays the same: `electctl status | grep -q db1`.
 
 func standardOutput(_ line: String) {
-    standardOutput(Array(line.utf8))
+    standardOutput(Array(Instance.current.qualify(line).utf8))
 }
 
 func standardOutput(_ bytes: [UInt8]) {
@@ -24,11 +26,12 @@ func standardOutput(lines: [String]) {
 /// search finds a word beside its label.
 func standardOutput(page lines: [String]) {
     let width = FileDescriptor.standardOutput.terminalWidth
+    let lines = lines.map(Instance.current.qualify)
     standardOutput(lines: lines.flatMap { line in width.map { folded(line, width: $0) } ?? [line] })
 }
 
 func standardError(_ line: String) {
-    write(line, to: .standardError)
+    write(Instance.current.qualify(line), to: .standardError)
 }
 
 /// The user can disable colour (no-color.org).

@@ -4,6 +4,7 @@ import ArgumentParser
 import Config
 import Control
 import ElectClient
+import ElectTypes
 import Linux
 
 /// Checks everything that a lease depends on. If electd does not run, the doctor checks what it
@@ -155,14 +156,14 @@ extension DoctorReport {
         if let setup = snapshot.setup { examinations.append(examine(filesOf: setup)) }
         let state = snapshot.setup?.stateDirectory ?? configuration?.stateDirectory
         let runtime = snapshot.setup?.runtimeDirectory ?? configuration?.runtimeDirectory
-        let isMainUnit = [nil, SwitchFile.defaultRuntime].contains(runtime)
+        let isMainUnit = [nil, Instance.current.runtimeDirectory].contains(runtime)
         let daemon = Self.process(state, isMainUnit: isMainUnit)
         examinations += [
             daemon.flatMap { ProcessSnapshot(of: $0) }?.examined(),
             MemorySnapshot.here(daemon: daemon, isMainUnit: isMainUnit).examined(),
         ].compactMap { $0 }
         let units = UnitSnapshot.here(
-            runtime: runtime ?? SwitchFile.defaultRuntime,
+            runtime: runtime ?? Instance.current.runtimeDirectory,
             stopGuard: configuration?.stopGuard ?? .milliseconds(timing.lease / 3)
         )
         if let units {
@@ -252,7 +253,7 @@ extension DoctorReport {
         {
             return holder
         }
-        return isMainUnit ? HostProbe.mainProcess(of: "electd.service") : nil
+        return isMainUnit ? HostProbe.mainProcess(of: Instance.current.unit(.daemon)) : nil
     }
 }
 
@@ -328,7 +329,7 @@ struct DoctorReport: JSONWritable {
             writer.field("word", finding.code)
             writer.field("fault", finding.isFault)
             writer.field("sentence", finding.message)
-            writer.field("step", finding.remedy)
+            writer.field("step", Instance.current.qualify(finding.remedy))
         }
     }
 }

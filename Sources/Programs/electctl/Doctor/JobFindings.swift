@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import Control
 import ElectTypes
+import JobRules
 
 /// The state of the job, if it does not run or cannot move, or the members that lack all or part of it.
 struct JobFinding: Finding, Equatable {
@@ -48,7 +50,7 @@ struct JobFinding: Finding, Equatable {
     /// A difference can be intended. It is a fault if the unit runs on this follower, as it does after a
     /// package's script has run `systemctl reenable`, which removes a link that `add-wants` has made.
     init(_ missing: MissingUnit, runsOnThisFollower: Bool) {
-        let repair = "run 'systemctl edit electd-leader.target'"
+        let repair = "run 'systemctl edit \(Instance.current.target(.leader))'"
         let line = "add Wants=\(missing.unit) to [Unit], which survives package upgrades"
         if runsOnThisFollower {
             code = "job-unit-on-follower"

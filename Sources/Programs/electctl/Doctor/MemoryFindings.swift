@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
+import ElectTypes
 import Linux
 import VirtualIP
 
@@ -49,7 +51,9 @@ struct MemorySnapshot {
         var named = daemon.map { [("electd", $0)] } ?? []
         if isMainUnit {
             named +=
-                HostProbe.mainProcess(of: "electd-guard.service").map { [("electd-guard", $0)] }
+                HostProbe.mainProcess(of: Instance.current.unit(.guard)).map {
+                    [("electd-guard", $0)]
+                }
                 ?? []
             named += ProcessStatus.all().filter { $0.name == AddressGuard.processName }
                 .map { ("electctl run", $0.process) }

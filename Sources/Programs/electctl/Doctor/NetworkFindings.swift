@@ -3,6 +3,7 @@
 import Config
 import Control
 import ElectTypes
+import JobRules
 import Linux
 import SystemPackage
 
@@ -149,7 +150,7 @@ struct AddressSnapshot {
 
     /// Looks for the addresses of the enabled units `electd-address@ADDRESS-PREFIX.service`.
     mutating func findVirtualIPs() {
-        let wants = "systemd/system/electd-leader.target.wants"
+        let wants = "systemd/system/\(Instance.current.target(.leader)).wants"
         let names = ["/etc", "/run"].compactMap { HostProbe.program("ls", "\($0)/\(wants)") }
         let enabled = names.joined().split(separator: "\n").compactMap { name -> SocketAddress? in
             let start = "electd-address@"

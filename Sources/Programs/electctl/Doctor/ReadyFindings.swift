@@ -84,7 +84,7 @@ func examine(readinessOf status: Status, _ setup: Setup?, _ configuration: Confi
     if !others.isEmpty { findings.append(.members(others)) }
     for unit in settings.values(of: .unit) {
         let lines = HostProbe.program("systemctl", "cat", "--", unit)?.split(separator: "\n") ?? []
-        if lines.contains("ConditionPathExists=\(SwitchFile.permitted.path())") {
+        if lines.contains("ConditionPathExists=\(Instance.current.path(of: .permitted))") {
             findings.append(.leaderUnit(unit))
         }
     }

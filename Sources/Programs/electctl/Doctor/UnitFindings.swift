@@ -34,6 +34,7 @@ struct ReportedUnit: Finding {
         case .ungated: "unit-no-gate"
         case .escapes: "unit-escapes"
         case .bothTargets: "unit-both-targets"
+        case .twoClusters: "unit-two-clusters"
         case .badFence, .idleFence: "unit-bad-fence"
         case .unordered: "unit-mount-order"
         case .trigger: "unit-trigger"
@@ -53,6 +54,7 @@ struct ReportedUnit: Finding {
     var isFault: Bool {
         switch kind {
         case .missing, .stray, .inherited, .undemoted, .vital, .ungated, .escapes, .bothTargets,
+            .twoClusters,
             .badFence, .idleFence, .unordered, .link, .trigger, .stuck, .failedRun, .neverFires:
             true
         case .target, .member, .failing, .running, .idle, .starting, .stopping, .outside, .repeats,
@@ -90,6 +92,8 @@ struct ReportedUnit: Finding {
         case .escapes:
             EscapingCommand.warning(unit, way: detail)
         case .bothTargets: "\(unit) belongs to the leader and to the followers, so it never starts"
+        case .twoClusters:
+            "\(unit) belongs to two clusters, so it runs only while both choose the same host: \(detail)"
         case .badFence: "Fence= has no effect on \(unit), which \(detail)"
         case .idleFence:
             "Fence= never kills \(unit), because it applies only after a failed demotion, and "
@@ -122,7 +126,7 @@ struct ReportedUnit: Finding {
         case .stuck: JobState.stuckAdvice
         case .inherited: "run 'systemctl stop \(unit)', or remove that dependency"
         case .undemoted:
-            "demote the service by hand, run 'rm \(SwitchFile.undo.path())/\(unit).*', and set Fence="
+            "demote the service by hand, run 'rm \(Instance.current.path(of: .undo))/\(unit).*', and set Fence="
         case .vital where unit.isMount:
             "if only the leader needs it, add noauto in /etc/fstab and run 'systemctl daemon-reload'"
         case .vital:
@@ -136,6 +140,8 @@ struct ReportedUnit: Finding {
             "run 'systemctl edit \(unit)'; \(EscapingCommand.advice)"
         case .bothTargets:
             "run 'systemctl list-dependencies --reverse \(unit)', and remove it from one target"
+        case .twoClusters:
+            "remove a dependency from one of these chains, or put units that need each other into one cluster"
         case .badFence:
             "in Fence=, name the service that runs the primary's processes, then run "
                 + "'systemctl restart electd-switch'"
@@ -145,7 +151,7 @@ struct ReportedUnit: Finding {
             "run 'systemctl edit' for each, and add RequiresMountsFor= with the mount point to [Unit]; "
                 + "a service that provides the disk gets Before=\(unit) instead"
         case .outside:
-            "if only the leader needs it, \(addition(to: Side.leader.target.text))"
+            "if only the leader needs it, \(addition(to: Instance.current.target(.leader).text))"
         case .repeats:
             "make the job safe to repeat; see Timers in electd-switch(8) and SCHEDULED JOBS in "
                 + "electd-limits(7)"
@@ -237,9 +243,9 @@ enum UnitFinding: Finding, Equatable {
     var message: String {
         switch self {
         case .noCompanion(let state):
-            "electd-switch.service is \(state), so leader units cannot start on this host"
+            "\(Instance.current.unit(.companion)) is \(state), so leader units cannot start on this host"
         case .slowToStop(let unit, let timeout, let stopGuard):
-            "electd-guard.service does not run, so \(unit) may still run when another host leads: it may "
+            "\(Instance.current.unit(.guard)) does not run, so \(unit) may still run when another host leads: it may "
                 + "take \(timeout) to stop, but the lease ends \(stopGuard.exactText) after that begins"
         }
     }
@@ -282,8 +288,8 @@ struct UnitSnapshot {
 
     /// Returns nil if there is no systemctl(1), or no such target.
     static func here(runtime: String, stopGuard: Span) -> UnitSnapshot? {
-        guard let members = show("ConsistsOf", of: "electd-leader.target"),
-            let companion = show("ActiveState", of: "electd-switch.service")?.first
+        guard let members = show("ConsistsOf", of: Instance.current.target(.leader).text),
+            let companion = show("ActiveState", of: Instance.current.unit(.companion))?.first
         else { return nil }
         let report = UnitReport(runtime: runtime)
         let running = report.all(.running).map(\.unit.text)
@@ -296,7 +302,7 @@ struct UnitSnapshot {
             stopGuard: stopGuard
         )
         if companion == "active", !units.isEmpty,
-            show("ActiveState", of: "electd-guard.service")?.first != "active"
+            show("ActiveState", of: Instance.current.unit(.guard))?.first != "active"
         {
             // The daemon names the directory of the report, so a name may look like an option.
             let question = ["systemctl", "show", "-p", "Id", "-p", "TimeoutStopUSec", "--"]

@@ -148,7 +148,7 @@ extension KeyCommand {
             let named = KeyFile(setup, configuration)
             guard let daemon else { return named }
             // It may also name the unit or the configuration of another daemon, to get that one's key.
-            let runtime = configuration?.runtimeDirectory ?? SwitchFile.defaultRuntime
+            let runtime = configuration?.runtimeDirectory ?? Instance.current.runtimeDirectory
             // A second daemon may get its directory from an option, so the default proves nothing.
             let namesRuntime =
                 [nil, Configuration.defaultPath].contains(source)

@@ -7,7 +7,7 @@ import Linux
 
 /// The file from which electd takes the cluster key at its next start.
 struct KeyFile {
-    static let defaultPath = "/etc/electd/cluster.key"
+    static var defaultPath: String { Instance.current.keyFile }
 
     let path: String
     /// Whether a container provides the file as a credential, and so decides its mode and owner.
@@ -50,7 +50,9 @@ struct KeyFile {
 
     /// The file that systemd passes to a unit as `cluster.key`. `systemctl show` cannot print it.
     static func credentialSource(of unit: String) -> String? {
-        HostProbe.program("systemctl", "cat", "--", unit).flatMap(credentialSource(inUnitText:))
+        HostProbe.program("systemctl", "cat", "--", unit).flatMap {
+            credentialSource(inUnitText: $0.replacing("%i", with: UnitName(unit).instance ?? "%i"))
+        }
     }
 
     /// Returns nil if only systemd can tell the path, because it is relative or has a specifier.
@@ -82,8 +84,8 @@ struct KeyFile {
 extension Configuration {
     /// The file with the cluster key. A credential of `electd.service` comes before `Key=`.
     var keySource: String {
-        guard runtimeDirectory == SwitchFile.defaultRuntime, HostProbe.hasSystemd,
-            let source = KeyFile.credentialSource(of: "electd.service"),
+        guard runtimeDirectory == Instance.current.runtimeDirectory, HostProbe.hasSystemd,
+            let source = KeyFile.credentialSource(of: Instance.current.unit(.daemon)),
             FileSystem.exists(source)
         else { return clusterKeyPath }
         return source

@@ -59,7 +59,7 @@ struct CheckCommand: ParsableCommand {
             "show",
             "-P",
             "DropInPaths",
-            "electd-check.service"
+            Instance.current.unit(.checker)
         )
         // The drop-ins of all services apply to a transient one anyway.
         let paths = (shown ?? "").split(whereSeparator: \.isWhitespace).map(String.init)
@@ -106,7 +106,9 @@ struct CheckCommand: ParsableCommand {
                 separator: "\n"
             )
         else { throw Failure(.failure, "cannot ask systemd for the environment of its services") }
+        let instance = Instance.current
         ProcessEnvironment.removeAll()
+        Instance.current = instance
         for parts in variables.map({ $0.split(separator: "=", maxSplits: 1) }) where !parts.isEmpty
         {
             ProcessEnvironment[String(parts[0])] = parts.dropFirst().joined()

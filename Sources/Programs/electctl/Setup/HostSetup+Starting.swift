@@ -2,6 +2,7 @@
 
 import Config
 import Control
+import ElectTypes
 import Election
 import Linux
 import StateStore
@@ -16,7 +17,7 @@ extension HostSetup {
             try service.systemctl("enable")
             // electd-switch reads `[Switch]` only when it starts.
             if state?.member == nil {
-                try service.systemctl("try-restart", "electd-switch.service")
+                try service.systemctl("try-restart", Instance.current.unit(.companion))
             }
             // A daemon that has not found its cluster may still have the key of an earlier attempt.
             try service.systemctl(state?.member == nil ? "restart" : "start")

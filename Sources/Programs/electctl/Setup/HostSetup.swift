@@ -96,7 +96,9 @@ struct HostSetup: ~Copyable {
 
     private mutating func checkState(for cluster: String) throws(Failure) {
         if let own = state?.cluster?.name, own != cluster {
-            try contradict("this host is in the cluster \(own); run 'electctl leave' first")
+            try contradict(
+                "this host is in the cluster \(own); run 'electctl leave' first, or add --instance \(cluster) to be in both"
+            )
         }
         if state?.cluster != nil, keys == nil {
             try contradict(
@@ -116,7 +118,16 @@ struct HostSetup: ~Copyable {
     private mutating func applyOptions() throws(Failure) {
         if let name = options.name { try want(.nodeName, name, has: configuration.nodeName) }
         if let time = options.forgetAfter { try wantEphemeral(after: time) }
-        guard let addresses = options.address else { return }
+        if let port = options.port, configuration.places[.listen] != nil || state?.member != nil,
+            !configuration.listen.contains(where: { $0.port == port })
+        {
+            try contradict(
+                "this host listens on \(configuration.listen.text); leave out --port, or change Listen="
+            )
+        }
+        guard let addresses = options.address else {
+            return wantToListen(on: options.port.map { [$0] } ?? [])
+        }
         if let member = state?.member {
             if addresses.allSatisfy({ member.allAddresses.contains("\($0)") }) { return }
             throw Failure(
@@ -127,8 +138,13 @@ struct HostSetup: ~Copyable {
         // `join` plans twice, and warns only the second time.
         for address in addresses where !mayStartOver { try check(address) }
         try want(.address, addresses.text, has: configuration.addresses.text)
-        let ports = Set(addresses.map(\.port)).sorted()
-        if configuration.places[.listen] == nil, ports != [Endpoint.defaultPort] {
+        wantToListen(on: Set(addresses.map(\.port)).sorted())
+    }
+
+    private mutating func wantToListen(on ports: [UInt16]) {
+        if configuration.places[.listen] == nil,
+            ports != [Endpoint.defaultPort] || options.port != nil
+        {
             additions += ports.map { (.listen, "0.0.0.0:\($0) [::]:\($0)") }
         }
     }
@@ -192,7 +208,7 @@ struct HostSetup: ~Copyable {
             guard found.interface != "lo", !found.isLinkLocal, !found.isFloating,
                 let socket = listen.first(where: { ($0.kind == .ipv4) == found.address.isIPv4 })
             else { return nil }
-            address.port = socket.port
+            address.port = options.port ?? socket.port
             return try? Endpoint("\(address)")
         }
     }

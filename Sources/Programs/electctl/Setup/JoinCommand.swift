@@ -58,6 +58,10 @@ struct JoinCommand: ParsableCommand {
 
     private mutating func join(with token: Token) throws(Failure) {
         var token = token
+        try options.adaptToInstance(
+            cluster: token.cluster,
+            membersPort: token.addresses.first?.port
+        )
         if let name = try giveUpIdentity(for: &token) { options.name = options.name ?? name }
         if try plan(token, correcting: true).isOutdated { try startOver(for: token) }
         var host = try plan(token, correcting: false)
@@ -80,7 +84,10 @@ struct JoinCommand: ParsableCommand {
         let earlier = files.configuration
         if earlier.clusterName == token.cluster {
             if earlier.places[.nodeName] != nil { options.name = options.name ?? earlier.nodeName }
-            if !earlier.addresses.isEmpty { options.address = options.address ?? earlier.addresses }
+            if !earlier.addresses.isEmpty {
+                let addresses = earlier.addresses.map { $0.with(port: options.port ?? $0.port) }
+                options.addressText = options.addressText ?? addresses.text
+            }
             if role == nil {
                 witness = earlier.role == .witness
                 observer = earlier.role == .observer

@@ -60,8 +60,14 @@ struct LeaveCommand: ParsableCommand {
         if isRemoved { try waitForExit(files) }
         try files.stop(service)
         try service?.systemctl("disable")
+        // Only the default cluster has these services without being set up.
+        for helper in [Instance.Service.companion, .guard] where Instance.current != .default {
+            try service?.systemctl("stop", Instance.current.unit(helper))
+        }
         // A removed host exits with a status that systemd lists as a failure.
-        if service != nil { _ = HostProbe.program("systemctl", "reset-failed", "electd.service") }
+        if service != nil {
+            _ = HostProbe.program("systemctl", "reset-failed", Instance.current.unit(.daemon))
+        }
         let hasChanged = try files.setAside()
         standardError(
             hasChanged

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Config
 import Control
+import ElectTypes
 import Glibc
 import Linux
 import StateStore
@@ -18,7 +20,8 @@ struct Service {
         do { try MachineBinding.claim(stateDirectory) } catch { throw Failure(error) }
     }
 
-    func systemctl(_ verb: String, _ unit: String = "electd.service") throws(Failure) {
+    func systemctl(_ verb: String, _ unit: String = Instance.current.unit(.daemon)) throws(Failure)
+    {
         let words = ["systemctl", "--quiet", verb, unit]
         let child: Int32
         do {

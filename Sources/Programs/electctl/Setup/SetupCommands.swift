@@ -13,10 +13,13 @@ struct SetupOptions: ParsableArguments {
     @Option(help: "The name of this host in the cluster. Default: the host name.", transform: valid)
     var name: String?
     @Option(
+        name: .customLong("address"),
         help: "The address at which the others reach this host. Default: the only one that fits.",
         transform: reachable
     )
-    var address: [Endpoint]?
+    var addressText: String?
+    @Option(help: "The UDP port of this host. Default: 7377; for an instance, that of the token.")
+    var port: UInt16?
     @Option(
         help: ArgumentHelp(
             "Make this host an ephemeral member, removed when it has been down this long.",
@@ -34,6 +37,18 @@ struct SetupOptions: ParsableArguments {
     )
     var timeout: Span?
     @OptionGroup var file: ConfigurationOption
+
+    /// The values of `--address`. One without a port gets that of `--port`.
+    var address: [Endpoint]? {
+        guard let text = addressText else { return nil }
+        return (try? OperatorValue.reachable(text))?.map {
+            text.contains("\($0)") ? $0 : $0.with(port: port ?? $0.port)
+        }
+    }
+
+    func validate() throws {
+        if port == 0 { throw ValidationError("give --port a number from 1 to 65535") }
+    }
 }
 
 /// `electctl create` bootstraps a cluster of one host, which others can then join.
@@ -50,12 +65,21 @@ struct CreateCommand: ParsableCommand {
             """
     )
 
-    @Argument(help: "The name of the cluster.", transform: valid) var cluster: String
+    @Argument(help: "The name of the cluster; optional with --instance.", transform: valid)
+    var cluster: String?
     @Flag(help: "Create the cluster even if members of another one contact this host.")
     var force = false
     @OptionGroup var options: SetupOptions
 
-    func run() throws {
+    func validate() throws {
+        if name.isEmpty { throw ValidationError("Missing expected argument '<cluster>'") }
+    }
+
+    private var name: String { cluster ?? Instance.current.name ?? "" }
+
+    mutating func run() throws {
+        let cluster = name
+        try options.adaptToInstance(cluster: cluster)
         var host = try HostSetup(cluster, options)
         try host.plan(for: cluster)
         if host.state?.cluster == nil { try prepare(&host) }
@@ -88,7 +112,10 @@ struct CreateCommand: ParsableCommand {
         }
         // Hosts that join later then cannot outvote the first three.
         if configuration.places[.maxVoters] == nil { host.additions.append((.maxVoters, "5")) }
-        if let founders, founders.names == [host.name], options.address == nil { return }
+        if let founders, founders.names == [host.name], options.address == nil, options.port == nil
+        {
+            return
+        }
         let addresses = try host.statedAddresses ?? [onlyAddress(of: host)]
         if founders == nil, !force { try refuseIfCalled(at: addresses, configuration) }
         do { try HostState.setAsideUnfinished(at: configuration.stateDirectory) } catch {
@@ -179,11 +206,11 @@ extension Token {
     return time
 }
 
-@Sendable private func reachable(_ text: String) throws -> [Endpoint] {
+@Sendable private func reachable(_ text: String) throws -> String {
     let addresses: [Endpoint]
     do { addresses = try OperatorValue.reachable(text) } catch {
         throw ValidationError(error.description)
     }
     if addresses.isEmpty { throw ValidationError("write an address, as in 10.0.0.1") }
-    return addresses
+    return text
 }

@@ -171,7 +171,7 @@ struct SetupFiles {
 extension Failure {
     /// The advice to start electd would be wrong on a host that is new, removed or a copy.
     init(_ error: ClientError, advising socket: SocketOption) {
-        guard error.exitCode == .unreachable, socket.path == Electd.defaultSocket,
+        guard error.exitCode == .unreachable, socket.path == Instance.current.socket,
             let reason = (try? SetupFiles(path: nil))?.reasonNotToStart
         else {
             self.init(error)

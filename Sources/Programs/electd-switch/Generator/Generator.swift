@@ -10,24 +10,35 @@ import Linux
 /// files. The companion applies them to what systemd has loaded, and adds the missing gates.
 struct Generator {
     private(set) var dropIns: [UnitName: [DropIn]] = [:]
-    /// Whether a member of the leader's target is enabled.
-    let hasJob: Bool
+    /// The clusters in which a member of the leader's target is enabled.
+    private(set) var instancesWithJob: [Instance] = []
 
     init(root: String = "") {
         let files = UnitFiles(root: root)
-        let set = UnitSet(files.facts)
-        hasJob = !set.leader.members.isDisjoint(
-            with: files.quadlets.union(set[set.leader.target].needs)
-        )
+        let sets = files.sets
+        for set in sets { addGates(for: set, files, root: root) }
+        keepDependencies(of: sets, files)
+    }
+
+    private mutating func addGates(for set: UnitSet, _ files: UnitFiles, root: String) {
+        let instance = set.instance
+        if !set.leader.members.isDisjoint(with: files.quadlets.union(set[set.leader.target].needs))
+        {
+            instancesWithJob.append(instance)
+        }
         // During an upgrade the old companion still runs, and would stop a member that is new to it.
-        let oldMembers = contents(of: root + SwitchFile.upgraded.path()).map([UnitName].init(text:))
+        let oldMembers = contents(of: root + instance.path(of: .upgraded)).map(
+            [UnitName].init(text:)
+        )
         for side in Side.allCases {
-            for unit in set[side].units { dropIns[unit, default: []].append(.gate(side, of: unit)) }
+            for unit in set[side].units {
+                dropIns[unit, default: []].append(.gate(side, of: unit, in: instance))
+            }
             let members = set[side].members.sorted()
             let addresses = members.filter { $0.virtualIP != nil && !$0.isTemplate }
             let early = Self.units(before: addresses, files.facts)
             for unit in members where oldMembers?.contains(unit) ?? true {
-                var text = "[Unit]\nPartOf=\(side.target)\nStartLimitIntervalSec=0\n"
+                var text = "[Unit]\nPartOf=\(set[side].target)\nStartLimitIntervalSec=0\n"
                 // An address is there before the programs that use it, and goes after them. Other
                 // types of units precede all services, so the same order would be a cycle.
                 if unit.isService, !addresses.isEmpty, !early.contains(unit) {
@@ -37,7 +48,9 @@ struct Generator {
                     let isGenerated = files.scripts.contains(unit) || files.quadlets.contains(unit)
                     text += Self.restart(own, isGenerated: isGenerated)
                 }
-                dropIns[unit]?.append(DropIn(name: DropIn.memberName(side), text: text))
+                dropIns[unit]?.append(
+                    DropIn(name: DropIn.memberName(side, in: instance), text: text)
+                )
             }
         }
         for unit in set.leader.expected where unit.isTimer {
@@ -45,10 +58,25 @@ struct Generator {
             else { continue }
             dropIns[unit]?.append(.timer(hasCalendar: own["OnCalendar"] != nil))
         }
-        let boot = search(from: ["multi-user.target"]) { set[$0].needs }.units
-        let known = Set(boot + ["multi-user.target"] + Side.allCases.map(\.target))
-        let needed = search(from: set.leader.units + set.follower.units) { unit in
-            set[unit].needs.filter { !known.contains($0) }
+        // An empty drop-in hides the template's drop-in of the same name.
+        for unit in files.reassignedUnits(from: instance) {
+            for side in Side.allCases
+            where !set[side].units.contains(unit) && set[side].units.contains(unit.template) {
+                let names = [
+                    DropIn.gate(side, of: unit, in: instance).name,
+                    DropIn.memberName(side, in: instance),
+                ]
+                dropIns[unit, default: []] += names.map { DropIn(name: $0, text: "") }
+            }
+        }
+    }
+
+    /// Keeps `systemctl isolate` from stopping the units that only jobs need.
+    private mutating func keepDependencies(of sets: [UnitSet], _ files: UnitFiles) {
+        let boot = search(from: ["multi-user.target"]) { files.facts[$0]?.needs ?? [] }.units
+        let known = Set(boot + ["multi-user.target"] + sets.flatMap(\.instance.targets))
+        let needed = search(from: sets.flatMap { $0.leader.units + $0.follower.units }) { unit in
+            files.facts[unit]?.needs.filter { !known.contains($0) } ?? []
         }
         // Isolation ignores mounts, devices and slices anyway.
         for unit in needed.units
@@ -84,7 +112,9 @@ struct Generator {
 
     func write(to directory: String) {
         // So electd misses a companion that has never run.
-        if hasJob { _ = try? Directory.open(directory).create(SwitchFile.jobMark, mode: 0o644) }
+        for instance in instancesWithJob {
+            _ = try? Directory.open(directory).create(instance.jobMark, mode: 0o644)
+        }
         for (unit, dropIns) in dropIns {
             for var dropIn in dropIns {
                 dropIn.text = "# Made by electd-generator, see electd-switch(8).\n" + dropIn.text

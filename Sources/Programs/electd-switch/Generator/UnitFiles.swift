@@ -61,12 +61,35 @@ struct UnitFiles {
             texts[unit] = text
             facts[unit] = read
             queue += read.needs + read.dependents + read.after
+            queue += (read.neededBy + read.dependsOn + read.before).filter {
+                Instance(target: $0) != nil
+            }
         }
         readMounts(contents(of: "\(root)/etc/fstab") ?? "")
         for (unit, read) in facts {
             for mount in read.dependsOn where mount.isMount {
                 facts[mount]?.dependents.append(unit)
             }
+        }
+    }
+
+    /// The units of each cluster. Clusters are found by their targets, and not by their
+    /// configurations, so that a unit of an unknown one cannot start.
+    var sets: [UnitSet] {
+        Set(facts.keys.compactMap(Instance.init(target:)) + [.default]).sorted().map { instance in
+            var own = facts
+            for unit in reassignedUnits(from: instance) { own[unit] = nil }
+            return UnitSet(own, of: instance)
+        }
+    }
+
+    /// The units whose template names this cluster in `[Install]`, but which only other clusters
+    /// want. The usual example is the virtual IP of a named instance.
+    func reassignedUnits(from instance: Instance) -> Set<UnitName> {
+        let wanted = facts.filter { Instance(target: $0.key) != nil }.flatMap(\.value.needs)
+        return Set(wanted).subtracting(instance.targets.flatMap { facts[$0]?.needs ?? [] }).filter {
+            $0 != $0.template
+                && facts[$0.template]?.neededBy.contains(where: instance.targets.contains) == true
         }
     }
 
@@ -134,7 +157,10 @@ struct UnitFiles {
         facts.dependsOn = names(UnitFacts.stopsWith, links: ["requires"])
         facts.needs = names(UnitFacts.starts, links: ["wants", "requires", "upholds"])
         // A unit has its gate before it is enabled, so that `enable --now` finds it in place.
-        facts.neededBy = names(UnitFacts.startedBy)
+        facts.neededBy = names(UnitFacts.startedBy).map {
+            // A target whose instance is left out by mistake must still block the unit.
+            $0.isTemplate && unit.instance == nil ? $0.with(instance: "-") : $0
+        }
         facts.before = names(["Before"])
         facts.after = names(["After"])
         return facts

@@ -6,11 +6,12 @@ import Linux
 
 /// The gates that the generator cannot make. They are in /etc, so that they apply at the next boot.
 struct GateFiles {
+    let instance: Instance
     /// The second directory is used if the first is read-only.
     var directories = ["/etc/systemd/system", "/run/systemd/system"]
     var generated = "/run/systemd/generator"
 
-    private static let name = "zz-electd.conf"
+    private var name: String { "zz-electd\(instance.suffix).conf" }
     private static let comment = """
         # Written by electd-switch(8): this unit starts only on the hosts that electd chooses.
         # electd removes this file when the unit no longer belongs to one of its targets.
@@ -21,8 +22,8 @@ struct GateFiles {
     /// The units that have any gate, without the generator's templates. systemd may not have loaded
     /// them.
     var units: [UnitName] {
-        let names = Side.allCases.map { DropIn.gate($0, of: "").name }
-        return directories.flatMap { units(with: Self.name, in: $0) }
+        let names = Side.allCases.map { DropIn.gate($0, of: "", in: instance).name }
+        return directories.flatMap { units(with: name, in: $0) }
             + names.flatMap { units(with: $0, in: generated) }.filter { !$0.isTemplate }
     }
 
@@ -30,20 +31,20 @@ struct GateFiles {
     func update(to gates: [UnitName: String]) -> Bool {
         var hasChanged = false
         for directory in directories {
-            for unit in units(with: Self.name, in: directory) where gates[unit] == nil {
-                if FileSystem.removeFile("\(directory)/\(unit).d/\(Self.name)") {
+            for unit in units(with: name, in: directory) where gates[unit] == nil {
+                if FileSystem.removeFile("\(directory)/\(unit).d/\(name)") {
                     hasChanged = true
                 }
                 FileSystem.removeDirectoryIfEmpty("\(directory)/\(unit).d")
             }
         }
         for (unit, text) in gates {
-            let gate = DropIn(name: Self.name, text: Self.comment + text)
+            let gate = DropIn(name: name, text: Self.comment + text)
             for directory in directories {
-                if contents(of: "\(directory)/\(unit).d/\(Self.name)") == gate.text { break }
+                if contents(of: "\(directory)/\(unit).d/\(name)") == gate.text { break }
                 do throws(SystemError) {
                     try gate.write(for: unit, in: directory)
-                    log(.notice, "wrote \(directory)/\(unit).d/\(Self.name)")
+                    log(.notice, "wrote \(directory)/\(unit).d/\(name)")
                     hasChanged = true
                     break
                 } catch {
@@ -57,20 +58,20 @@ struct GateFiles {
     /// Makes all gates outlast the package, and names their units.
     func keep(_ set: UnitSet) {
         var gates = set.missingGates.filter { $0.key.virtualIP == nil }
-        for unit in units(with: Self.name, in: directories[0]) {
-            gates[unit] = contents(of: "\(directories[0])/\(unit).d/\(Self.name)")
+        for unit in units(with: name, in: directories[0]) {
+            gates[unit] = contents(of: "\(directories[0])/\(unit).d/\(name)")
         }
         for (unit, text) in gates.sorted(by: { $0.key < $1.key }) {
             // The other lines name files of the package.
             let lines = text.split(separator: "\n").filter { $0.hasPrefix("ConditionPathExists=") }
             let lasting = "\(Self.comment)[Unit]\n\(lines.joined(separator: "\n"))\n"
             do {
-                try DropIn(name: Self.name, text: lasting).write(for: unit, in: directories[0])
+                try DropIn(name: name, text: lasting).write(for: unit, in: directories[0])
             } catch {
                 log(.error, "\(error)")
                 continue
             }
-            let path = "\(directories[0])/\(unit).d/\(Self.name)"
+            let path = "\(directories[0])/\(unit).d/\(name)"
             print("electd: \(unit) stays blocked on this host; to let it start, delete \(path)")
         }
     }

@@ -62,8 +62,8 @@ struct UnitWatch: ~Copyable {
     /// Feeds the watchdog between the calls of a slow turn.
     private let notifier = Notifier()
 
-    init(target: UnitName, fence: [UnitName]) {
-        self.set = UnitSet([:], target: target)
+    init(of instance: Instance, target: UnitName, fence: [UnitName]) {
+        self.set = UnitSet([:], of: instance, target: target)
         configuredFence = fence
     }
 
@@ -258,14 +258,16 @@ struct UnitWatch: ~Copyable {
 
     private mutating func readSet(_ files: SwitchState) throws(BusError) -> Bool {
         let listed = files.listed ?? []
-        var unread = configuredFence + listed.filter { !$0.isTemplate } + GateFiles().units
+        var unread =
+            configuredFence + listed.filter { !$0.isTemplate }
+            + GateFiles(instance: set.instance).units
         while true {
             for unit in unread where facts[unit] == nil {
                 guard hasTime() else { return false }
                 try readFacts(of: unit)
             }
             let fence = configuredFence.map { realNames[$0] ?? $0 }
-            let new = UnitSet(facts, target: set.leader.target, fence: fence)
+            let new = UnitSet(facts, of: set.instance, target: set.leader.target, fence: fence)
             unread = new.unread
             guard unread.isEmpty else { continue }
             set = new

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+extension Instance {
+    /// Rewrites the commands that a message quotes, so that they address this instance.
+    ///
+    /// Messages are written for the default cluster, and some come from another host, which may run
+    /// the cluster under another instance. So this is applied where a message leaves the program.
+    /// Applying it twice changes nothing.
+    package func qualify(_ message: String) -> String {
+        guard name != nil else { return message }
+        let parts = message.split(separator: "'", omittingEmptySubsequences: false)
+        return parts.indices.map { index in
+            // Quotes cannot be paired, because a message may also contain apostrophes.
+            let isQuoted = index > 0 && index < parts.count - 1
+            return isQuoted ? qualify(command: parts[index]) : String(parts[index])
+        }.joined(separator: "'")
+    }
+
+    private func qualify(command: Substring) -> String {
+        let words = command.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
+        guard ["electctl", "electd", "systemctl", "journalctl"].contains(words[0]),
+            !words.contains(where: ["--instance", "--all", "--config", "--socket"].contains)
+        else { return String(command) }
+        return words.enumerated().map { index, word in
+            if word == "electctl" { return "electctl --instance \(self)" }
+            if word == "electd", index == 0 { return "electd --config \(configurationFile)" }
+            let service = Service.allCases.first {
+                [$0.rawValue, Self.default.unit($0)].contains(word)
+            }
+            return service.map(unit) ?? word
+        }.joined(separator: " ")
+    }
+}

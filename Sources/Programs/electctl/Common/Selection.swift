@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Config
+import Control
+import ElectClient
+import ElectTypes
+import Linux
+
+/// Which clusters of this host a command line is for. `--instance` and `--all` are handled here, so
+/// that each command only ever works for `Instance.current`.
+struct Selection {
+    /// The command line without those two options.
+    private(set) var arguments: [String] = []
+    private(set) var wantsAll = false
+    /// The options that select a cluster or, without any, the variables. They all agree.
+    private var choices: [Choice] = []
+
+    private struct Choice {
+        /// The option or variable, as it is shown in an error.
+        var source: String
+        var instance: Instance
+        /// False for the path of a file, which a container may have mounted anywhere.
+        var isName = false
+    }
+
+    /// Nil if nothing selects a cluster.
+    var instance: Instance? { choices.first?.instance }
+
+    init(_ words: [String]) throws(Failure) {
+        try readOptions(words[...])
+        if wantsAll, let choice = choices.first {
+            throw Failure(.usage, "give --all or \(choice.source), not both")
+        }
+        if choices.isEmpty, !wantsAll { try readVariables() }
+        if let other = choices.first(where: { $0.instance != instance }) {
+            throw Failure(
+                .usage,
+                "\(choices[0].source) and \(other.source) select different clusters: leave one of them out"
+            )
+        }
+    }
+
+    /// Makes the selected instance the current one. Only setup may name one that does not exist.
+    func apply() throws(Failure) {
+        let instance = instance ?? .default
+        let isByName = wantsAll || (!choices.isEmpty && choices.allSatisfy(\.isName))
+        let inherited = Electd.socket
+        Instance.current = instance
+        let socket =
+            isByName || Instance(owning: inherited) != instance ? instance.socket : inherited
+        if socket != Electd.socket { ProcessEnvironment["ELECTD_SOCKET"] = socket }
+        guard isByName, instance.isUnknown, !["create", "join"].contains(arguments.first) else {
+            return
+        }
+        let known = Instance.local.map(\.description).joined(separator: ", ")
+        throw Failure(
+            .unreachable,
+            "this host has no instance \(instance)\(known.isEmpty ? "" : ", only \(known)"): correct "
+                + "the name, or run 'electctl join'"
+        )
+    }
+
+    private mutating func readOptions(_ words: ArraySlice<String>) throws(Failure) {
+        var rest = words
+        while let word = rest.first, word != "--" {
+            rest.removeFirst()
+            let option = String(word.prefix { $0 != "=" })
+            let value = option == word ? rest.first ?? "" : String(word.dropFirst(option.count + 1))
+            let source = "\(option) \(value)"
+            switch option {
+            case "--instance":
+                choices.append(
+                    Choice(source: source, instance: try Self.parse(value), isName: true)
+                )
+                if option == word { rest.removeFirst() }
+            case "--all" where option == word: wantsAll = true
+            case "--socket", "--config":
+                choices.append(Choice(source: source, instance: Instance(reading: value)))
+                arguments.append(word)
+            default: arguments.append(word)
+            }
+        }
+        arguments += rest
+    }
+
+    private mutating func readVariables() throws(Failure) {
+        if let name = ProcessEnvironment["ELECTD_INSTANCE"], !name.isEmpty {
+            let instance = try Self.parse(name)
+            choices.append(
+                Choice(source: "ELECTD_INSTANCE=\(name)", instance: instance, isName: true)
+            )
+        }
+        if let path = ProcessEnvironment["ELECTD_SOCKET"], !path.isEmpty {
+            choices.append(
+                Choice(source: "ELECTD_SOCKET=\(path)", instance: Instance(owning: path))
+            )
+        }
+    }
+
+    private static func parse(_ name: String) throws(Failure) -> Instance {
+        if let instance = Instance(name) { return instance }
+        let objection = HostName.objection(to: name) ?? "its name must not end in -switch"
+        throw Failure(.usage, "cannot select this instance: \(objection)")
+    }
+}
