@@ -91,7 +91,7 @@ remove() {
 # The units of a part that start at the boot.
 boot_units() { # PART
     case $1 in
-    electd) echo electd.socket electd.service electd-switch.service ;;
+    electd) echo electd.socket electd.service electd-switch.service && ./services.sh instances ;;
     electd-http) echo electd-http.service ;;
     esac
 }

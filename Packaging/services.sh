@@ -5,6 +5,7 @@
 #
 #   services.sh installed    after the files were installed or upgraded
 #   services.sh removing     before the files are removed
+#   services.sh instances    prints the daemon's unit for each named instance that is set up
 set -eu
 
 has_systemd() { [ -d /run/systemd/system ]; }
@@ -22,16 +23,22 @@ installed)
     fi
     systemctl daemon-reload
     # A restart neither changes the leader nor stops its job. The socket stays, because clients wait at it.
-    systemctl try-restart electd.service electd-guard.service electd-switch.service
+    systemctl try-restart electd.service electd-guard.service electd-switch.service \
+        'electd@*.service' 'electd-guard@*.service' 'electd-switch@*.service'
     ;;
 removing)
     if has_systemd; then
         # The guard must outlast the job. A socket that still listens would start a program that no longer exists.
-        systemctl stop electd.service electd-switch.service || true
+        systemctl stop electd.service electd-switch.service 'electd@*.service' 'electd-switch@*.service' || true
         systemctl stop electd.socket electd-switch-root.socket electd-guard.service electd-online.service \
-            electd-online.target electd-wait-leader.service || true
+            electd-online.target electd-wait-leader.service 'electd@*.socket' 'electd-guard@*.service' || true
     fi
     # The generator is removed too. Without its gates, the units would run here and on the leader.
     /usr/sbin/electd-switch --keep-gates
+    ;;
+instances)
+    for directory in /etc/electd@*; do
+        [ ! -e "$directory/cluster.key" ] || echo "${directory#/etc/}.service"
+    done
     ;;
 esac

@@ -23,6 +23,7 @@ done
 
 cp -R LICENSE README.md CHANGELOG.md UPGRADING.md docs Packaging/install.sh Packaging/services.sh Packaging/systemd \
     Packaging/dev Packaging/monitoring HTTP/electd-http.service "$stage"
+Packaging/templates.sh "$stage/systemd"
 cp Sources/API/Control/io.electd.varlink "$stage/dev"
 sed -i "s/@VERSION@/$(Packaging/version.sh)/" "$stage/dev/electd.pc"
 Packaging/notices.sh >"$stage/NOTICE"

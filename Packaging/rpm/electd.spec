@@ -47,11 +47,12 @@ sed -i 's|^/usr/share/man/.*|&*|; s,.*/\(LICENSE\|NOTICE\)$,%%license &,' ./*.fi
 %post
 /usr/lib/electd/services.sh installed || :
 [ "$1" -ne 1 ] || systemctl preset %{units} || :
+[ "$1" -ne 1 ] || /usr/lib/electd/services.sh instances | xargs -r systemctl enable || :
 
 %preun
 if [ "$1" -eq 0 ]; then
     /usr/lib/electd/services.sh removing || :
-    systemctl --no-reload disable %{units} electd-switch-root.socket || :
+    systemctl --no-reload disable %{units} electd-switch-root.socket $(/usr/lib/electd/services.sh instances) || :
 fi
 
 %postun
