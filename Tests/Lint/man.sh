@@ -261,6 +261,8 @@ for page in man/electctl.1 "$work/electsim.1"; do
     printf '%s\n' '* -h' '* --help' >>"$work/code"
     # shellcheck disable=SC2086
     grep -q ' version: ' $sources && echo '* --version' >>"$work/code"
+    # electctl reads these options before its parser does.
+    [ $program != electctl ] || printf '%s\n' '* --instance' '* --all' >>"$work/code"
     page_options "$page" >"$work/page"
     same "$page: options"
 done
@@ -350,8 +352,10 @@ same "man/electd.conf.5: keys"
 
 plain man/electd.conf.5.adoc >"$work/text"
 {
+    directory=$(code ElectTypes | sed -n 's/.*var configurationDirectory: String { "\(.*\)\\(suffix)" }/\1/p')
+    code ElectTypes | sed -n -e "s,.(configurationDirectory),$directory,; s/.(suffix)//" \
+        -e 's/.*var \(keyFile\|stateDirectory\|runtimeDirectory\|configurationFile\): String { "\(.*\)" }/\2/p'
     code Config | sed -n \
-        -e 's/.*\(clusterKeyPath\|stateDirectory\|runtimeDirectory\|defaultPath\) = "\(.*\)"/\2/p' \
         -e 's/.*public var priority = \([0-9]*\)$/Default: \1./p' \
         -e 's/.*public var restartGrace = Span.seconds(\([0-9]*\))/\1s/p' \
         -e 's/.*public var \(lease\|heartbeat\) = Span.milliseconds(\([0-9]*\))/\2ms/p' \
