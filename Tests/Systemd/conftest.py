@@ -5,9 +5,10 @@ import contextlib
 
 import container_cases
 import crashes
+import named
 import pytest
 import services
-from fleet import fleet
+from fleet import expect, fleet
 from ready_cases import everywhere, service_network
 
 PACKAGES = {
@@ -36,3 +37,18 @@ def lab(request):
             # Debian starts it at boot, on the port that HAProxy needs.
             everywhere("systemctl disable --now nginx")
         yield fleet
+
+
+@pytest.fixture(autouse=bool(named.INSTANCE))
+def bystander(request, lab):
+    """Checks that a case in a named instance leaves the default cluster's job alone."""
+    if request.node.name in named.SKIPPED:
+        pytest.skip("is about the default cluster")
+    if request.node.name in named.END_ALL_JOBS:
+        yield
+        return
+    lab.ready()
+    before = named.bystanders(lab.machines)
+    yield
+    after = named.bystanders(lab.machines)
+    expect(all(before[boot] == after[boot] != "0" for boot in before.keys() & after), f"{before} became {after}")

@@ -337,7 +337,7 @@ def stopped_by_a_wrong_configuration():
     """a daemon with a wrong configuration exits with 78 and is not restarted, and electctl exits with 69"""
     leader = fleet.ready()
     machine = fleet.others(leader)[0]
-    good = (machine.root / "etc/electd/electd.conf").read_text()
+    good = machine.file("/etc/electd/electd.conf").read_text()
     machine.write("/etc/electd/electd.conf", good + "Leese=1s\n")
     before = starts_of(machine)
     machine.run("systemctl", "restart", "electd.service")
@@ -356,7 +356,7 @@ def removed():
     """the daemon of a removed host exits with 77 and is not restarted, and electctl exits with 69"""
     leader = fleet.ready()
     machine = fleet.others(leader)[0]
-    good = (machine.root / "etc/electd/electd.conf").read_text()
+    good = machine.file("/etc/electd/electd.conf").read_text()
     before = starts_of(machine)
 
     def refused():
@@ -434,7 +434,7 @@ def reloaded():
     """a reload refuses a wrong configuration, reports that in the status, and keeps the old one"""
     leader = fleet.ready()
     epoch = page(leader).epoch
-    good = (leader.root / "etc/electd/electd.conf").read_text()
+    good = leader.file("/etc/electd/electd.conf").read_text()
 
     def line():
         return leader.show("electd.service", "StatusText")["StatusText"]
@@ -454,7 +454,7 @@ def reloaded():
 def reloaded_in_a_stall():
     """a reload of a wrong configuration fails even if the daemon stands still for three seconds"""
     machine = fleet.others(fleet.ready())[0]
-    good = (machine.root / "etc/electd/electd.conf").read_text()
+    good = machine.file("/etc/electd/electd.conf").read_text()
     pid = machine.show("electd.service", "MainPID")["MainPID"]
     try:
         machine.write("/etc/electd/electd.conf", good + "Leese=1s\n")

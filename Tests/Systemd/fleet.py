@@ -10,6 +10,7 @@ import pathlib
 import re
 import shutil
 
+import named
 import pytest
 from hosts import Failed, eventually
 from lab import Lab, command, need
@@ -69,7 +70,7 @@ class Fleet:
         machine.run("dpkg", "-i", "/root/new.deb", check=True)
 
     def configured(self, machine):
-        return (machine.root / "etc/electd/cluster.key").exists()
+        return machine.file("/etc/electd/cluster.key").exists()
 
     def configure(self):
         """Gives all machines one key, one list of members and a short configuration each."""
@@ -77,11 +78,14 @@ class Fleet:
         members = [w for m in self.machines for w in ("--member", f"{m.name}={m.address}:7377")]
         for machine in self.machines:
             text = CONFIGURATION.format(name=machine.name, lease=self.lease)
+            if named.INSTANCE:
+                text = text.replace("[Node]", "[Node]\nListen=0.0.0.0:7377")
+                machine.run("systemctl", "enable", "electd.service", check=True)
             machine.write("/etc/electd/electd.conf", text)
             if key:
                 machine.write("/etc/electd/cluster.key", key, mode=0o600)
             machine.run("electctl", "init", *members, check=True)
-            key = key or (machine.root / "etc/electd/cluster.key").read_text()
+            key = key or machine.file("/etc/electd/cluster.key").read_text()
             machine.write("/etc/systemd/system/job.service", JOB)
             machine.run("systemctl", "daemon-reload", check=True)
             machine.run("systemctl", "enable", "job.service", check=True)
@@ -98,6 +102,7 @@ class Fleet:
             self.configure()
         for machine in self.machines:
             machine.run("systemctl", "reset-failed")
+            named.start_bystander(machine)
             if not machine.is_active("electd.service"):
                 machine.run("systemctl", "start", "electd.service", check=True)
             if not machine.is_active("electd-switch.service"):
@@ -182,7 +187,7 @@ def page(machine):
     """The lease page of a machine, or None if there is none."""
     pid = machine.pid()
     try:
-        return PageFile(f"/proc/{pid}/root/run/electd/lease").read()
+        return PageFile(named.translate(f"/proc/{pid}/root/run/electd/lease")).read()
     except (OSError, ValueError):
         return None
 

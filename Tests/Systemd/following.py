@@ -12,9 +12,9 @@ RECIPES = pages.read("electd-recipes.7", "autoscaling", "fencing", "migrating", 
 CURRENT = "runuser -u redis -- touch /run/redis/current"
 
 
-def follow(title, machines, adapt=str):
+def follow(title, machines, adapt=str, page=RECIPES):
     """Writes the files of a recipe, and runs its commands. `adapt` may change the text for the lab."""
-    section = RECIPES.split(f"== {title}")[1].split("\n==")[0]
+    section = page.split(f"== {title}")[1].split("\n==")[0]
     for machine in machines:
         for block in pages.listings(adapt(section)):
             if block.startswith("# /"):

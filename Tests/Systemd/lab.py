@@ -15,6 +15,7 @@ import shutil
 import signal
 import subprocess
 
+import named
 import pytest
 from hosts import Failed, eventually
 
@@ -254,7 +255,7 @@ class Machine:
         caps = ",".join(["-all", *(f"+cap_{i}" for i in range(last + 1) if mask >> i & 1)])
         space = ["nsenter", "-t", str(pid), *"-m -u -i -n -p -C -T -r -w".split(), "--"]
         clean = ["env", "-i", *(f"{k}={v}" for k, v in ENVIRONMENT.items())]
-        return ["setpriv", "--bounding-set", caps, "--", *space, *clean, *words]
+        return ["setpriv", "--bounding-set", caps, "--", *space, *clean, *named.words(words)]
 
     def run(self, *words, check=False, given=None):
         """Runs a command as root on the machine. The exit status is 255 if the machine is off."""
@@ -284,11 +285,15 @@ class Machine:
     def is_active(self, unit):
         return self.run("systemctl", "is-active", "--quiet", unit).returncode == 0
 
+    def file(self, path):
+        """A file on the disk of the machine."""
+        return self.root / named.translate(path).lstrip("/")
+
     def write(self, path, text, mode=0o644):
         """Writes a file to the disk of the machine."""
-        file = self.root / path.lstrip("/")
+        file = self.file(path)
         file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_text(text)
+        file.write_text(named.translate(text))
         file.chmod(mode)
 
     def journal(self, *matches):

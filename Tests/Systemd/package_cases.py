@@ -242,7 +242,7 @@ def removed_and_purged():
     machine.run("dpkg", "-r", "electd", check=True)
     for unit in ("electd.service", "electd-switch-root.socket"):
         expect(not machine.is_active(unit), f"{unit} is still active")
-    expect((machine.root / "var/lib/electd/record").exists(), "the record is gone")
+    expect(machine.file("/var/lib/electd/record").exists(), "the record is gone")
     fleet.install(machine)
     fleet.ready()
     machine.run("systemctl", "disable", "job.service", check=True)

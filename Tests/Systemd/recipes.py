@@ -17,13 +17,14 @@ from address_cases import has, there_alone
 from example_cases import example
 from fleet import expect, fleet, page, status
 from following import CURRENT, follow, removed_afterwards
-from hosts import eventually
+from hosts import ROOT, eventually
 from lab import command
 from network_watch import GET, Answers, Holders
 from ready_cases import ADDRESS, UNIT, afresh, all_ready, cable, configured, everywhere, says
 
 pytestmark = pytest.mark.services(lab="recipes")
 
+OLD_RECIPES = (ROOT / "Tests/Systemd/second-cluster.adoc").read_text()
 VRRP_ADDRESS = "10.0.0.101"
 VRRP = """vrrp_script haproxy {{
     script "/usr/bin/curl -fs http://127.0.0.1/up"
@@ -291,7 +292,7 @@ def second_cluster():
             machine.write("/usr/local/bin/reports", "#!/bin/sh\nexec flock /run/reports.lock sleep inf\n", mode=0o755)
             if machine is not first:
                 shutil.copy(first.root / key, machine.root / key)
-            follow("A second, independent job", [machine])
+            follow("A second, independent job", [machine], page=OLD_RECIPES)
         yield
 
 
@@ -337,7 +338,7 @@ def second_address():
         # On a busy host, the removal after a kill takes longer than a hand-over.
         for machine in fleet.machines:
             machine.write("/etc/systemd/system/reports.service.d/10-busy.conf", "[Service]\nExecStopPost=sleep 2\n")
-        follow("A second, independent address", fleet.machines)
+        follow("A second, independent address", fleet.machines, page=OLD_RECIPES)
         for name, fault in faults.items():
             eventually("all hosts of the second cluster are ready", are_ready, within=60)
             old = eventually("a host has the address", lambda: holder(fleet.machines), within=30)

@@ -8,6 +8,7 @@
 #
 #   ALL=1                      on trixie (systemd 257) as well as on bookworm (252)
 #   -m services                only the cases with Debian's own services, and the recipes of electd-recipes(7)
+#   ELECTD_LAB_NAMED=1         with -m ci: in a named instance, beside a default job; see named.py
 #   ELECTD_LAB_CACHE=DIR       the directory for the root file systems (default /var/cache/electd-lab)
 set -euo pipefail
 cd "$(dirname "$0")/../.."

@@ -74,7 +74,7 @@ def follow_readme(witness=False, any_release=False):
         done = machine.run("sh", "-c", command, given=token, check=True)
         token = token or done.stdout
         if not any_release:
-            expect((machine.root / "var/lib/electd/machine").exists(), "nothing ties the state to its machine")
+            expect(machine.file("/var/lib/electd/machine").exists(), "nothing ties the state to its machine")
             expect(done.stderr.splitlines()[-1] == last, f"'{command}' says: {done.stderr}")
         expect(token.strip() not in machine.journal(), "the token is in the journal")
         if "witness" not in last:

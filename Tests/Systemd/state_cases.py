@@ -88,7 +88,7 @@ def host_without_the_job():
 
 # Takes a hold, waits for `held`, and then never reads again. Its name has bytes that must not reach a terminal.
 DEAF_HOLDER = r"""use IO::Socket::UNIX;
-my $electd = IO::Socket::UNIX->new("/run/electd/electd.sock") or die;
+my $electd = IO::Socket::UNIX->new('/run/electd/electd.sock') or die;
 print $electd qq({"method":"io.electd.Hold","more":true}\0);
 sysread($electd, my $reply, 1000);
 $0 = "deaf\e\xff\t-holder";

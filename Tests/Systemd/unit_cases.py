@@ -42,10 +42,10 @@ def installed(files, switch="", waits=True):
     before = {}
     for machine in fleet.machines:
         own = {ticks.PROGRAM: ticks.SCRIPT, **files}
-        own[CONFIGURATION] = (machine.root / CONFIGURATION[1:]).read_text() + f"[Switch]\n{switch}\n"
+        own[CONFIGURATION] = machine.file(CONFIGURATION).read_text() + f"[Switch]\n{switch}\n"
         for name, text in own.items():
             path = str(pathlib.Path(UNITS, name))
-            file = machine.root / path[1:]
+            file = machine.file(path)
             before[file] = file.read_text() if file.exists() else None
             machine.write(path, text)
     began = boottime()

@@ -1,0 +1,365 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Named instances: independent clusters on the hosts of the default one."""
+
+import contextlib
+import pathlib
+import re
+import tempfile
+import time
+
+import pages
+import pytest
+from address_cases import there_alone
+from fleet import expect, fleet, next_release
+from hosts import ROOT
+from job_cases import runs_on
+from network_watch import Holders
+from ready_cases import everywhere
+from unit_cases import UNITS, prints, soon
+
+pytestmark = pytest.mark.order(190)
+
+ADDRESS = "10.88.0.101"
+ADDRESS_UNIT = f"electd-address@{ADDRESS}-24.service"
+SLEEPS = "[Service]\nExecStart=sleep 9999\n"
+INSTALL = "[Install]\nWantedBy=electd-leader@web.target\n"
+IN_DEFAULT = "[Install]\nWantedBy=electd-leader.target\n"
+
+
+def electctl(machine, words, code=0, given=None):
+    done = machine.run("electctl", *words.split(), given=given)
+    expect(done.returncode == code, f"electctl {words} on {machine.name}: {done}")
+    return done.stdout + done.stderr
+
+
+def recipe():
+    """The listings of the manual, with the addresses of the lab."""
+    text = (ROOT / "man/electd-recipes.7.adoc").read_text().split("=== Independent jobs")[1].split("\n==")[0]
+    return pages.listings(text.replace("10.0.0.", "10.88.0."))
+
+
+@contextlib.contextmanager
+def instances(files=None):
+    """Writes unit files on all machines. At the end, it removes them and all named instances."""
+    fleet.ready()
+    files = files or {}
+    for machine in fleet.machines:
+        for name, text in files.items():
+            machine.write(f"{UNITS}/{name}", text)
+    try:
+        yield
+    finally:
+        everywhere(f"""
+            systemctl stop 'electd-switch@*' 'electd@*'
+            systemctl stop 'electd-guard@*' {" ".join(files)} || :
+            cd {UNITS}
+            rm -rf /etc/electd@* /var/lib/electd@* /run/electd@* electd-*er@* */electd@* */zz-electd@* {" ".join(files)}
+            rm -f electd-leader.target.wants/electd-address@*
+            find . -xtype l -delete
+            systemctl daemon-reload; systemctl reset-failed""")
+
+
+def create(name="web", port=7379):
+    token = None
+    for machine in fleet.machines:
+        command = "join" if token else f"create --port {port}"
+        words = f"electctl --instance {name} {command} --address {machine.address}".split()
+        said = machine.run(*words, given=token, check=True).stdout
+        token = token or said
+    return token
+
+
+def move(name, machine):
+    """Repeats the transfer, which is refused until the host is ready."""
+    words = f"electctl --instance {name} transfer --wait --to {machine.name}".split()
+    soon(f"{machine.name} leads {name}", lambda: machine.run(*words).returncode == 0, within=90)
+
+
+def invocations(machine, *units):
+    return machine.run("systemctl", "show", "-P", "InvocationID", *units, check=True).stdout.split()
+
+
+@pytest.mark.case
+@pytest.mark.ci
+def independent_job():
+    """the job and address of the manual's instance move without the default job, and a drain covers both clusters"""
+    session, attach = recipe()[:2]
+    with instances({"web.service": SLEEPS + INSTALL}):
+        leader = fleet.agreed()
+        lines = fleet.job_lines(leader)
+        everywhere("systemctl enable --now web")
+        expect(not any(m.is_active("web") for m in fleet.machines), "the unit of an unknown instance runs")
+        token = ""
+        for machine, command in zip(fleet.machines, re.findall(r"(?m)^h\d# (.*)", session), strict=True):
+            token += machine.run("sh", "-c", command, given=token, check=True).stdout
+        everywhere(attach)
+        for machine in (leader, fleet.others(leader)[0]):
+            move("web", machine)
+            runs_on(machine, "web")
+            there_alone(machine, address=ADDRESS)
+        try:
+            said = electctl(machine, "drain")
+            expect(said.count("is drained") == 2 and "'electctl --all undrain'" in said, said)
+            expect(not machine.is_active("web"), "the job stays on a drained host")
+        finally:
+            electctl(machine, "--all undrain")
+        fleet.job_went_on(leader, lines)
+
+
+@pytest.mark.case
+def unit_of_two_clusters():
+    """both chains are reported while the clusters still share a leader, but a plain dependency can be shared"""
+    needs = "[Unit]\nRequires=shared.service network-online.target\n" + SLEEPS
+    files = {"shared.service": SLEEPS, "db.service": needs + IN_DEFAULT, "web.service": needs + INSTALL}
+    with instances(files):
+        leader = fleet.agreed()
+        other = fleet.others(leader)[0]
+        create()
+        everywhere("systemctl enable --now db web")
+        for machine in (other, leader):
+            move("web", machine)
+            runs_on(machine, "web")
+        runs_on(leader, "db")
+        expect("two clusters" not in leader.run("electctl", "doctor").stdout, "a shared dependency is reported")
+
+        everywhere(f"sed -i 's/^Requires=/&db.service /' {UNITS}/web.service; systemctl daemon-reload")
+        for chain in ("electd-leader.target > db.service > web.service", "electd-leader@web.target > web.service"):
+            for command in ("default job", "web job", "default doctor", "web doctor"):
+                prints(other, f"electctl --instance {command}", chain)
+        print(electctl(other, "doctor", code=1))
+        move("web", other)
+        prints(other, "electctl --instance web job", "web.service failed")
+        print(electctl(other, "--all job", code=3))
+        expect(not any(m.is_active("web") for m in fleet.machines), "it runs behind a closed gate")
+
+        everywhere(f"systemctl add-wants electd-leader@web.target {ADDRESS_UNIT}; systemctl enable {ADDRESS_UNIT}")
+        prints(other, "electctl --instance web doctor", f"{ADDRESS_UNIT} belongs to two clusters")
+
+
+@pytest.mark.case
+def instance_has_all_features():
+    """an instance has checks, timers, follower units and gates of its own, and the sandbox of the default cluster"""
+    mount = "[Mount]\nWhat=tmpfs\nWhere=/srv/{}\nType=tmpfs\n[Unit]\nWants={}-user.service\n"
+    files = {
+        "tick.timer": "[Timer]\nOnCalendar=*:*:*\nAccuracySec=1ms\n" + INSTALL,
+        "tick.service": "[Service]\nType=oneshot\nExecStart=sh -c 'electctl status >/run/tick'\n",
+        "follow.service": SLEEPS + INSTALL.replace("leader", "follower"),
+    }
+    for name, install in (("web", INSTALL), ("db", IN_DEFAULT)):
+        files[f"srv-{name}.mount"] = mount.format(name, name) + install
+        # Only systemd knows that this unit needs the mount, so its gate is in /etc.
+        files[f"{name}-user.service"] = f"{SLEEPS}WorkingDirectory=/srv/{name}\n"
+    with instances(files):
+        first, second = fleet.others(fleet.agreed())
+        create()
+        everywhere("systemctl enable tick.timer follow srv-web.mount srv-db.mount")
+        move("web", first)
+        runs_on(first, "tick.timer")
+        prints(first, "cat /run/tick", "Cluster  web")
+        soon("followers follow", lambda: [m for m in fleet.machines if m.is_active("follow")] == fleet.others(first))
+        gates = "db-user.service.d/zz-electd.conf\nweb-user.service.d/zz-electd@web.conf\n"
+        prints(first, f"cd {UNITS}; ls *-user.service.d/*", gates)
+        runs_on(first, "web-user")
+
+        check = '[Ready]\nCommand=test "$ELECTD_INSTANCE" = web -a -S "$ELECTD_SOCKET" -a ! -e /run/sick\n'
+        for machine in fleet.machines:
+            machine.write("/etc/electd@web/electd.conf.d/check.conf", check)
+        everywhere("systemctl reload electd@web")
+        electctl(first, "--instance web check --once")
+        electctl(first, "--all wait-ready --timeout 30s")
+        everywhere("touch /run/sick", fleet.others(second))
+        runs_on(second, "tick.timer", within=30)
+        prints(first, "electctl --instance web doctor", "'electctl --instance web check --once'")
+        everywhere("rm -f /run/sick /run/tick")
+
+        for unit in ("electd", "electd-switch", "electd-guard", "electd-check"):
+            names = (unit, f"{unit}@web")
+            shown = [first.show(name, "Slice", "User", "CPUWeight", "StateDirectory") for name in names]
+            rated = [first.run("systemd-analyze", "security", name, check=True).stdout.split()[-3] for name in names]
+            expect(shown[0] == shown[1] and rated[0] == rated[1], f"{unit}: {shown}, {rated}")
+        prints(first, "stat -c %U:%a /var/lib/electd@web /run/electd@web", "electd:700\nelectd:755")
+        # As the manual says, instances are no security boundary.
+        first.run("runuser", "-u", "electd", "--", "electctl", "--all", "undrain", check=True)
+
+        keys = [first.root / f"etc/{name}/cluster.key" for name in ("electd", "electd@web")]
+        before = [key.read_text() for key in keys]
+        electctl(first, "--instance web key rotate")
+        expect([key.read_text() in before for key in keys] == [True, False], "the wrong key file has changed")
+
+
+@pytest.mark.case
+def guard_of_an_instance():
+    """with a broken configuration, the guard of an instance kills its own job in time, and no other"""
+    with instances({"web.service": SLEEPS + INSTALL}):
+        leader = fleet.agreed()
+        lines = fleet.job_lines(leader)
+        create()
+        everywhere("systemctl enable web")
+        move("web", leader)
+        runs_on(leader, "web")
+        leader.write("/etc/electd@web/electd.conf.d/wrong.conf", "Wrong\n")
+        everywhere("systemctl restart electd-guard@web; systemctl kill -s STOP electd@web electd-switch@web", [leader])
+        soon("another host runs the job", lambda: any(m.is_active("web") for m in fleet.others(leader)))
+        expect(leader.run("pgrep", "-fx", "sleep 9999").returncode == 1, "the job runs twice")
+        prints(leader, "journalctl -u electd-guard@web", "killed web.service")
+        fleet.job_went_on(leader, lines)
+
+
+@pytest.mark.case
+def commands_select_instances():
+    """mistakes never reach the default cluster, and work on a host continues after an error in one cluster"""
+    with instances():
+        first = fleet.machines[0]
+        expect("instance" not in electctl(first, "status"), "a user with one cluster meets the word")
+        token = create("api")
+        for words, code, text in (
+            ("--instance apj leave", 69, "has no instance apj"),
+            ("--instance apj is-leader", 69, "has no instance apj"),
+            ("--instance web create", 2, "--port"),
+            ("--instance web create --port 7379", 5, "the instance api uses"),
+            ("--instance web join", 5, "--instance api"),
+            ("join", 5, "--instance api"),
+            ("--all leave", 2, "--all"),
+            ("status", 0, "'electctl --all status'"),
+            ("--all status", 0, "Cluster  api"),
+            ("--instance api create --port 7379", 0, "'electctl --instance api join'"),
+        ):
+            said = electctl(first, words, code, given=token)
+            expect(text in said, f"electctl {words} says: {said}")
+        expect(not (first.root / "etc/electd@web").exists(), "a refused command has left files")
+        soon("both clusters agree", lambda: first.run("electctl", "ok-to-stop").stdout.count("may be stopped:") == 2)
+        for words in ("drain h1", "drain --json", "--instance default drain", "drain --socket /run/electd/electd.sock"):
+            electctl(first, words)
+            expect("drained" not in electctl(first, "--instance api members"), f"{words} has drained another cluster")
+            electctl(first, "undrain")
+
+        everywhere("systemctl stop electd", [first])
+        expect("is drained" in electctl(first, "drain", code=69), "an error ends the work")
+        everywhere("systemctl start electd; electctl --all wait-ready; electctl --all undrain", [first])
+        prints(first, "cd /etc/electd@api; electctl doctor --config electd.conf", "/etc/electd@api/cluster.key")
+        electctl(first, "--instance api leave --force --yes")
+        expect("instance" not in electctl(first, "status"), "the instance is still listed")
+        left = first.run("systemctl", "list-units", "--state=running", "--no-legend", "*@api*").stdout
+        expect(not left, f"these units still run: {left}")
+
+
+@pytest.mark.case
+def witness_of_two_clusters():
+    """a host without a default cluster is a witness of two others; a removal keeps its gates, and a purge nothing"""
+    witness = fleet.client
+    with instances(), contextlib.ExitStack() as stack:
+        leader = fleet.agreed()
+        token = create()
+        fleet.install(witness)
+        stack.callback(witness.run, "dpkg", "-P", "electd")
+        electctl(witness, "--instance web join --witness", given=token)
+        electctl(witness, "--instance lab join --witness --port 7380", given=electctl(leader, "token"))
+        stack.callback(leader.run, "electctl", "--all", "remove", witness.name)
+        said = electctl(witness, "--all status")
+        expect(re.findall(r"Cluster +(\w+)", said) == ["lab", "web"], said)
+        expect("--all status" in electctl(witness, "status", code=69), "the instances are not mentioned")
+
+        witness.write(f"{UNITS}/web.service", SLEEPS + INSTALL)
+        stack.callback(witness.run, "rm", f"{UNITS}/web.service")
+        everywhere("dpkg -r electd; systemctl daemon-reload; systemctl start web", [witness])
+        expect(not witness.is_active("web"), "the unit has lost its gate")
+        expect(witness.run("pgrep", "elect").returncode == 1, "a service has outlasted its package")
+        fleet.install(witness)
+        expect(witness.is_active("electd@web") and witness.is_active("electd@lab"), "an instance has not returned")
+        everywhere("dpkg -P electd", [witness])
+        left = witness.run("find", "/etc", "/run", "/var/lib", "-name", "*electd*@*").stdout
+        expect(not left, f"the purge leaves {left}")
+
+
+@pytest.mark.case
+@pytest.mark.services(lab="recipes")
+def nginx_and_redis_fail_independently():
+    """faults of Redis's instance never touch nginx; both survive an upgrade, a power cut and a reboot of all hosts"""
+    h1, h2, h3 = fleet.machines
+    jobs = {"web": ("nginx", ADDRESS), "cache": ("redis-server", "10.88.0.102")}
+
+    def answer():
+        prints(fleet.client, f"curl -sm1 http://{ADDRESS}/", "nginx")
+        prints(fleet.client, "timeout 1 redis-cli -h 10.88.0.102 ping", "PONG")
+
+    def place(name, machines=fleet.machines):
+        unit, address = jobs[name]
+        host = soon(f"{unit} runs", lambda: next((m for m in machines if m.is_active(unit)), None), within=90)
+        runs_on(host, unit)
+        there_alone(host, address=address)
+        return host
+
+    with contextlib.ExitStack() as stack, instances():
+        everywhere("systemctl disable --now redis-server; cp -p /etc/redis/redis.conf /root")
+        stack.callback(everywhere, "cp -p /root/redis.conf /etc/redis; systemctl enable --now redis-server")
+        everywhere(r"printf 'bind *\nprotected-mode no\n' >>/etc/redis/redis.conf")
+        for port, (name, (unit, address)) in enumerate(jobs.items(), 7379):
+            create(name, port)
+            everywhere(f"systemctl add-wants electd-leader@{name}.target {unit} electd-address@{address}-24")
+        expect(place("web") is h1, "the first host does not lead")
+        nginx = invocations(h1, "nginx", ADDRESS_UNIT)
+        with Holders(fleet.machines, ADDRESS) as web, Holders(fleet.machines, jobs["cache"][1]):
+            for machine in (h2, h3, h1):
+                move("cache", machine)
+                place("cache", [machine])
+                answer()
+            everywhere("systemctl kill -s STOP electd@cache electd-switch@cache", [h1])
+            place("cache", [h2, h3])
+            move("cache", h1)
+            place("cache", [h1])
+
+            def crash():
+                h1.run("systemctl", "kill", "-s", "KILL", "redis-server")
+                time.sleep(1)
+                return h2.is_active("redis-server") or h3.is_active("redis-server")
+
+            soon("the crash loop moves Redis", crash, within=90)
+            host = place("cache", [h2, h3])
+            redis = invocations(host, "redis-server")
+            services = [f"electd{part}@{name}" for part in ("", "-switch", "-guard") for name in jobs]
+            with tempfile.TemporaryDirectory(dir="/var/tmp") as directory:
+                later = next_release(fleet.package, directory)
+                for machine in fleet.machines:
+                    before = set(invocations(machine, *services))
+                    fleet.install(machine, later)
+                    expect(len(set(invocations(machine, *services)) - before) == 6, "an old program still runs")
+            answer()
+            expect(invocations(host, "redis-server") == redis, "the upgrade has restarted Redis")
+            expect(invocations(h1, "nginx", ADDRESS_UNIT) == nginx and not web.removals(h1), "nginx was disturbed")
+        h1.cut()
+        place("web", [h2, h3])
+        answer()
+        for machine in (h2, h3):
+            machine.reboot()
+        h1.boot()
+        for name in jobs:
+            place(name)
+        answer()
+
+
+@pytest.mark.case
+@pytest.mark.long
+def cost_of_an_instance():
+    """prints the memory and the idle processor time of an instance's daemon, electd-switch and guard"""
+
+    def total(machine, file, pattern):
+        pids = [machine.show(f"electd{part}@web", "MainPID")["MainPID"] for part in ("", "-switch", "-guard")]
+        files = [found for pid in pids for found in pathlib.Path(f"/proc/{machine.pid()}/root/proc/{pid}").glob(file)]
+        return sum(int(re.search(pattern, found.read_text())[1]) for found in files)
+
+    def processor_time(machine):
+        return total(machine, "task/*/schedstat", r"(\d+)") / 1e9, time.monotonic()
+
+    with instances({"web.service": SLEEPS + INSTALL}):
+        create()
+        everywhere("systemctl enable web")
+        runs_on(fleet.machines[0], "web")
+        for role, machine in zip(("leader", "follower"), fleet.machines, strict=False):
+            shares = []
+            for _ in range(7):
+                before, began = processor_time(machine)
+                time.sleep(3)
+                after, ended = processor_time(machine)
+                shares.append((after - before) / (ended - began))
+            pss, own = (total(machine, "smaps_rollup", rf"{key}: +(\d+)") / 1024 for key in ("Pss", "Anonymous"))
+            print(f"  {role}: {own:.1f} MiB anonymous, {pss:.1f} MiB PSS, {sorted(shares)[3]:.2%} of a core")
