@@ -298,7 +298,7 @@ environment() { # PAGE DIRECTORY...
     shift
     section "$page" ENVIRONMENT | tags | tr -s ' ' '\n' | sed '/^$/d' >"$work/page"
     {
-        grep -rhoE '(variable|getenv)\("[A-Z_]+"\)' "$@" | sed 's/.*("\(.*\)")/\1/'
+        grep -rhv '"] = ' "$@" | grep -oE '(variable\(|variable = |getenv\(|ProcessEnvironment\[)"[A-Z_]+"' | cut -d'"' -f2
         # libsystemd reads these for its caller.
         grep -rqw sd_listen_fds_with_names "$@" &&
             printf '%s\n' LISTEN_FDS LISTEN_PID LISTEN_FDNAMES
