@@ -47,14 +47,9 @@ package struct HostReport: Hashable, Sendable {
     var mayLead: Bool { isUp && isEligible && !isDrained }
 
     /// Whether a unit does work of its own, or starts some. Addresses and mounts only support a job.
-    var hasService: Bool {
-        units.contains { unit in
-            !unit.isAddress
-                && ![".mount", ".automount", ".target"].contains { unit.name.hasSuffix($0) }
-        }
-    }
+    var hasService: Bool { units.contains { UnitName($0.name).role.doesWork } }
 
-    var hasAddress: Bool { units.contains(where: \.isAddress) }
+    var hasAddress: Bool { units.contains { UnitName($0.name).role == .virtualIP } }
 
     var hasOnlyAddressesOrMounts: Bool { !units.isEmpty && !hasService }
 
@@ -63,8 +58,4 @@ package struct HostReport: Hashable, Sendable {
         !other.units.isEmpty && other.units.allSatisfy(units.contains)
             && wanted.contains { units.contains($0) && !other.units.contains($0) }
     }
-}
-
-extension Inventory.Item {
-    fileprivate var isAddress: Bool { name.hasPrefix("electd-address@") }
 }
