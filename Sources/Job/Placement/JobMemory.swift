@@ -127,7 +127,7 @@ extension JobMemory {
     }
 
     /// Returns nil unless the text describes this epoch and leader. Unknown lines are ignored.
-    package init?(text: String, epoch: UInt64, leader: NodeID, members: [NodeID]) {
+    package init?(text: String, epoch: UInt64, leader: NodeID, members: [NodeID], at now: Instant) {
         func member(_ name: String) -> NodeID {
             members.first { $0.name == name } ?? NodeID(name: name, key: .none)
         }
@@ -149,6 +149,8 @@ extension JobMemory {
             default: break
             }
         }
+        // If the directory has survived a reboot, the time may be months ahead of this boot's clock.
+        if let returnedAt, returnedAt > now { self.returnedAt = nil }
     }
 }
 

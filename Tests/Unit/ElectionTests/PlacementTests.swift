@@ -62,6 +62,24 @@ import Testing
         #expect(stage.leader == "n1")
     }
 
+    private func memory(from text: String) -> JobMemory? {
+        let leader = stage["n1"].member.id
+        return JobMemory(text: text, epoch: 7, leader: leader, members: [], at: Instant(50))
+    }
+
+    @Test(
+        "a saved memory that is damaged, or of another epoch or leader, is ignored",
+        arguments: ["", " ", "epoch 7 n1", "epoch 6 n1 transfer", "epoch 7 n2 transfer"]
+    )
+    func unusableMemory(text: String) { #expect(memory(from: text) == nil) }
+
+    @Test("a saved time that lies in the future does not delay the return")
+    func timeOfEarlierBoot() {
+        let header = "epoch 7 n1 unreadyLeader\n"
+        #expect(memory(from: header + "returned 50")?.returnedAt == Instant(50))
+        #expect(memory(from: header + "returned 51")?.text == header)
+    }
+
     @Test("it also returns if the complete host is the last to boot")
     func boot() {
         stage.run("crash n1", "crash n2")

@@ -42,7 +42,8 @@ extension Replica {
             text: recovered.jobMemory,
             epoch: state.epoch,
             leader: state.leader,
-            members: state.members.map(\.id)
+            members: state.members.map(\.id),
+            at: lastStep
         )
         if let saved { job.memory = saved }
         updateJobMemory(keepsJob: recovered.inherited != nil)
