@@ -88,4 +88,36 @@ import Testing
         queue.remember(.refused("no"), of: RequestID(65), at: at(65))
         #expect(queue.verdict(on: RequestID(1)) == nil && queue.forgottenUntil == at(1))
     }
+
+    @Test("a command that is being proposed gets a newer ticket, and hides no other command")
+    mutating func ticketWhileProposed() throws {
+        var ask = order(1).ask
+        ask.attempt = Attempt(ticket: Ticket(ballot: .zero, sentAt: at(1)), since: 0)
+        _ = queue.add(Order(ask: ask, from: ThreeVoters.n1), until: .never)
+        _ = try begin()
+        _ = add(2)
+        ask.attempt?.ticket.sentAt = at(2)
+        let areKnown = [queue.update(ask), queue.update(order(3).ask)]
+        #expect(areKnown == [true, false] && queue.inHand?.ask == ask)
+    }
+
+    @Test("only a decree of its own rules out earlier proposals, until the ballots are given up")
+    mutating func earlierProposals() {
+        queue.needsDecree = true
+        queue.proposesPendingValue = true
+        _ = queue.settle(by: decree(nil))
+        #expect(!queue.hasChosen && queue.needsDecree)
+        queue.proposesPendingValue = false
+        _ = queue.settle(by: decree(nil))
+        #expect(queue.hasChosen && !queue.needsDecree)
+        queue.needsDecree = true
+        _ = queue.removeAll()
+        #expect(!queue.hasChosen && !queue.needsDecree)
+    }
+
+    @Test("answering the same command again evicts no other answer")
+    mutating func repeatedAnswer() {
+        for time in 1...65 { queue.remember(.refused("no"), of: RequestID(1), at: at(time)) }
+        #expect(queue.forgottenUntil == nil)
+    }
 }
