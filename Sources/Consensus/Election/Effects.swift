@@ -123,8 +123,8 @@ extension Effects: RandomAccessCollection {
         (withdraw ? 1 : 0) + records.count + messages.count + 1 + events.count
     }
 
-    public subscript(place: Int) -> Effect {
-        var index = place
+    public subscript(position: Int) -> Effect {
+        var index = position
         if withdraw {
             if index == 0 { return .withdraw }
             index -= 1

@@ -23,7 +23,7 @@ struct Peer: Hashable, Sendable {
     private var offeredSlot: Slot = 0
     private var offeredAt = Instant.zero
     /// The slot at which the peer is stuck while it waits for a long decree, and since when. See
-    /// `awaits`.
+    /// `mayBeReceiving`.
     private var missedSlot: Slot?
     private var missedAt = Instant.zero
     /// When this host last asked the peer for its newer decree.
@@ -71,10 +71,12 @@ struct Peer: Hashable, Sendable {
 
     /// Records a Hello from the peer. Returns whether it reveals that two copies of the peer are
     /// running (R23b, copies and old images).
-    mutating func greeted(_ hello: Hello, session: Instant, quiet: Span, at now: Instant) -> Bool {
+    mutating func greeted(_ hello: Hello, session: Instant, quarantine: Span, at now: Instant)
+        -> Bool
+    {
         versions = hello.versions
         let before = copies.run
-        let isCopy = copies.greeted(hello, session: session, quiet: quiet, at: now)
+        let isCopy = copies.greeted(hello, session: session, quarantine: quarantine, at: now)
         // A new run may have lost its last decree (R5, learned decrees).
         if before != nil, copies.run != before {
             shownSlot = 0
@@ -97,7 +99,7 @@ struct Peer: Hashable, Sendable {
     mutating func acknowledged(_ ack: Ack, at now: Instant) {
         requests.roundTrip.sample(now - ack.sentAt)
         recentTrip.add(now - ack.sentAt, at: now)
-        holds(ack.durableSlot, at: now)
+        recordDurableSlot(ack.durableSlot, at: now)
         liveness.restarted()
         isReady = ack.isReady
         hasJob = ack.hasJob
@@ -137,7 +139,7 @@ struct Peer: Hashable, Sendable {
         ledAt = now
     }
 
-    mutating func holds(_ slot: Slot, at now: Instant) {
+    mutating func recordDurableSlot(_ slot: Slot, at now: Instant) {
         durableSlot = max(durableSlot, slot)
         liveness.reported(at: now)
     }
@@ -145,7 +147,7 @@ struct Peer: Hashable, Sendable {
     /// Returns whether to send the peer the decree of this slot now, which is true once per
     /// `interval` at most. A decree can be long, and most messages that still show a lower slot
     /// were merely sent before the previous copy arrived.
-    mutating func wants(_ slot: Slot, within interval: Span, at now: Instant) -> Bool {
+    mutating func shouldOffer(_ slot: Slot, within interval: Span, at now: Instant) -> Bool {
         if offeredSlot == slot, now - offeredAt < interval { return false }
         offeredSlot = slot
         offeredAt = now
@@ -155,7 +157,7 @@ struct Peer: Hashable, Sendable {
     /// Returns whether a long decree that the peer lacks may still be in transit from the leader.
     /// The timer restarts only when the peer's slot changes. If each new decree restarted it,
     /// frequent decrees would hide a member that receives none of them.
-    mutating func awaits(_ decree: Decree, at now: Instant) -> Bool {
+    mutating func mayBeReceiving(_ decree: Decree, at now: Instant) -> Bool {
         if missedSlot != shownSlot {
             missedSlot = shownSlot
             missedAt = now
@@ -167,7 +169,7 @@ struct Peer: Hashable, Sendable {
     /// retransmission timeout apart. If the peer has recently sent something contradictory, they
     /// are at least `backoff` apart, because each request would only fetch the same rejected decree
     /// again.
-    mutating func pull(backoff: Span, at now: Instant) -> Bool {
+    mutating func shouldPull(backoff: Span, at now: Instant) -> Bool {
         let isDoubted = contradictedAt.map { now - $0 < .reportInterval } ?? false
         return pulledAt.fireIfDue(now, after: max(isDoubted ? backoff : .zero, roundTrip.timeout))
     }

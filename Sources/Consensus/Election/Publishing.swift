@@ -22,7 +22,7 @@ struct Publishing: Hashable, Sendable {
 
     /// Notes the reason to report if this host stops leading in this step. `halted` does not
     /// replace a more specific reason, such as a release just before the halt.
-    mutating func mayCease(_ why: Event.Ceased) {
+    mutating func setCeaseReason(_ why: Event.Ceased) {
         if why != .halted || ceaseReason == .expired { ceaseReason = why }
     }
 

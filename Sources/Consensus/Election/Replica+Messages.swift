@@ -19,17 +19,17 @@ extension Replica {
         {
             return heardOtherCluster(message.body, from: node, at: now)
         }
-        recordReturn(of: node, at: now)
+        waitForSurvivorIfFirstVoter(of: node, at: now)
         if message.cluster != nil { heardInOwnCluster(node, at: now) }
         let newest = learner.slot
-        let quiet = settings.copyQuarantine
+        let quarantine = settings.copyQuarantine
         let hasMissedDecree =
             message.slot < newest && message.body.isAnswer && hasMissedHeartbeats(node, at: now)
         let abilities = message.abilities.intersection(own.abilities)
         withPeer(node) { peer in
             peer.abilities = abilities
             peer.base.heard(message)
-            peer.copies.heard(over: session, quiet: quiet, at: now)
+            peer.copies.heard(over: session, quarantine: quarantine, at: now)
             peer.heard(showing: message.slot, newest: newest, at: now)
         }
         if case .hello(let hello) = message.body {
@@ -39,13 +39,13 @@ extension Replica {
         } else if case .join = message.body, message.slot < peer(node)?.shownSlot ?? 0 {
             // Later messages have overtaken this request, so the node may have joined and left
             // since. If it still wants to join, it asks again.
-        } else if message.cluster != nil || learner.decided == nil || message.body.isQuestion {
+        } else if message.cluster != nil || learner.decided == nil || message.body.isCanvass {
             // A node without a decree may canvass. It gets the newest decree in any case.
             dispatch(message.body, from: node, at: now)
         }
         if message.body.isAnswer { withPeer(node) { $0.liveness.replied(at: now) } }
         // This comes after the message, because a Decided may just have closed the gap.
-        if message.slot < learner.slot { serve(node, isBack: hasMissedDecree, at: now) }
+        if message.slot < learner.slot { helpCatchUp(node, isBack: hasMissedDecree, at: now) }
         revisePatches(for: node, at: now)
         if message.slot > learner.slot { pull(from: node, at: now) }
     }
@@ -55,10 +55,10 @@ extension Replica {
     /// A long decree may still be in transit (hazard 12). During that time followers leave the
     /// sending to the leader, because more copies would crowd out the heartbeats. The node also
     /// counts as alive, because marking it as down would take yet another decree.
-    private mutating func serve(_ node: NodeID, isBack: Bool, at now: Instant) {
+    private mutating func helpCatchUp(_ node: NodeID, isBack: Bool, at now: Instant) {
         if let decided = learner.decided, decided.isLong {
             if isBack { ask(node, .decided, .decided(decided), isUrgent: true, at: now) }
-            if withPeer(node, { $0.awaits(decided, at: now) }) {
+            if withPeer(node, { $0.mayBeReceiving(decided, at: now) }) {
                 withPeer(node) { $0.heartbeatHistory.heard(at: now) }
                 let leader = heardLeader(at: now)?.leader ?? node
                 if leader != node, peer(node)?.liveness.answersLeader ?? false { return }
@@ -80,7 +80,7 @@ extension Replica {
     mutating func offerDecree(to node: NodeID, at now: Instant) {
         let interval = settings.heartbeat
         guard let decided = learner.decided, !isAsking(node, .decided),
-            withPeer(node, { $0.wants(decided.slot, within: interval, at: now) })
+            withPeer(node, { $0.shouldOffer(decided.slot, within: interval, at: now) })
         else { return }
         let isBehind = (peer(node)?.shownSlot ?? 0) < decided.slot
         if isBehind, decided.state.member(node)?.isUp ?? false {
@@ -95,7 +95,7 @@ extension Replica {
     /// no other effect.
     private mutating func pull(from node: NodeID, at now: Instant) {
         let window = settings.livenessWindow
-        let isDue = withPeer(node) { $0.pull(backoff: window, at: now) }
+        let isDue = withPeer(node) { $0.shouldPull(backoff: window, at: now) }
         if isDue { refuse(node, .zero, .behind) }
     }
 
@@ -124,7 +124,7 @@ extension Replica {
 
     /// Handles the next message from this node to itself, by the same rules as those of other nodes
     /// (R4, sync before reply).
-    mutating func hearItself(at now: Instant) -> Bool {
+    mutating func receiveOwnMessage(at now: Instant) -> Bool {
         guard let next = outgoing.nextToSelf() else { return false }
         dispatch(next.message.body, from: me, at: now)
         return true
@@ -171,7 +171,7 @@ extension Replica {
     /// Sends a request, and repeats it until it is answered or no longer needed (RFC 6298).
     mutating func ask(
         _ node: NodeID,
-        _ kind: Wanted.Kind,
+        _ kind: PendingRequest.Kind,
         _ body: Message.Body,
         after: RecordID? = nil,
         isUrgent: Bool = false,
@@ -227,26 +227,26 @@ extension Replica {
     }
 
     mutating func resend(at now: Instant) {
-        for index in peers.indices where !peers[index].requests.wanted.isEmpty {
+        for index in peers.indices where !peers[index].requests.pending.isEmpty {
             let late = peers[index].requests.resend(sync: recordState.syncTime, at: now)
             for envelope in late { outgoing.deliver(envelope, from: me) }
-            guard peers[index].requests.wanted.contains(where: \.isExhausted) else { continue }
+            guard peers[index].requests.pending.contains(where: \.isExhausted) else { continue }
             // A host that no voter has greeted may not answer and sends no other requests. So it
             // never gives up its greetings.
-            peers[index].requests.dropExhausted(keepingHello: !isAwake)
+            peers[index].requests.dropExhausted(keepingHello: !mayRespond)
         }
     }
 
-    func isAsking(_ node: NodeID, _ kind: Wanted.Kind) -> Bool {
-        peer(node)?.requests.wanted.contains { $0.kind == kind } ?? false
+    func isAsking(_ node: NodeID, _ kind: PendingRequest.Kind) -> Bool {
+        peer(node)?.requests.pending.contains { $0.kind == kind } ?? false
     }
 
-    mutating func stopResending(_ kind: Wanted.Kind, to node: NodeID) {
+    mutating func stopResending(_ kind: PendingRequest.Kind, to node: NodeID) {
         guard let index = index(of: node) else { return }
         peers[index].requests.stopResending(kind)
     }
 
-    mutating func stopResending(_ kind: Wanted.Kind) {
+    mutating func stopResending(_ kind: PendingRequest.Kind) {
         for index in peers.indices { peers[index].requests.stopResending(kind) }
     }
 
@@ -296,7 +296,7 @@ extension Replica {
 
     mutating func recordWrite(_ number: UInt64, of node: NodeID, at now: Instant) {
         guard node != me else { return }
-        withPeer(node) { $0.copies.wrote(number, in: $0.copies.speaker, at: now) }
+        withPeer(node) { $0.copies.wrote(number, in: $0.copies.sendingRun, at: now) }
     }
 
     func spoken(by node: NodeID) -> ClosedRange<UInt8>? {
@@ -317,7 +317,7 @@ extension Replica {
         learner.decided?.state.index(of: node) != nil
     }
 
-    mutating func meetMembers(at now: Instant) {
+    mutating func updatePeers(at now: Instant) {
         guard let decided = learner.decided else { return }
         let observers = decided.state.members.count - decided.quorum.voters.count
         let isVoter = isVoter
@@ -340,7 +340,7 @@ extension Message.Body {
     }
 
     /// Whether a host without a decree may send this.
-    fileprivate var isQuestion: Bool {
+    fileprivate var isCanvass: Bool {
         if case .canvass = self { return true }
         return false
     }

@@ -89,13 +89,13 @@ extension Replica {
     /// last message shows that the original patch had the wrong base.
     mutating func revisePatches(for node: NodeID, at now: Instant) {
         guard let index = index(of: node) else { return }
-        for wanted in peers[index].requests.wanted where wanted.after == nil {
-            let body = wanted.envelope.message.body
-            guard patch(of: body, for: node)?.base != wanted.envelope.patch?.base else { continue }
-            if wanted.kind == .decided, let newest = learner.decided {
+        for request in peers[index].requests.pending where request.after == nil {
+            let body = request.envelope.message.body
+            guard patch(of: body, for: node)?.base != request.envelope.patch?.base else { continue }
+            if request.kind == .decided, let newest = learner.decided {
                 ask(node, .decided, .decided(newest), at: now)
             } else {
-                ask(node, wanted.kind, body, at: now)
+                ask(node, request.kind, body, at: now)
             }
         }
     }

@@ -105,15 +105,15 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             advance(at: now)
             // Handle the messages from this node to itself before looking again at what is due. So
             // a leader grants its own heartbeat in the same turn.
-            while hearItself(at: now) { hasHeard = true }
+            while receiveOwnMessage(at: now) { hasHeard = true }
             announce(at: now)
-            deadline = soonest
+            deadline = nextDeadline
         } while hasHeard || (deadline ?? .never) <= now
         if case .endingJob(let waiters) = handover {
             invariant(!waiters.isEmpty && phase == .holdingBallot, "\(handover) while \(phase)")
         }
         let record = beginWrite(at: now)
-        if record != nil { deadline = soonest }
+        if record != nil { deadline = nextDeadline }
         outgoing.finish(withdraw: publishing.publish(), write: record)
         leader.recordPublished(publishing.published)
     }
@@ -127,7 +127,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         resend(at: now)
         sendInventory(at: now)
         advanceCommands(at: now)
-        if commands.delaysExit, !owesResults(at: now) {
+        if commands.delaysExit, !hasPendingResults(at: now) {
             commands.delaysExit = false
             finishStopping(at: now)
         }
@@ -155,7 +155,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         if handover.endsJob { stopResending(.release) }
     }
 
-    private var soonest: Instant? {
+    private var nextDeadline: Instant? {
         // A halted run waits for nothing. Without this, something would be due forever.
         guard !isHalted else { return nil }
         var next = min(publishing.deadline, commands.deadline, recovery.deadline)
@@ -247,8 +247,8 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
             leader.inherit(until: end, by: decided)
         }
         publishing = Publishing(floor: record.decided?.slot, published: answer(at: now))
-        candidate.recordPause(record.decided?.state.pause, at: now)
-        meetMembers(at: now)
+        candidate.startPauseTimer(record.decided?.state.pause, at: now)
+        updatePeers(at: now)
         restoreJobMemory(from: recovered)
         emit(
             .started(
@@ -287,10 +287,12 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         let isBallotPending = recordState.after(.promised) != nil
         let epoch = recordState.decided?.epoch
         recordState.stored(id, at: now)
-        if recordState.decided?.epoch != epoch { limitTime(roundTrip: usualLease, at: now) }
+        if recordState.decided?.epoch != epoch {
+            shortenBallotDeadline(roundTrip: usualLease, at: now)
+        }
         currentList.stored(recordState.decided)
         // A ballot may be used once it is on disk (R3, ballots), and its time begins then.
-        if isBallotPending, recordState.after(.promised) == nil { giveTime(at: now) }
+        if isBallotPending, recordState.after(.promised) == nil { resetBallotDeadline(at: now) }
         for index in peers.indices {
             peers[index].requests.stored(id, sync: recordState.syncTime, at: now)
         }
@@ -307,15 +309,15 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
     }
 
     mutating func halt() {
-        publishing.mayCease(.halted)
+        publishing.setCeaseReason(.halted)
         phase = .halted
         leader.abandonBallots()
         handover.abort()
-        leader.disinherit()
+        leader.dropInheritedLease()
         outgoing.dropMessages(&recordState)
         heardLeader = nil
         for index in peers.indices { peers[index].requests.stopAll() }
-        turnAwayCommands()
+        dropQueuedCommands()
         // This run will not learn another decree.
         closeAllCommands()
     }

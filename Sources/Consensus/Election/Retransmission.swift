@@ -3,12 +3,12 @@
 /// The requests that a peer has not answered yet, and when to send them again.
 struct Retransmission: Hashable, Sendable {
     /// At most one of each kind.
-    private(set) var wanted: [Wanted] = []
+    private(set) var pending: [PendingRequest] = []
     var roundTrip = RoundTrip()
     /// Requests are not repeated sooner, however short the round trip is.
     private var shortestTimeout = Span.zero
 
-    var deadline: Instant { wanted.indices.reduce(.never) { min($0, wanted[$1].due) } }
+    var deadline: Instant { pending.indices.reduce(.never) { min($0, pending[$1].due) } }
 
     mutating func pace(atLeast wait: Span) { shortestTimeout = wait }
 
@@ -23,7 +23,7 @@ struct Retransmission: Hashable, Sendable {
     ///
     /// - Parameter transferTime: How long an answer may wait behind a decree on a narrow link.
     mutating func answeredCanvass(transferTime: Span, at now: Instant) {
-        guard let canvass = wanted.first(where: { $0.kind == .canvass }),
+        guard let canvass = pending.first(where: { $0.kind == .canvass }),
             now - canvass.since <= .milliseconds(5000)
         else { return }
         roundTrip.sample(min(now - canvass.since, max(RoundTrip.longest, transferTime)))
@@ -32,11 +32,11 @@ struct Retransmission: Hashable, Sendable {
     /// Restarts the round-trip measurement of all pending requests. The peer may have just started,
     /// in which case it never received the earlier transmissions.
     mutating func restartMeasuring(at now: Instant) {
-        for index in wanted.indices { wanted[index].since = now }
+        for index in pending.indices { pending[index].since = now }
     }
 
     mutating func ask(
-        _ kind: Wanted.Kind,
+        _ kind: PendingRequest.Kind,
         _ envelope: Envelope,
         after: RecordID? = nil,
         sync: Span,
@@ -45,36 +45,36 @@ struct Retransmission: Hashable, Sendable {
         stopResending(kind)
         // A request that has not left yet is not due.
         let due = after == nil ? now + timeout(of: kind, sync) : .never
-        wanted.append(
-            Wanted(kind: kind, since: now, envelope: envelope, after: after, due: due)
+        pending.append(
+            PendingRequest(kind: kind, since: now, envelope: envelope, after: after, due: due)
         )
     }
 
     /// The retransmission timeout for a request, which includes a sync if the peer must write
     /// before it replies. The upper limit applies to the sum, because `sync` is measured on this
     /// host, whose disk may once have hung.
-    private func timeout(of kind: Wanted.Kind, _ sync: Span) -> Span {
+    private func timeout(of kind: PendingRequest.Kind, _ sync: Span) -> Span {
         let wait = max(roundTrip.timeout, shortestTimeout)
         return min(wait + (kind.waitsForDisk ? sync : .zero), RoundTrip.longest)
     }
 
     mutating func stored(_ id: RecordID, sync: Span, at now: Instant) {
-        for index in wanted.indices where wanted[index].after == id {
-            wanted[index].after = nil
-            wanted[index].due = now + timeout(of: wanted[index].kind, sync)
+        for index in pending.indices where pending[index].after == id {
+            pending[index].after = nil
+            pending[index].due = now + timeout(of: pending[index].kind, sync)
         }
     }
 
     /// Returns the requests that are due again: the same bytes under the same number.
     mutating func resend(sync: Span, at now: Instant) -> [Envelope] {
-        guard wanted.contains(where: { $0.due <= now }) else { return [] }
+        guard pending.contains(where: { $0.due <= now }) else { return [] }
         roundTrip.doubled()
         var late: [Envelope] = []
-        for index in wanted.indices where wanted[index].due <= now {
-            wanted[index].envelope.attempt += 1
-            wanted[index].envelope.isUrgent = false
-            wanted[index].due = now + timeout(of: wanted[index].kind, sync)
-            late.append(wanted[index].envelope)
+        for index in pending.indices where pending[index].due <= now {
+            pending[index].envelope.attempt += 1
+            pending[index].envelope.isUrgent = false
+            pending[index].due = now + timeout(of: pending[index].kind, sync)
+            late.append(pending[index].envelope)
         }
         return late
     }
@@ -85,34 +85,34 @@ struct Retransmission: Hashable, Sendable {
     mutating func resendSoon(at now: Instant) {
         defer { roundTrip.heard() }
         guard roundTrip.backoff > 1 else { return }
-        for index in wanted.indices where wanted[index].after == nil { wanted[index].due = now }
+        for index in pending.indices where pending[index].after == nil { pending[index].due = now }
     }
 
-    mutating func stopResending(_ kind: Wanted.Kind) {
+    mutating func stopResending(_ kind: PendingRequest.Kind) {
         // This runs at every step, and usually nothing is open.
-        guard !wanted.isEmpty else { return }
-        wanted.removeAll { $0.kind == kind }
+        guard !pending.isEmpty else { return }
+        pending.removeAll { $0.kind == kind }
     }
 
-    mutating func stopAll() { wanted = [] }
+    mutating func stopAll() { pending = [] }
 
     mutating func dropExhausted(keepingHello: Bool) {
-        wanted.removeAll { $0.isExhausted && !(keepingHello && $0.kind == .hello) }
+        pending.removeAll { $0.isExhausted && !(keepingHello && $0.kind == .hello) }
     }
 
     mutating func forgetIncidentals() {
         roundTrip = RoundTrip()
         stopResending(.hello)
-        for index in wanted.indices {
-            wanted[index].due = .never
-            wanted[index].envelope.forgetIncidentals()
+        for index in pending.indices {
+            pending[index].due = .never
+            pending[index].envelope.forgetIncidentals()
         }
-        wanted.sort { $0.kind < $1.kind }
+        pending.sort { $0.kind < $1.kind }
     }
 }
 
 /// A request that is sent again, unchanged, until it is answered or no longer needed.
-struct Wanted: Hashable, Sendable {
+struct PendingRequest: Hashable, Sendable {
     enum Kind: Hashable, Comparable, Sendable {
         case hello, canvass, prepare, accept, release, decided, ask, join
         case inventory(Inventory.Topic)

@@ -163,12 +163,12 @@ extension Heartbeat {
         let unready = try row.field(ifAny: Tag.unready)?.reading { field throws(FieldError) in
             try field.bytes(atMost: ClusterState.memberLimit)
         }
-        for place in unready ?? [] {
-            guard Int(place) < table.count else { throw .fields(.value(tag: Tag.unready)) }
-            table[Int(place)].isReady = false
+        for index in unready ?? [] {
+            guard Int(index) < table.count else { throw .fields(.value(tag: Tag.unready)) }
+            table[Int(index)].isReady = false
         }
-        for (place, hasJob) in try row.units(of: table.count).enumerated() {
-            table[place].hasJob = hasJob
+        for (index, hasJob) in try row.units(of: table.count).enumerated() {
+            table[index].hasJob = hasJob
         }
         if let field = try row.field(ifAny: Tag.job) { job = try JobState(field) }
         tableVersion = try row.number(ifAny: Tag.tableVersion)
@@ -411,7 +411,7 @@ private enum JoinOutcome: UInt8 {
 }
 
 /// In bytes.
-private let sentenceLimit = 16_384
+private let explanationLimit = 16_384
 
 extension Join {
     func encode(into row: inout FieldWriter) {
@@ -439,10 +439,10 @@ extension JoinAnswer {
         switch self {
         case .notLeader: row.put(Tag.outcome, JoinOutcome.notLeader.rawValue)
         case .watched: row.put(Tag.outcome, JoinOutcome.watched.rawValue)
-        case .refused(let sentence):
-            invariant(sentence.utf8.count <= sentenceLimit, "too long: \(sentence)")
+        case .refused(let explanation):
+            invariant(explanation.utf8.count <= explanationLimit, "too long: \(explanation)")
             row.put(Tag.outcome, JoinOutcome.refused.rawValue)
-            row.put(Tag.sentence, sentence)
+            row.put(Tag.sentence, explanation)
         }
     }
 
@@ -451,7 +451,7 @@ extension JoinAnswer {
         case .notLeader: self = .notLeader
         case .watched: self = .watched
         case .refused:
-            self = .refused(try row.sentence(atMost: sentenceLimit))
+            self = .refused(try row.explanation(atMost: explanationLimit))
         }
     }
 }

@@ -26,7 +26,7 @@ private enum OutcomeKind: UInt8 {
 }
 
 /// In bytes.
-private let sentenceLimit = 16_384
+private let explanationLimit = 16_384
 
 extension Ask {
     func encode(into row: inout FieldWriter) {
@@ -158,11 +158,11 @@ extension AskAnswer {
             row.put(Tag.openSlot, number: slot)
             row.put(Tag.request, id.number)
             row.put(Tag.outcome, OutcomeKind.done.rawValue)
-        case .refused(let sentence), .postponed(let sentence):
-            invariant(sentence.utf8.count <= sentenceLimit, "too long: \(sentence)")
+        case .refused(let explanation), .postponed(let explanation):
+            invariant(explanation.utf8.count <= explanationLimit, "too long: \(explanation)")
             row.put(Tag.request, id.number)
             row.put(Tag.outcome, OutcomeKind.refused.rawValue)
-            row.put(Tag.sentence, sentence)
+            row.put(Tag.sentence, explanation)
             // An older release skips this field, and treats the answer as a refusal.
             if case .postponed = outcome { row.put(Tag.postponed, true) }
         case .noLeader, .unknown:
@@ -182,14 +182,14 @@ extension AskAnswer {
             guard let slot else { throw .fields(.missing(tag: Tag.openSlot)) }
             self.init(id: id, outcome: .done(slot: slot))
         case .refused:
-            let sentence = try row.sentence(atMost: sentenceLimit)
+            let explanation = try row.explanation(atMost: explanationLimit)
             let isPostponed = try row.field(ifAny: Tag.postponed)?.reading {
                 field throws(FieldError) in
                 try field.flag()
             }
             self.init(
                 id: id,
-                outcome: isPostponed ?? false ? .postponed(sentence) : .refused(sentence)
+                outcome: isPostponed ?? false ? .postponed(explanation) : .refused(explanation)
             )
         case .noLeader:
             self.init(id: id, outcome: .noLeader)

@@ -4,13 +4,13 @@ import ElectTypes
 import Election
 
 /// The byte of a host in the field `units` is its place in this list.
-private let unitWords: [Bool?] = [false, true, nil]
+private let hasUnitsByCode: [Bool?] = [false, true, nil]
 
 extension FieldWriter {
     /// Leaves the field out if nothing is known.
     mutating func put(units: [Bool?]) {
         guard units.contains(where: { $0 != nil }) else { return }
-        put(Tag.units, units.map { UInt8(unitWords.firstIndex(of: $0) ?? 0) })
+        put(Tag.units, units.map { UInt8(hasUnitsByCode.firstIndex(of: $0) ?? 0) })
     }
 }
 
@@ -20,7 +20,7 @@ extension FieldCursor {
         guard let field = try field(ifAny: Tag.units) else { return [] }
         guard field.count == count else { throw .fields(.length(tag: Tag.units)) }
         let bytes = try field.reading { field throws(FieldError) in try field.bytes() }
-        return bytes.map { unitWords[min(Int($0), unitWords.count - 1)] }
+        return bytes.map { hasUnitsByCode[min(Int($0), hasUnitsByCode.count - 1)] }
     }
 }
 
@@ -41,10 +41,10 @@ extension JobState {
     /// A state of a newer release is `unknown`, because its heartbeat must still count.
     init(_ field: Field) throws(WireError) {
         var row = try FieldCursor(field.fields)
-        let word = try row.text(ifAny: JobTag.state, atMost: Self.textLimit)
+        let name = try row.text(ifAny: JobTag.state, atMost: Self.textLimit)
         let since = try row.instant(JobTag.since)
         self.init(
-            word.flatMap(Kind.init) ?? .unknown,
+            name.flatMap(Kind.init) ?? .unknown,
             unit: try row.text(ifAny: JobTag.unit, atMost: Self.textLimit)?.withoutControls ?? "",
             reason: try row.text(ifAny: JobTag.reason, atMost: Self.textLimit)?.withoutControls
                 ?? "",

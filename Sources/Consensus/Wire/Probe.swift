@@ -68,7 +68,7 @@ extension Probe {
     }
 
     private func encoded(padding: Int?) -> [UInt8] {
-        whole(.probe) { row in
+        encodeMessage(.probe) { row in
             row.put(Tag.sentAt, sentAt)
             row.put(Tag.prompts, prompts)
             if let padding { row.put(Tag.padding, [UInt8](repeating: 0, count: padding)) }
@@ -84,7 +84,7 @@ extension Probe {
 extension ProbeReply {
     public var encoded: [UInt8] {
         invariant(trips.count <= ClusterState.memberLimit, "\(trips.count) trips")
-        return whole(.probeReply) { row in
+        return encodeMessage(.probeReply) { row in
             row.put(Tag.sentAt, sentAt)
             if let durableSlot { row.put(Tag.durableSlot, number: durableSlot) }
             row.put(Tag.clock, clock)
@@ -110,7 +110,7 @@ extension ProbeReply {
     }
 }
 
-private func whole(_ kind: ProbeKind, _ fields: (inout FieldWriter) -> Void) -> [UInt8] {
+private func encodeMessage(_ kind: ProbeKind, _ fields: (inout FieldWriter) -> Void) -> [UInt8] {
     // Use the oldest version, which every peer understands.
     var writer = FieldWriter(after: [WireVersion.supported.lowerBound], capacity: 64)
     writer.put(kind.rawValue, fields)

@@ -34,7 +34,7 @@ extension TableChanges.Change {
         if entry.isHeard { flags |= EntryFlag.heard }
         if entry.isReady { flags |= EntryFlag.ready }
         if let hasJob = entry.hasJob { flags |= hasJob ? EntryFlag.hasUnits : EntryFlag.hasNoUnits }
-        var bytes = [UInt8(place), flags]
+        var bytes = [UInt8(index), flags]
         for shift in stride(from: 56, through: 0, by: -8) {
             bytes.append(UInt8(truncatingIfNeeded: entry.writeNumber >> UInt64(shift)))
         }
@@ -51,6 +51,6 @@ extension TableChanges.Change {
             isReady: has(EntryFlag.ready),
             hasJob: has(EntryFlag.hasUnits | EntryFlag.hasNoUnits) ? has(EntryFlag.hasUnits) : nil
         )
-        self.init(place: Int(both >> 8), entry: entry)
+        self.init(index: Int(both >> 8), entry: entry)
     }
 }

@@ -155,7 +155,7 @@ extension FieldCursor {
         }
     }
 
-    mutating func sentence(atMost limit: Int) throws(WireError) -> String {
+    mutating func explanation(atMost limit: Int) throws(WireError) -> String {
         guard let text = try text(ifAny: Tag.sentence, atMost: limit) else {
             throw .fields(.missing(tag: Tag.sentence))
         }

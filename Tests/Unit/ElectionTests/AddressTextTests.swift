@@ -20,9 +20,9 @@ import Testing
         stage.run("founded n1 n2 n3", "spare n9")
         stage["n9"].member.addresses = [bad]
         stage.run("start n9", "advance 1s")
-        let sentence =
+        let reason =
             "n9 has the invalid address '[fe80::1%a<U+000A>B=c]:7377'; give it another one"
-        #expect(stage.tells(sentence))
+        #expect(stage.tells(reason))
         #expect(!addresses.contains(bad))
     }
 

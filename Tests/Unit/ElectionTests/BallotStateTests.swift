@@ -19,9 +19,9 @@ import Testing
     func nextBallot() {
         var candidate = Candidate()
         #expect(candidate.nextBallot(of: n1, after: Ballot(round: 4, owner: n2))?.round == 5)
-        candidate.observe(Ballot(round: 9, owner: n3))
+        candidate.raiseHighestRound(Ballot(round: 9, owner: n3))
         #expect(candidate.nextBallot(of: n1, after: Ballot(round: 4, owner: n2))?.round == 10)
-        candidate.observe(Ballot(round: Ballot.heardLimit - 1, owner: n3))
+        candidate.raiseHighestRound(Ballot(round: Ballot.heardLimit - 1, owner: n3))
         #expect(candidate.nextBallot(of: n1, after: .zero) == nil)
     }
 
@@ -40,7 +40,7 @@ import Testing
             )
             let wait = candidate.backoffUntil - Instant.zero
             #expect(wait < .milliseconds(1000))
-            if candidate.setbacks == 1 { #expect(wait < .milliseconds(40)) }
+            if candidate.failedBallots == 1 { #expect(wait < .milliseconds(40)) }
             longest = max(longest, wait)
         }
         #expect(longest > .milliseconds(500))
@@ -52,9 +52,9 @@ import Testing
         let release = Release(ballot: Ballot(round: 1, owner: n1), successor: n2)
         candidate.leaderReleased(release, me: n3, until: .zero)
         let decree = ThreeVoters.decree()
-        candidate.observe(decree)
+        candidate.decreeLearned(decree)
         #expect(candidate.departedLeader == n1 && candidate.successor == nil)
-        candidate.observe(ThreeVoters.decree(6, after: decree, leader: n3))
+        candidate.decreeLearned(ThreeVoters.decree(6, after: decree, leader: n3))
         #expect(candidate.departedLeader == nil)
     }
 
@@ -133,14 +133,14 @@ import Testing
                 serves: true,
                 blank: blank
             )
-            canvass.observe(reply, of: node, at: moment)
+            canvass.add(reply, of: node, at: moment)
         }
         answer(n2, founding.digest, at: at(3))
         answer(n3, ToyDigest.digest([1]), at: at(4))
         #expect(founding.answers(to: canvass, own: Member(id: n1)) == nil)
         answer(n3, founding.digest, at: at(5))
         let answers = founding.answers(to: canvass, own: Member(id: n1))
-        #expect(answers?.members.map(\.id) == nodes && answers?.at == at(5))
+        #expect(answers?.members.map(\.id) == nodes && answers?.readyAt == at(5))
         let mustWrite = [founding.end(), founding.end()]
         #expect(mustWrite == [true, false] && founding.list == nil)
     }

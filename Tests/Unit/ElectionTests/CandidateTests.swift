@@ -198,10 +198,10 @@ import Testing
                 "n1 has 17 labels, at most 16 are kept"
             ),
         ]
-        for (number, (command, sentence)) in commands.enumerated() {
+        for (number, (command, reason)) in commands.enumerated() {
             let id = RequestID(UInt64(number))
             candidate.step(.asked(.command(Ask(id: id, command: command))))
-            #expect(candidate.events.contains(.answered(id, .refused(sentence))), "\(command)")
+            #expect(candidate.events.contains(.answered(id, .refused(reason))), "\(command)")
         }
         for case .ask in candidate.said { Issue.record("it is passed on") }
     }

@@ -17,7 +17,7 @@ import Testing
             id: $0,
             isHeard: true,
             isUpToDate: true,
-            isReportNew: true,
+            isReportFresh: true,
             streak: HostHealth.probation,
             versions: 1...1
         )
@@ -94,7 +94,7 @@ import Testing
     @Test("voters without a live majority are refused, even with force")
     mutating func noQuorum() {
         hosts[2].isHeard = false
-        hosts[2].isReportNew = false
+        hosts[2].isReportFresh = false
         for force in [false, true] {
             #expect(refusal(.remove(name: "n2"), force: force)?.isTemporary == false)
         }
@@ -140,7 +140,7 @@ import Testing
                 versions: 1...1,
                 since: .zero,
                 askedAt: .zero,
-                place: ThreeVoters.n3
+                oldIdentity: ThreeVoters.n3
             )
         ]
         #expect(rules.replacing(next) { _ in true } == nil, "it has answered no heartbeat")
@@ -148,7 +148,7 @@ import Testing
             id: joiners[0].member.id,
             isHeard: true,
             isUpToDate: true,
-            isReportNew: true,
+            isReportFresh: true,
             streak: HostHealth.probation,
             versions: 1...1
         )

@@ -11,8 +11,8 @@ import Testing
 
     private func at(_ milliseconds: Int) -> Instant { .zero + .milliseconds(milliseconds) }
 
-    private func order(_ number: UInt64) -> Order {
-        Order(ask: Ask(id: RequestID(number), command: .resume), from: ThreeVoters.n1)
+    private func order(_ number: UInt64) -> QueuedCommand {
+        QueuedCommand(ask: Ask(id: RequestID(number), command: .resume), from: ThreeVoters.n1)
     }
 
     /// The decree that carried out this command.
@@ -25,7 +25,7 @@ import Testing
     private mutating func add(_ number: UInt64) -> Bool { queue.add(order(number), until: .never) }
 
     /// Begins the next command.
-    private mutating func begin() throws -> Order {
+    private mutating func begin() throws -> QueuedCommand {
         let next = queue.next()
         let order = try #require(next)
         queue.begin(order)
@@ -39,13 +39,13 @@ import Testing
             ask.attempt = Attempt(ticket: Ticket(ballot: .zero, sentAt: at(time)), since: 0)
             return ask
         }
-        _ = queue.add(Order(ask: asks[0], from: ThreeVoters.n1), until: .never)
+        _ = queue.add(QueuedCommand(ask: asks[0], from: ThreeVoters.n1), until: .never)
         let areKnown = asks.map { queue.update($0) }
         #expect(areKnown == [true, true, true] && queue.waiting.map(\.ask) == [asks[1]])
     }
 
-    @Test("one command is in hand at a time, and waits again if another value was chosen")
-    mutating func inHand() throws {
+    @Test("one command is proposed at a time, and waits again if another value was chosen")
+    mutating func proposed() throws {
         let areAdded = [add(1), add(2)]
         #expect(areAdded == [true, true])
         let first = try begin()
@@ -68,7 +68,7 @@ import Testing
         #expect(!isAdded && queue.waiting.count == 16)
     }
 
-    @Test("a copy of a command is known while the command waits or is in hand")
+    @Test("a copy of a command is known while the command waits or is proposed")
     mutating func copies() throws {
         _ = add(1)
         var known = [queue.update(order(1).ask)]
@@ -93,12 +93,12 @@ import Testing
     mutating func ticketWhileProposed() throws {
         var ask = order(1).ask
         ask.attempt = Attempt(ticket: Ticket(ballot: .zero, sentAt: at(1)), since: 0)
-        _ = queue.add(Order(ask: ask, from: ThreeVoters.n1), until: .never)
+        _ = queue.add(QueuedCommand(ask: ask, from: ThreeVoters.n1), until: .never)
         _ = try begin()
         _ = add(2)
         ask.attempt?.ticket.sentAt = at(2)
         let areKnown = [queue.update(ask), queue.update(order(3).ask)]
-        #expect(areKnown == [true, false] && queue.inHand?.ask == ask)
+        #expect(areKnown == [true, false] && queue.proposed?.ask == ask)
     }
 
     @Test("only a decree of its own rules out earlier proposals, until the ballots are given up")

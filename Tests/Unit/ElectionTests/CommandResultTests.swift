@@ -117,7 +117,7 @@ import Testing
         )
         func isTaken() throws -> Bool {
             var leader = try #require(stage["n1"].replica)
-            try #require(leader.carriesOut(at: leader.lastStep))
+            try #require(leader.acceptsCommands(at: leader.lastStep))
             _ = leader.step(
                 .received(copy.message, from: asker.me, session: .zero),
                 at: leader.lastStep

@@ -173,7 +173,7 @@ import Testing
         host.store()
         give()
         learn(6, command: 1)
-        #expect(results.isEmpty && host.replica.owesResults(at: host.now))
+        #expect(results.isEmpty && host.replica.hasPendingResults(at: host.now))
         host.store()
         #expect(results == [.done(slot: 6)])
     }

@@ -99,7 +99,7 @@ import Testing
     func openCommands() throws {
         stage.run("hold n1>n2 ask", "stop n1", "ask n1 set max-voters=7", "advance 20ms")
         let replica = try #require(stage["n1"].replica)
-        #expect(stage.leader == "n2" && !replica.isHalted && !replica.commands.takesMore)
+        #expect(stage.leader == "n2" && !replica.isHalted && !replica.commands.acceptsNew)
     }
 
     @Test("a Release of this host's own ballot, or of an older one, changes nothing")

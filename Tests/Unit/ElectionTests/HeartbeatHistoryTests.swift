@@ -48,10 +48,10 @@ import Testing
         var now = 100_000
         var holds: [Span] = []
         for _ in 1...9 {
-            heartbeatHistory.fell(backoff, at: at(now))
+            heartbeatHistory.markedDown(backoff, at: at(now))
             holds.append(heartbeatHistory.probation(backoff))
             now += 1000
-            heartbeatHistory.rose(at: at(now))
+            heartbeatHistory.markedUp(at: at(now))
             now += 1000
         }
         let expected = [0, 1, 2, 4, 8, 16, 32, 32, 32].map { downAfter * $0 }
@@ -62,10 +62,10 @@ import Testing
     func forgiven() {
         var heartbeatHistory = HeartbeatHistory()
         for fall in 0..<4 {
-            heartbeatHistory.fell(backoff, at: at(100_000 + fall * 2000))
-            heartbeatHistory.rose(at: at(101_000 + fall * 2000))
+            heartbeatHistory.markedDown(backoff, at: at(100_000 + fall * 2000))
+            heartbeatHistory.markedUp(at: at(101_000 + fall * 2000))
         }
-        heartbeatHistory.fell(backoff, at: at(107_000 + 65_000))
+        heartbeatHistory.markedDown(backoff, at: at(107_000 + 65_000))
         #expect(heartbeatHistory.probation(backoff) == .zero)
     }
 }

@@ -13,10 +13,10 @@ import Testing
     private let stage = Stage()
 
     /// Checks that both this host and n1, the leader, report the sentence.
-    private func bothSay(_ host: String, _ sentence: String) {
-        let said = stage.lines.filter { $0.hasSuffix(": \(sentence)") }
-        #expect(said.contains { $0.contains("  n1 join refused (\(host)): ") }, "\(sentence)")
-        #expect(said.contains { $0.contains("  \(host) join refused (n1): ") }, "\(sentence)")
+    private func bothSay(_ host: String, _ reason: String) {
+        let said = stage.lines.filter { $0.hasSuffix(": \(reason)") }
+        #expect(said.contains { $0.contains("  n1 join refused (\(host)): ") }, "\(reason)")
+        #expect(said.contains { $0.contains("  \(host) join refused (n1): ") }, "\(reason)")
     }
 
     private func members() throws -> [String] {
@@ -110,9 +110,9 @@ import Testing
             }
             stage.run("start \(name)", "advance 100ms")
         }
-        let sentence =
+        let reason =
             "the decree would be too long with n12 in it; use fewer labels and addresses"
-        bothSay("n12", sentence)
+        bothSay("n12", reason)
         #expect(try members().count > 5)
         #expect(try members().last == "n13")
     }
@@ -124,10 +124,10 @@ import Testing
         for name in names {
             stage.run("spare \(name)", "start \(name)", "advance 10ms")
         }
-        let sentence =
+        let reason =
             "32 hosts want to join already; wait until n34 asks again, or stop the hosts that should "
             + "not join"
-        bothSay("n34", sentence)
+        bothSay("n34", reason)
         // A host that waits already may ask again. It is not refused as one too many.
         stage.run("advance 2s")
         let refused = stage.lines.filter { $0.contains("join refused") && !$0.contains("n34") }

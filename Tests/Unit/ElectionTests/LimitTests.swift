@@ -67,8 +67,14 @@ struct LimitTests {
         state.members[0].labels = old
         var member = Member(id: node("n1", 11))
         member.labels = [Label(key: "zone", value: "a")]
-        Joiner(member: member, versions: 1...1, since: .zero, askedAt: .zero, place: ThreeVoters.n1)
-            .replaceMember(in: &state) { _ in false }
+        Joiner(
+            member: member,
+            versions: 1...1,
+            since: .zero,
+            askedAt: .zero,
+            oldIdentity: ThreeVoters.n1
+        )
+        .replaceMember(in: &state) { _ in false }
         #expect(state.members[0].id == member.id && state.members[0].labels == old)
     }
 }

@@ -84,7 +84,7 @@ import Testing
                 transferTime: .seconds(5),
                 at: .zero
             )
-            return contest.room
+            return contest.protectedTime
         }
         #expect(rooms == [0, 1, 2, 4, 5, 5].map { Span.seconds($0) })
     }
@@ -97,7 +97,7 @@ import Testing
             state.slot += 1
             let now = Instant.zero + .seconds(second + 1)
             peer.heard(showing: 5, newest: state.slot, at: now)
-            return peer.awaits(Decree(state, digest: ToyDigest.self), at: now)
+            return peer.mayBeReceiving(Decree(state, digest: ToyDigest.self), at: now)
         }
         #expect(awaits == [true, true, false])
     }
@@ -120,8 +120,8 @@ import Testing
         candidate.pass(.milliseconds(50))
         #expect(candidate.events.contains(.leads(epoch: 4)), "there is room to name a leader")
         candidate.step(.asked(.command(Ask(id: RequestID(1), command: .drain(name: "n3")))))
-        let sentence = "the decree would be too long; use fewer labels"
-        #expect(candidate.events.contains(.answered(RequestID(1), .refused(sentence))))
+        let reason = "the decree would be too long; use fewer labels"
+        #expect(candidate.events.contains(.answered(RequestID(1), .refused(reason))))
     }
 
     @Test("founders whose entries are too long for a decree found no cluster")
@@ -145,7 +145,7 @@ import Testing
                 versions: ProtocolVersion.supported
             )
             _ = replica.withPeer(member.id) {
-                $0.greeted(hello, session: .zero, quiet: .zero, at: .zero)
+                $0.greeted(hello, session: .zero, quarantine: .zero, at: .zero)
             }
         }
         replica.founding.choose(members)

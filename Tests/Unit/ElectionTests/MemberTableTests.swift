@@ -24,12 +24,12 @@ import Testing
         Member(id: node("n\(number)", number), role: number <= 3 ? .voter : .observer)
     }
 
-    private mutating func beat(to place: Int) -> Heartbeat {
+    private mutating func beat(to index: Int) -> Heartbeat {
         sent.update(to: whole, of: members)
-        return sent.shorten(whole, for: members[place].id)
+        return sent.shorten(whole, for: members[index].id)
     }
 
-    private mutating func acknowledge(_ heartbeat: Heartbeat, by place: Int) {
+    private mutating func acknowledge(_ heartbeat: Heartbeat, by index: Int) {
         var ack = Ack(
             ballot: heartbeat.ballot,
             slot: heartbeat.slot,
@@ -39,44 +39,44 @@ import Testing
             writeNumber: 1
         )
         ack.tableVersion = heard.version(under: heartbeat.ballot)
-        sent.acknowledged(ack, by: members[place].id)
+        sent.acknowledged(ack, by: members[index].id)
     }
 
     /// Returns the places that each heartbeat has carried; nil for the whole table.
-    private mutating func exchange(_ count: Int, with place: Int) -> [[Int]?] {
+    private mutating func exchange(_ count: Int, with index: Int) -> [[Int]?] {
         (0..<count).map { _ in
-            let heartbeat = beat(to: place)
+            let heartbeat = beat(to: index)
             _ = heard.merge(heartbeat, of: members)
-            acknowledge(heartbeat, by: place)
-            return heartbeat.changes?.entries.map(\.place)
+            acknowledge(heartbeat, by: index)
+            return heartbeat.changes?.entries.map(\.index)
         }
     }
 
     @Test("an idle heartbeat has one entry, and a change is in the next heartbeat")
     mutating func idle() {
-        var places = exchange(2, with: 9)
+        var indices = exchange(2, with: 9)
         whole.table[12].isReady = false
-        places += exchange(2, with: 9)
-        #expect(places == [nil, [9], [9, 12], [9]])
+        indices += exchange(2, with: 9)
+        #expect(indices == [nil, [9], [9, 12], [9]])
     }
 
     @Test("an observer gets the write numbers of the voters, and all others when it gets a vote")
     mutating func writeNumbers() {
-        var places = exchange(1, with: 9)
+        var indices = exchange(1, with: 9)
         for index in whole.table.indices { whole.table[index].writeNumber += 1 }
-        places += exchange(1, with: 9)
+        indices += exchange(1, with: 9)
         members[9].role = .voter
         whole.slot = 6
-        places += exchange(1, with: 9)
-        #expect(places == [nil, [0, 1, 2, 9], nil])
+        indices += exchange(1, with: 9)
+        #expect(indices == [nil, [0, 1, 2, 9], nil])
     }
 
     @Test("a host that has lost its table gets the whole one")
     mutating func missed() {
-        var places = exchange(1, with: 9)
+        var indices = exchange(1, with: 9)
         heard = HeardTable()
-        places += exchange(3, with: 9)
-        #expect(places == [nil, [9], nil, [9]])
+        indices += exchange(3, with: 9)
+        #expect(indices == [nil, [9], nil, [9]])
     }
 
     @Test("a voter has the leader's table after each heartbeat, whatever was lost or late before")
@@ -113,7 +113,7 @@ import Testing
     @Test("the receiver's entry alone shows an old image of its disk")
     mutating func olderImage() {
         var host = ThreeVoters.candidate { _, _ in nil }
-        let own = TableChanges.Change(place: 1, entry: .init(writeNumber: 99, isHeard: true))
+        let own = TableChanges.Change(index: 1, entry: .init(writeNumber: 99, isHeard: true))
         whole.table = []
         whole.tableVersion = 7
         whole.changes = TableChanges(since: 7, entries: [own])

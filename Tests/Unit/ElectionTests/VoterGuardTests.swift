@@ -51,9 +51,9 @@ import Testing
         #expect(voterGuard.wait(of: n1, promised: promised, at: at(10)) == .zero)
         #expect(voterGuard.wait(of: n2, promised: promised, at: at(500)) == .milliseconds(8500))
         #expect(voterGuard.waitOfProposer(n2, promised: promised, at: at(8999)) == .milliseconds(1))
-        #expect(!voterGuard.isAtPeace(at: at(8999)))
+        #expect(!voterGuard.haveGrantsExpired(at: at(8999)))
         #expect(voterGuard.wait(of: n2, promised: promised, at: at(9000)) == .zero)
-        #expect(voterGuard.isAtPeace(at: at(9000)))
+        #expect(voterGuard.haveGrantsExpired(at: at(9000)))
     }
 
     @Test("a Release ends the hold-off, because it covers forgotten grants")

@@ -55,9 +55,9 @@ struct MessageSample: CustomTestStringConvertible {
         heartbeat.changes = TableChanges(
             since: 7,
             entries: [
-                .init(place: 0, entry: .init(writeNumber: 17, isHeard: true, hasJob: true)),
-                .init(place: 1, entry: .init(writeNumber: 12, isHeard: true, isReady: false)),
-                .init(place: 2, entry: .init(writeNumber: 3, isHeard: false, hasJob: false)),
+                .init(index: 0, entry: .init(writeNumber: 17, isHeard: true, hasJob: true)),
+                .init(index: 1, entry: .init(writeNumber: 12, isHeard: true, isReady: false)),
+                .init(index: 2, entry: .init(writeNumber: 3, isHeard: false, hasJob: false)),
             ]
         )
         var ack = Ack(

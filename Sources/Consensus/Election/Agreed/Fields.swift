@@ -172,7 +172,7 @@ public struct Field: Sendable {
 /// Reads fields one after another, and checks the length of each before it reads the value.
 public struct FieldReader: Sendable {
     private let source: [UInt8]
-    private var at: Int
+    private var offset: Int
     private let end: Int
     private var lastTag: UInt8 = 0
 
@@ -183,20 +183,20 @@ public struct FieldReader: Sendable {
 
     fileprivate init(_ source: [UInt8], in range: Range<Int>) {
         self.source = source
-        at = range.lowerBound
+        offset = range.lowerBound
         end = range.upperBound
     }
 
     public mutating func next() throws(FieldError) -> Field? {
-        if at == end { return nil }
-        guard end - at >= 3 else { throw .truncated }
-        let tag = source[at]
-        let length = Int(source[at + 1]) << 8 | Int(source[at + 2])
-        guard end - at - 3 >= length else { throw .truncated }
+        if offset == end { return nil }
+        guard end - offset >= 3 else { throw .truncated }
+        let tag = source[offset]
+        let length = Int(source[offset + 1]) << 8 | Int(source[offset + 2])
+        guard end - offset - 3 >= length else { throw .truncated }
         guard tag >= lastTag else { throw .disorder(tag: tag) }
         lastTag = tag
-        let range = at + 3..<at + 3 + length
-        at = range.upperBound
+        let range = offset + 3..<offset + 3 + length
+        offset = range.upperBound
         return Field(tag: tag, source: source, range: range)
     }
 }

@@ -11,7 +11,7 @@ struct Candidate: Hashable, Sendable {
     /// The highest round that other hosts have shown. The next ballot is higher (R3, ballots).
     private(set) var highestRound: UInt64 = 0
     private(set) var backoffUntil = Instant.zero
-    private(set) var setbacks: UInt64 = 0
+    private(set) var failedBallots: UInt64 = 0
     /// The leader that has released its lease, or whose process is gone.
     private(set) var departedLeader: NodeID?
     private(set) var departureCause = Cause.stop
@@ -23,9 +23,11 @@ struct Candidate: Hashable, Sendable {
     var contactRetry = ContactRetry()
     var contest = Contest()
     var stepDown: StepDown?
-    private var pause = PauseSeen()
+    private var pause = PauseTimer()
 
-    mutating func observe(_ ballot: Ballot) { highestRound = max(highestRound, ballot.round) }
+    mutating func raiseHighestRound(_ ballot: Ballot) {
+        highestRound = max(highestRound, ballot.round)
+    }
 
     /// A ballot above all that this host has seen; nil if its round would reach the limit from
     /// which other hosts refuse it.
@@ -41,12 +43,12 @@ struct Candidate: Hashable, Sendable {
     /// Waits a random time after a ballot that failed. The range of that time doubles with each
     /// such ballot, up to `limit`.
     mutating func backOff(step: Span, limit: Span, _ random: inout SplitMix64, at now: Instant) {
-        setbacks = min(setbacks + 1, 6)
-        let bound = Backoff(from: step, to: limit).delay(doublings: Int(setbacks)).nanoseconds
+        failedBallots = min(failedBallots + 1, 6)
+        let bound = Backoff(from: step, to: limit).delay(doublings: Int(failedBallots)).nanoseconds
         wait(until: now + Span(nanoseconds: Int64(random.below(UInt64(bound)))))
     }
 
-    mutating func observe(_ decree: Decree) {
+    mutating func decreeLearned(_ decree: Decree) {
         slowestAnswer = .zero
         if successor == decree.leader || decree.leader != departedLeader { departedLeader = nil }
         if successor != decree.leader { successor = nil }
@@ -54,7 +56,7 @@ struct Candidate: Hashable, Sendable {
 
     /// A majority has served this host's ballot.
     mutating func succeeded() {
-        setbacks = 0
+        failedBallots = 0
         contest = Contest()
     }
 
@@ -69,7 +71,7 @@ struct Candidate: Hashable, Sendable {
         slowestAnswer = .zero
         departedLeader = nil
         successor = nil
-        setbacks = 0
+        failedBallots = 0
         contest = Contest()
         resignation = nil
     }
@@ -110,9 +112,9 @@ struct Candidate: Hashable, Sendable {
         departedLeader = me
     }
 
-    mutating func recordPause(_ agreed: Pause?, at now: Instant) {
+    mutating func startPauseTimer(_ agreed: Pause?, at now: Instant) {
         guard let agreed, agreed.since != pause.since else { return }
-        pause = PauseSeen(since: agreed.since, until: now + agreed.span)
+        pause = PauseTimer(since: agreed.since, until: now + agreed.span)
     }
 
     func end(of agreed: Pause?, at now: Instant) -> Instant? {
@@ -126,7 +128,7 @@ struct Candidate: Hashable, Sendable {
     /// not simply wait for the grant to expire, because the leader may release the voter earlier.
     /// If the leader has already sent a Release, the voter has merely missed it, and the wait is
     /// short.
-    func askAgainAfter(_ settings: Settings) -> Span {
+    func canvassRetryDelay(_ settings: Settings) -> Span {
         departureCause != .expired && departedLeader != nil
             ? settings.heartbeat / 2 : settings.lease * 2
     }
@@ -144,8 +146,8 @@ struct Candidate: Hashable, Sendable {
     }
 
     mutating func forgetIncidentals(promised: Ballot, at now: Instant) {
-        observe(promised)
-        setbacks = 0
+        raiseHighestRound(promised)
+        failedBallots = 0
         slowestAnswer = .zero
         contactRetry = ContactRetry(due: .never)
         if backoffUntil <= now { backoffUntil = .zero }
@@ -154,7 +156,7 @@ struct Candidate: Hashable, Sendable {
 }
 
 /// A pause of elections, as this run counts it.
-struct PauseSeen: Hashable, Sendable {
+struct PauseTimer: Hashable, Sendable {
     var since: Slot = 0
     var until = Instant.zero
 }
@@ -196,15 +198,15 @@ struct Canvassing: Hashable, Sendable {
     struct Reply: Hashable, Sendable {
         let node: NodeID
         let reply: CanvassReply
-        let at: Instant
+        let receivedAt: Instant
 
         /// When the voter will be free to vote for this host, or should be asked again. A voter may
         /// decline without being bound, for example because it lags or has not been greeted yet. A
         /// short delay then keeps this host from asking in a tight loop.
-        func freeAt(askAgain: Span) -> Instant {
-            if reply.serves { return at }
-            if reply.freeIn > .zero { return at + min(reply.freeIn, askAgain) }
-            return at + RoundTrip.beforeAnySample
+        func freeAt(retryDelay: Span) -> Instant {
+            if reply.serves { return receivedAt }
+            if reply.freeIn > .zero { return receivedAt + min(reply.freeIn, retryDelay) }
+            return receivedAt + RoundTrip.beforeAnySample
         }
     }
 
@@ -212,23 +214,23 @@ struct Canvassing: Hashable, Sendable {
     let since: Instant
     private(set) var replies: [Reply] = []
 
-    mutating func observe(_ reply: CanvassReply, of node: NodeID, at now: Instant) {
+    mutating func add(_ reply: CanvassReply, of node: NodeID, at now: Instant) {
         replies.removeAll { $0.node == node }
-        replies.append(Reply(node: node, reply: reply, at: now))
+        replies.append(Reply(node: node, reply: reply, receivedAt: now))
     }
 
     func reply(of node: NodeID) -> Reply? {
         index(of: node).map { replies[$0] }
     }
 
-    func freeAt(of node: NodeID, askAgain: Span) -> Instant? {
-        index(of: node).map { replies[$0].freeAt(askAgain: askAgain) }
+    func freeAt(of node: NodeID, retryDelay: Span) -> Instant? {
+        index(of: node).map { replies[$0].freeAt(retryDelay: retryDelay) }
     }
 
     /// When a majority will be free, or should be asked again; nil before a majority has answered.
-    func freeAt(by quorum: Quorum, me: NodeID, ownWait: Span, askAgain: Span) -> Instant? {
+    func freeAt(by quorum: Quorum, me: NodeID, ownWait: Span, retryDelay: Span) -> Instant? {
         let times = quorum.voters.compactMap { voter in
-            voter == me ? since + ownWait : freeAt(of: voter, askAgain: askAgain)
+            voter == me ? since + ownWait : freeAt(of: voter, retryDelay: retryDelay)
         }
         return times.count < quorum.needed ? nil : times.sorted()[quorum.needed - 1]
     }

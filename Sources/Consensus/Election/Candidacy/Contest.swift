@@ -13,21 +13,23 @@ struct Contest: Hashable, Sendable {
     private var hasBegun = false
     private(set) var ownBallots = 0
     /// How long the other candidates leave the newest ballot alone, and when that ends.
-    private(set) var room = Span.zero
+    private(set) var protectedTime = Span.zero
     private(set) var end = Instant.zero
 
     mutating func newBallot(isOwn: Bool, lease: Span, transferTime: Span, at now: Instant) {
-        if hasBegun { room = Backoff(from: lease, to: transferTime).delay(after: room) }
+        if hasBegun {
+            protectedTime = Backoff(from: lease, to: transferTime).delay(after: protectedTime)
+        }
         if isOwn { ownBallots = min(ownBallots + 1, 6) }
         hasBegun = true
-        end = now + room
+        end = now + protectedTime
     }
 }
 
 extension Replica {
     /// How far this host moves back in the order of candidates. Each ballot that it has tried in
     /// this contest puts it behind all other voters once more.
-    var placesLost: Int { candidate.contest.ownBallots * electorate.count }
+    var rankPenalty: Int { candidate.contest.ownBallots * electorate.count }
 
     mutating func recordNewBallot(of owner: NodeID, at now: Instant) {
         let length = learner.decided?.bytes.count ?? founding.expectedLength

@@ -9,7 +9,7 @@ struct Founding: Hashable, Sendable {
     private(set) var list: InitialList?
     private(set) var digest: Digest?
     private(set) var members: [Member] = []
-    private var complaints: [NodeID] = []
+    private var reported: [NodeID] = []
     /// The size in bytes of the largest set of labels that another founder has reported.
     private var labelBytes = 0
 
@@ -50,7 +50,7 @@ struct Founding: Hashable, Sendable {
     /// A candidate waits until all founders are free, because it needs a promise from every one.
     /// Otherwise two candidates could block each other again and again, each holding a promise that
     /// the other needs.
-    func answers(to canvass: Canvassing, own: Member) -> (members: [Member], at: Instant)? {
+    func answers(to canvass: Canvassing, own: Member) -> (members: [Member], readyAt: Instant)? {
         guard let list else { return nil }
         var members = [Member]()
         var complete = canvass.since
@@ -66,7 +66,7 @@ struct Founding: Hashable, Sendable {
             }
             guard let answer, let member = answer.reply.blank?.member else { return nil }
             members.append(member)
-            complete = max(complete, answer.at + answer.reply.freeIn)
+            complete = max(complete, answer.receivedAt + answer.reply.freeIn)
         }
         return (members, complete)
     }
@@ -82,9 +82,9 @@ struct Founding: Hashable, Sendable {
 
     /// Returns whether to report a mistake of this node. Each node is reported once, and 64 nodes
     /// at most.
-    mutating func complain(of node: NodeID) -> Bool {
-        guard !complaints.contains(node), complaints.count < 64 else { return false }
-        complaints.append(node)
+    mutating func reportOnce(of node: NodeID) -> Bool {
+        guard !reported.contains(node), reported.count < 64 else { return false }
+        reported.append(node)
         return true
     }
 
@@ -122,9 +122,9 @@ extension Replica {
     func foundingDue(_ canvassing: Canvassing) -> Instant? {
         guard let (members, complete) = founding.answers(to: canvassing, own: own.member),
             commonVersion(of: members.map(\.id)) != nil,
-            let place = members.filter(\.mayLead).firstIndex(where: { $0.id == me })
+            let index = members.filter(\.mayLead).firstIndex(where: { $0.id == me })
         else { return nil }
-        let rank = place + placesLost
+        let rank = index + rankPenalty
         let step = foundingStep
         let wait = rank == 0 ? .zero : max(settings.lease, step) + step * (rank - 1)
         return max(complete + wait, candidate.backoffUntil)
@@ -140,7 +140,7 @@ extension Replica {
         }
         guard let reason = founding.refusal(of: genesis, from: node, to: me) else { return true }
         if reason == .list {
-            complain(of: node, .listsDiffer(node, theirs: [], ours: founding.names))
+            reportOnce(of: node, .listsDiffer(node, theirs: [], ours: founding.names))
         }
         refuse(node, ballot, reason)
         return false
@@ -180,7 +180,7 @@ extension Replica {
 
     mutating func checkFounder(_ blank: Blank?, _ node: NodeID) {
         guard let blank else {
-            if peer(node)?.shownSlot == 0 { complain(of: node, .notBlank(node)) }
+            if peer(node)?.shownSlot == 0 { reportOnce(of: node, .notBlank(node)) }
             return
         }
         founding.add(blank.member)
@@ -195,17 +195,17 @@ extension Replica {
         for other in knownFounders {
             guard let others = self.spoken(by: other), !others.overlaps(spoken) else { continue }
             let older = others.upperBound < spoken.lowerBound ? other : node
-            let sentence =
+            let reason =
                 "\(node) supports protocol versions \(spoken.lowerBound) to \(spoken.upperBound) and "
                 + "\(other) \(others.lowerBound) to \(others.upperBound), and founders need one that "
                 + "all speak; install a newer release on \(older)"
-            return complain(of: node, .joinRefused(node, sentence))
+            return reportOnce(of: node, .joinRefused(node, reason))
         }
     }
 
     mutating func checkList(_ list: Digest?, _ names: [String], of node: NodeID) {
         guard let list, let ours = founding.digest, list != ours else { return }
-        complain(of: node, .listsDiffer(node, theirs: names, ours: founding.names))
+        reportOnce(of: node, .listsDiffer(node, theirs: names, ours: founding.names))
     }
 
     /// The event that tells the operator why this host joins a cluster although it was prepared to
@@ -226,10 +226,10 @@ extension Replica {
             peer(node)?.shownSlot == 0
         else { return }
         let ours = decided.state.members.map(\.id.name).sorted()
-        if names != ours { complain(of: node, .foundedBefore(node, theirs: names, ours: ours)) }
+        if names != ours { reportOnce(of: node, .foundedBefore(node, theirs: names, ours: ours)) }
     }
 
-    mutating func complain(of node: NodeID, _ event: Event) {
-        if founding.complain(of: node) { emit(event) }
+    mutating func reportOnce(of node: NodeID, _ event: Event) {
+        if founding.reportOnce(of: node) { emit(event) }
     }
 }

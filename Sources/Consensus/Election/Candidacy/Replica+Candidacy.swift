@@ -13,7 +13,7 @@ extension Replica {
     /// How long a founder waits for each one ahead of it. A single rival spoils a ballot for
     /// slot 1, which needs every promise. After failed ballots the wait may therefore exceed a
     /// lease, as does the time in which a slow disk stores a ballot.
-    var foundingStep: Span { stagger(roundTrip: longestTrip, leases: 1 << candidate.setbacks) }
+    var foundingStep: Span { stagger(roundTrip: longestTrip, leases: 1 << candidate.failedBallots) }
 
     private func stagger(roundTrip: Span, leases: Int = 1) -> Span {
         let limit = settings.lease * leases
@@ -30,7 +30,7 @@ extension Replica {
     var ballotTimeout: Span {
         let trip = trips.map(\.worst).max() ?? .zero
         return max(settings.lease, trip * 2 + recordState.syncTime * 4)
-            * (1 << candidate.setbacks) + candidate.contest.room * 2
+            * (1 << candidate.failedBallots) + candidate.contest.protectedTime * 2
     }
 
     /// The voters; before the first decree, every founder that has greeted this run.
@@ -48,7 +48,7 @@ extension Replica {
 
     /// Whether this node may become a candidate.
     private var mayStand: Bool {
-        guard !isStopping, isAwake else { return false }
+        guard !isStopping, mayRespond else { return false }
         guard let decided = learner.decided else { return isFounder && own.member.mayLead }
         return mayStand(by: decided)
     }
@@ -69,7 +69,7 @@ extension Replica {
         if let heard = heardLeader, heard.leader == learner.decided?.leader, heard.leader != me {
             due = max(due, heard.until)
         }
-        due = max(due, silentUntil ?? .zero, yieldsUntil ?? .zero)
+        due = max(due, pausedUntil ?? .zero, yieldsUntil ?? .zero)
         let guarded = voter.voterGuard
         if guarded.grantedTo != me { due = max(due, guarded.grantUntil) }
         if voter.promised.owner != me { due = max(due, guarded.holdoffUntil) }
@@ -98,7 +98,7 @@ extension Replica {
 
     /// Until when a pause keeps this host from becoming a candidate. The leader of the newest
     /// decree is exempt.
-    private var silentUntil: Instant? {
+    private var pausedUntil: Instant? {
         learner.decided?.leader == me ? nil : pauseEnd(at: lastStep)
     }
 
@@ -123,21 +123,21 @@ extension Replica {
             // A departing host asks until the node holds the decree (R22, leaving), any other host
             // only until it is answered.
             if !isDeparting || reply.durableSlot >= newest { peer.requests.stopResending(.canvass) }
-            peer.holds(reply.durableSlot, at: now)
+            peer.recordDurableSlot(reply.durableSlot, at: now)
         }
-        if isDeparting { return countDeparture() }
+        if isDeparting { return finishDepartureIfStored() }
         guard isElector(node) else { return }
-        candidate.observe(reply.promised)
+        candidate.raiseHighestRound(reply.promised)
         if let since = reply.endedPause, since == learner.decided?.state.pause?.since {
             candidate.endPause()
         }
-        if reply.freeIn > .zero { passOnRelease(to: node, boundBy: reply.promised) }
+        if reply.freeIn > .zero { forwardRelease(to: node, boundBy: reply.promised) }
         guard case .canvassing(var canvassing) = phase, canvassing.slot == voter.slot else {
             return
         }
         if learner.decided == nil { checkFounder(reply.blank, node) }
         candidate.answered(after: now - canvassing.since)
-        canvassing.observe(reply, of: node, at: now)
+        canvassing.add(reply, of: node, at: now)
         phase = .canvassing(canvassing)
     }
 
@@ -156,11 +156,11 @@ extension Replica {
                 promised: voter.promised,
                 at: canvassing.since
             ),
-            askAgain: candidate.askAgainAfter(settings)
+            retryDelay: candidate.canvassRetryDelay(settings)
         )
         guard let free else { return nil }
         let placement = jobExists || !isReady ? placement() : Placement()
-        let rank = candidate.rank(of: me, by: decided, canvassing, placement.handicap) + placesLost
+        let rank = candidate.rank(of: me, by: decided, canvassing, placement.handicap) + rankPenalty
         let wait =
             turnStep * rank
             + waitForBetterHosts(rank: placement.electionRank, by: decided, step: turnStep)
@@ -232,9 +232,9 @@ extension Replica {
         // proposed (R13, proposing).
         guard promise.slot <= voter.slot else { return }
         if node != me, let accepted = promise.accepted, accepted.value.slot == voter.slot,
-            let oddity = oddity(of: accepted.value)
+            let inconsistency = inconsistency(of: accepted.value)
         {
-            return contradicted(by: node, oddity, at: now)
+            return contradicted(by: node, inconsistency, at: now)
         }
         leader.receive(promise, from: node)
         recordWrite(reply.writeNumber, of: node, at: now)
@@ -243,8 +243,8 @@ extension Replica {
 
     mutating func handleRefusal(_ refusal: Refusal, from node: NodeID, at now: Instant) {
         guard isElector(node) else { return }
-        if refusal.reason == .copied, node != me { return toldOfCopy() }
-        candidate.observe(refusal.promised)
+        if refusal.reason == .copied, node != me { return haltAsDuplicate() }
+        candidate.raiseHighestRound(refusal.promised)
         guard phase == .holdingBallot, let newest = leader.ballots.last,
             refusal.ballot == newest.ballot
         else { return }
@@ -256,14 +256,14 @@ extension Replica {
             guard leaseEnd(at: now) != nil else { return backOff(at: now) }
             if recordState.writing == nil { startBallot(at: now) }
         case .list:
-            complain(of: node, .listsDiffer(node, theirs: [], ours: founding.names))
+            reportOnce(of: node, .listsDiffer(node, theirs: [], ours: founding.names))
         case .bound:
-            passOnRelease(to: node, boundBy: refusal.promised)
+            forwardRelease(to: node, boundBy: refusal.promised)
             // The voter is asked again later, when the grant that binds it has ended.
             if node != me { withPeer(node) { $0.heartbeatHistory.heard(at: now) } }
             let isHopeless = !leader.refused(by: node, of: phaseOneQuorum)
             if isHopeless, !leader.isPrepared(for: voter.slot, by: phaseOneQuorum) {
-                let wait = min(refusal.freeIn, candidate.askAgainAfter(settings))
+                let wait = min(refusal.freeIn, candidate.canvassRetryDelay(settings))
                 candidate.wait(until: now + wait)
                 backOff(at: now)
             }
@@ -283,7 +283,7 @@ extension Replica {
 
     mutating func backOff(at now: Instant) {
         // If syncs take longer than the back-off, rivals keep outbidding each other.
-        let syncs = stagger(roundTrip: .zero, leases: 1 << candidate.setbacks)
+        let syncs = stagger(roundTrip: .zero, leases: 1 << candidate.failedBallots)
         let limit = max(settings.lease * 2, syncs)
         candidate.backOff(step: successionStep, limit: limit, &random, at: now)
         abandonBallots()
@@ -294,7 +294,7 @@ extension Replica {
         handover.abort()
         phase = .resting
         stopResendingCandidacy()
-        turnAwayCommands()
+        dropQueuedCommands()
     }
 
     /// Starts a canvass early, because the kernel reports that no process listens at the leader's
@@ -334,7 +334,7 @@ extension Replica {
         if phase == .departing { return due }
         if case .canvassing = phase { return due }
         let asks =
-            learner.decided.map { isMember(me) && (!mayStand(by: $0) || silentUntil != nil) }
+            learner.decided.map { isMember(me) && (!mayStand(by: $0) || pausedUntil != nil) }
             ?? !(isFounder && own.member.mayLead)
         // A leader that has stepped down must find out whether the other candidates still answer.
         return (asks || yieldsUntil != nil) && !isStopping ? due : nil
@@ -342,7 +342,7 @@ extension Replica {
 
     mutating func retryContact(at now: Instant) {
         candidate.contactRetry.asked(next: now + settings.contactInterval)
-        for node in askedAround where node != me && !isAsking(node, .canvass) {
+        for node in contactTargets where node != me && !isAsking(node, .canvass) {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
         canvassNextObserver()
@@ -362,7 +362,7 @@ extension Replica {
 
     /// The nodes that `retryContact` canvasses, normally the voters. A departing host asks all
     /// members, because the voters may have changed since.
-    private var askedAround: [NodeID] {
+    private var contactTargets: [NodeID] {
         guard let decided = learner.decided else {
             return isFounder ? electorate : peers.filter { $0.copies.run != nil }.map(\.id)
         }
@@ -371,7 +371,7 @@ extension Replica {
 
     /// Notes a leader whose lease lasts until `end`, and postpones `retryContact` until one lease
     /// after that.
-    mutating func recordLeader(until end: Instant) {
+    mutating func postponeContact(until end: Instant) {
         let next = end + settings.lease
         guard candidate.contactRetry.leaderHeard(next: next, isResting: phase == .resting) else {
             return

@@ -19,7 +19,8 @@ extension Replica {
     mutating func abortHandover(_ why: String, at now: Instant) {
         for waiter in handover.waiters {
             switch waiter {
-            case .command(let id): if let order = queue.remove(id) { refuse(order, .refused(why)) }
+            case .command(let id):
+                if let queued = queue.remove(id) { refuse(queued, .refused(why)) }
             case .leader: maintenance.backOffHandover(at: now)
             case .chosenDecree: leader.abortTransition(at: now)
             }
@@ -38,8 +39,8 @@ extension Replica {
             promised: voter.promised,
             isPending: recordState.after(.promised) != nil
         )
-        publishing.mayCease(learner.decided?.leader == me ? .released : .succeeded)
-        leader.disinherit()
+        publishing.setCeaseReason(learner.decided?.leader == me ? .released : .succeeded)
+        leader.dropInheritedLease()
         abandonBallots()
         guard highest > .zero else { return }
         // Programs that still hold the leadership learn only now that it ends, as after a failed
@@ -99,7 +100,7 @@ extension Replica {
 
     /// Forwards a Release to a voter that has missed it and is still bound by the released ballot.
     /// The former leader may have exited, and so cannot be relied on to repeat it (R18, release).
-    mutating func passOnRelease(to node: NodeID, boundBy ballot: Ballot) {
+    mutating func forwardRelease(to node: NodeID, boundBy ballot: Ballot) {
         guard ballot > .zero, ballot.owner != me, voter.voterGuard.isReleased(ballot) else {
             return
         }

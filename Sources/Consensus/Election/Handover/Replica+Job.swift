@@ -68,6 +68,8 @@ extension Replica {
         // The service is down on such a leader, so its hand-over does not wait for a heartbeat.
         let isDown = !isReady || handover.waiters.contains(.leader)
         let before = (old.isHeld, old.unreadyReason == nil, old.isIdle)
-        if isDown, before != (local.isHeld, isReady, local.isIdle) { maintenance.hurry(at: now) }
+        if isDown, before != (local.isHeld, isReady, local.isIdle) {
+            maintenance.scheduleCheck(at: now)
+        }
     }
 }

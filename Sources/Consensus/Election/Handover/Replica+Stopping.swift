@@ -12,10 +12,10 @@ extension Replica {
         isStopping = true
         // Only a leader waits for its commands. A follower that lingers could be named as
         // successor.
-        commands.finish(by: carriesOut(at: now) ? now + settings.lease : now)
+        commands.finish(by: acceptsCommands(at: now) ? now + settings.lease : now)
         if isHalted { return emit(.stopped) }
         // The daemon stops a leader that is still held only when it has given up waiting.
-        if carriesOut(at: now), !leader.isHeld {
+        if acceptsCommands(at: now), !leader.isHeld {
             handover = .stopping(until: now + settings.lease)
             let request = Ask(
                 id: RequestID(random.next()),
@@ -23,7 +23,12 @@ extension Replica {
                 force: true
             )
             queue.putBack(
-                Order(ask: request, from: me, deadline: now + settings.stopTimeout, isStop: true)
+                QueuedCommand(
+                    ask: request,
+                    from: me,
+                    deadline: now + settings.stopTimeout,
+                    isStop: true
+                )
             )
         } else if learner.decided?.leader == me || phase == .holdingBallot {
             release(to: nil, at: now)
@@ -50,9 +55,9 @@ extension Replica {
         guard isStopping, !isHalted, phase != .departing else { return }
         if leaseEnd(at: now) != nil { release(to: nil, at: now) }
         // Commands that were given here get their result from the next leader first.
-        commands.delaysExit = owesResults(at: now)
+        commands.delaysExit = hasPendingResults(at: now)
         if commands.delaysExit {
-            commands.takesMore = false
+            commands.acceptsNew = false
             return commands.finish(by: now + settings.stopTimeout)
         }
         if leader.changedVotersIn == learner.slot { depart(at: now) } else { stopped() }

@@ -12,18 +12,18 @@ struct HeartbeatHistory: Hashable, Sendable {
     private(set) var steadySince = Instant.zero
     private var unreadyAt = Instant.zero
     private(set) var streak = 0
-    private var lastBeat: UInt64 = 0
+    private var lastHeartbeat: UInt64 = 0
 
     /// How often the member was recently marked as down, which shows whether it is flapping.
-    private(set) var falls = 0
+    private(set) var downCount = 0
     private(set) var upSince = Instant.zero
 
     mutating func answered(_ beat: UInt64, gap: Span, at now: Instant) {
         if answeredAt.map({ now - $0 > gap }) ?? true { steadySince = now }
         answeredAt = now
-        guard beat > lastBeat else { return }
-        streak = beat == lastBeat + 1 ? streak + 1 : 1
-        lastBeat = beat
+        guard beat > lastHeartbeat else { return }
+        streak = beat == lastHeartbeat + 1 ? streak + 1 : 1
+        lastHeartbeat = beat
     }
 
     mutating func wasUnready(at now: Instant) { unreadyAt = now }
@@ -37,28 +37,28 @@ struct HeartbeatHistory: Hashable, Sendable {
 
     /// Notes that the member was marked as down. The count starts again if it had stayed up for
     /// longer than the longest back-off.
-    mutating func fell(_ backoff: Backoff, at now: Instant) {
+    mutating func markedDown(_ backoff: Backoff, at now: Instant) {
         let isForgiven = now - upSince > backoff.limit
-        falls = isForgiven ? 1 : falls + 1
+        downCount = isForgiven ? 1 : downCount + 1
     }
 
-    mutating func rose(at now: Instant) { upSince = now }
+    mutating func markedUp(at now: Instant) { upSince = now }
 
     /// How long the member must have answered without a gap before it is marked as up.
     func probation(_ backoff: Backoff) -> Span {
-        falls < 2 ? .zero : backoff.delay(doublings: falls - 2)
+        downCount < 2 ? .zero : backoff.delay(doublings: downCount - 2)
     }
 
     /// A clean stop shows that the host is not flapping.
     mutating func stopped() {
         begin()
-        falls = 0
+        downCount = 0
     }
 
     mutating func begin() {
         answeredAt = nil
         heardAt = nil
         streak = 0
-        lastBeat = 0
+        lastHeartbeat = 0
     }
 }

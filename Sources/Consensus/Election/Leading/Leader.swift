@@ -42,7 +42,7 @@ struct Leader: Hashable, Sendable {
         inherited = Inherited(end: end, decree: decided.id)
     }
 
-    mutating func disinherit() { inherited = nil }
+    mutating func dropInheritedLease() { inherited = nil }
 
     /// The end of the lease according to the grants that this run has received, without any
     /// inherited lease.
@@ -85,11 +85,11 @@ struct Leader: Hashable, Sendable {
     /// Schedules an immediate heartbeat once the longer lease for a restart has been granted. It
     /// tells the members the new end of the lease, so that they keep following this host while it
     /// restarts.
-    mutating func passOnGrace(leaseEnd end: Instant?, at now: Instant) {
-        guard let restarting, !restarting.isTold, let end,
+    mutating func announceGrace(leaseEnd end: Instant?, at now: Instant) {
+        guard let restarting, !restarting.isAnnounced, let end,
             end >= restarting.since + restarting.grace
         else { return }
-        self.restarting?.isTold = true
+        self.restarting?.isAnnounced = true
         nextHeartbeat = now
     }
 
@@ -213,18 +213,18 @@ struct Leader: Hashable, Sendable {
 
     /// Sets the deadline by which the newest ballot must get a lease (R17, a leader that hears
     /// nothing).
-    mutating func giveTime(until end: Instant) {
+    mutating func resetBallotDeadline(until end: Instant) {
         if let index = ballots.indices.last { ballots[index].deadline = end }
     }
 
-    mutating func limitTime(to end: Instant) {
+    mutating func shortenBallotDeadline(to end: Instant) {
         if let index = ballots.indices.last {
             ballots[index].deadline = min(ballots[index].deadline, end)
         }
     }
 
     /// Returns whether this is the first request for grants under the newest ballot.
-    mutating func recordAsked() -> Bool {
+    mutating func markGrantsRequested() -> Bool {
         guard let index = ballots.indices.last, !ballots[index].hasAsked else { return false }
         ballots[index].hasAsked = true
         return true
@@ -324,5 +324,5 @@ struct Restarting: Hashable, Sendable {
     /// The process ends then, even if the grace is not granted.
     let until: Instant
     /// Whether the other hosts have been sent the end of the grace.
-    fileprivate(set) var isTold = false
+    fileprivate(set) var isAnnounced = false
 }

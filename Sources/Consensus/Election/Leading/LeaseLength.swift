@@ -51,15 +51,15 @@ struct JoinBurst: Hashable, Sendable {
     private var busyAt = Instant.zero
     private var isTried = false
 
-    private static var least: Int { 8 }
-    private static var memory: Span { .milliseconds(60_000) }
-    private static var calm: Span { .milliseconds(2000) }
+    private static var minimumJoins: Int { 8 }
+    private static var window: Span { .milliseconds(60_000) }
+    private static var quietPeriod: Span { .milliseconds(2000) }
 
-    mutating func observe(_ state: ClusterState, after old: ClusterState, at now: Instant) {
+    mutating func update(_ state: ClusterState, after old: ClusterState, at now: Instant) {
         if state.settings.lease < old.settings.lease { isTried = true }
         let joined = state.members.count - old.members.count
         guard joined > 0 else { return }
-        count = now - lastAt > Self.memory ? joined : count + joined
+        count = now - lastAt > Self.window ? joined : count + joined
         lastAt = now
         busyAt = now
         isTried = false
@@ -68,7 +68,8 @@ struct JoinBurst: Hashable, Sendable {
     mutating func recordSlowNetwork(at now: Instant) { busyAt = now }
 
     func hasJustPassed(at now: Instant) -> Bool {
-        count >= Self.least && !isTried && now - lastAt <= Self.memory && now - busyAt >= Self.calm
+        count >= Self.minimumJoins && !isTried && now - lastAt <= Self.window
+            && now - busyAt >= Self.quietPeriod
     }
 }
 
@@ -135,15 +136,15 @@ extension Replica {
         at now: Instant
     ) -> Bool {
         if state.settings == decided.state.settings {
-            let set = state.settings.withConfiguredLease ?? state.settings
+            let configured = state.settings.withConfiguredLease ?? state.settings
             let needs = leaseNeeds()
             // Syncs do not count here: until the next decree, the last ones are those of the burst.
-            if set.heartbeat * 2 + needs.trip * 2 > set.lease {
+            if configured.heartbeat * 2 + needs.trip * 2 > configured.lease {
                 leader.joins.recordSlowNetwork(at: now)
             }
             let new = maintenance.adapt(
                 state.settings,
-                needed: needs.shortestLease(by: set),
+                needed: needs.shortestLease(by: configured),
                 afterBurst: leader.joins.hasJustPassed(at: now),
                 at: now
             )
@@ -154,7 +155,7 @@ extension Replica {
         return true
     }
 
-    mutating func recordLease(_ new: Settings, after old: Settings?) {
+    mutating func leaseDecided(_ new: Settings, after old: Settings?) {
         if (leader.demand.length ?? .zero) <= new.lease { leader.demand.end() }
         let isAdapted =
             old?.configuredLeaseMilliseconds != nil || new.configuredLeaseMilliseconds != nil

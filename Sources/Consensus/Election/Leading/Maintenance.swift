@@ -11,9 +11,9 @@ struct Maintenance: Hashable, Sendable {
     /// When to check for automatic changes, if that should not wait for the next heartbeat.
     private(set) var due = Instant.never
     /// When a member was first found to be up or down while the decree says otherwise.
-    private var viewChangedAt: Instant?
+    private var livenessChangedAt: Instant?
     /// When a learned address was last written into a decree.
-    private var movedAt: Instant?
+    private var addressLearnedAt: Instant?
     /// When the network or the disks were last too slow for the lease that was set.
     private var tooSlowAt = Instant.zero
     /// When the network and the disks were last fast enough for the lease in force.
@@ -25,20 +25,20 @@ struct Maintenance: Hashable, Sendable {
     private(set) var joiners: [Joiner] = []
     private(set) var applicants: [Applicant] = []
     /// The send times of the heartbeats that may still be answered, the newest last.
-    private var beats: [Instant] = []
-    private var beatCount: UInt64 = 0
+    private var sendTimes: [Instant] = []
+    private var heartbeatCount: UInt64 = 0
 
-    private static let beatsLimit = 256
+    private static let sendTimesLimit = 256
     /// Members that go down or come up within this time share a decree.
-    private static var viewBatch: Span { .milliseconds(100) }
+    private static var livenessBatch: Span { .milliseconds(100) }
     /// A learned address is written into a decree at most this often.
-    private static var moveInterval: Span { .milliseconds(10_000) }
+    private static var addressInterval: Span { .milliseconds(10_000) }
     /// The leader returns to the configured lease once that would have sufficed for this long.
-    private static var leaseTrial: Span { .milliseconds(600_000) }
+    private static var restoreLeaseAfter: Span { .milliseconds(600_000) }
     /// The leader lengthens the lease when it has been too short during all of this time.
-    private static var leaseDoubt: Span { .milliseconds(10_000) }
+    private static var lengthenLeaseAfter: Span { .milliseconds(10_000) }
     /// A host that was not heard for this time no longer wants to join.
-    static var joinLife: Span { .milliseconds(15_000) }
+    static var joinTimeout: Span { .milliseconds(15_000) }
 
     mutating func begin(epoch: UInt64, at now: Instant) {
         if self.epoch != epoch { self = Maintenance() }
@@ -46,49 +46,50 @@ struct Maintenance: Hashable, Sendable {
         since = now
     }
 
-    mutating func hurry(at now: Instant) { due = now }
+    mutating func scheduleCheck(at now: Instant) { due = now }
 
     /// Returns whether to look for changes now.
-    mutating func beginTurn(nextHeartbeat: Instant, at now: Instant) -> Bool {
+    mutating func beginCheck(nextHeartbeat: Instant, at now: Instant) -> Bool {
         guard min(due, nextHeartbeat) <= now else { return false }
         due = .never
         return true
     }
 
     /// Returns whether to propose the pending up and down changes now. They are delayed by
-    /// `viewBatch`, so that members that fail or return together share one decree.
-    mutating func batchView(hasChanged: Bool, at now: Instant) -> Bool {
-        let first = viewChangedAt.take() ?? now
-        guard hasChanged, now - first < Self.viewBatch else { return hasChanged }
-        viewChangedAt = first
-        due = first + Self.viewBatch
+    /// `livenessBatch`, so that members that fail or return together share one decree.
+    mutating func batchLivenessChanges(hasChanged: Bool, at now: Instant) -> Bool {
+        let first = livenessChangedAt.take() ?? now
+        guard hasChanged, now - first < Self.livenessBatch else { return hasChanged }
+        livenessChangedAt = first
+        due = first + Self.livenessBatch
         return false
     }
 
     func mayLearnAddress(at now: Instant) -> Bool {
-        movedAt.map { now - $0 >= Self.moveInterval } ?? true
+        addressLearnedAt.map { now - $0 >= Self.addressInterval } ?? true
     }
 
-    mutating func learnedAddress(at now: Instant) { movedAt = now }
+    mutating func learnedAddress(at now: Instant) { addressLearnedAt = now }
 
     /// Returns new settings if the lease should be lengthened, or should return to its configured
     /// length. Returns nil if it should stay as it is.
     mutating func adapt(_ settings: Settings, needed: Span, afterBurst: Bool, at now: Instant)
         -> Settings?
     {
-        let set = settings.withConfiguredLease ?? settings
-        if needed > set.lease { tooSlowAt = now }
+        let configured = settings.withConfiguredLease ?? settings
+        if needed > configured.lease { tooSlowAt = now }
         if needed <= settings.lease { fastEnoughAt = now }
-        if afterBurst, set != settings {
+        if afterBurst, configured != settings {
             fastEnoughAt = now
-            return set
+            return configured
         }
-        if now - max(since, fastEnoughAt) >= Self.leaseDoubt {
+        if now - max(since, fastEnoughAt) >= Self.lengthenLeaseAfter {
             var longer = settings
             longer.lengthenLease(to: min(needed * 5 / 4, LeaseDemand.longest))
             return longer.lease > settings.lease ? longer : nil
         }
-        return set != settings && now - max(since, tooSlowAt) >= Self.leaseTrial ? set : nil
+        return configured != settings && now - max(since, tooSlowAt) >= Self.restoreLeaseAfter
+            ? configured : nil
     }
 
     mutating func backOffHandover(at now: Instant) {
@@ -107,7 +108,13 @@ struct Maintenance: Hashable, Sendable {
             $0.member.id.name == member.id.name || $0.member.id.key == member.id.key
         }
         joiners.append(
-            Joiner(member: member, versions: join.versions, since: since, askedAt: now, place: old)
+            Joiner(
+                member: member,
+                versions: join.versions,
+                since: since,
+                askedAt: now,
+                oldIdentity: old
+            )
         )
         if old == nil { due = now }
     }
@@ -116,20 +123,20 @@ struct Maintenance: Hashable, Sendable {
 
     /// Notes a host that waits for an operator. `electctl status` shows it on every member.
     mutating func recordApplicant(_ node: NodeID, at now: Instant) {
-        applicants.removeAll { $0.id.name == node.name || now - $0.at > Self.joinLife }
-        applicants.append(Applicant(id: node, at: now))
+        applicants.removeAll { $0.id.name == node.name || now - $0.askedAt > Self.joinTimeout }
+        applicants.append(Applicant(id: node, askedAt: now))
         if applicants.count > Heartbeat.applicantLimit { applicants.removeFirst() }
     }
 
     /// - Parameter wait: How long an answer to a heartbeat may take.
-    mutating func beat(at now: Instant, wait: Span) {
-        beatCount += 1
-        beats.removeAll { now - $0 > wait }
-        if beats.count == Self.beatsLimit { beats.removeFirst() }
-        beats.append(now)
+    mutating func recordHeartbeat(at now: Instant, wait: Span) {
+        heartbeatCount += 1
+        sendTimes.removeAll { now - $0 > wait }
+        if sendTimes.count == Self.sendTimesLimit { sendTimes.removeFirst() }
+        sendTimes.append(now)
     }
 
     func number(sentAt: Instant) -> UInt64? {
-        beats.lastIndex(of: sentAt).map { beatCount - UInt64(beats.count - 1 - $0) }
+        sendTimes.lastIndex(of: sentAt).map { heartbeatCount - UInt64(sendTimes.count - 1 - $0) }
     }
 }

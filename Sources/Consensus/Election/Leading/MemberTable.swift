@@ -20,11 +20,11 @@ public struct TableChanges: Hashable, Sendable {
 
     public struct Change: Hashable, Sendable {
         /// The member's index in the decree of the heartbeat's slot.
-        public var place: Int
+        public var index: Int
         public var entry: Heartbeat.TableEntry
 
-        public init(place: Int, entry: Heartbeat.TableEntry) {
-            self.place = place
+        public init(index: Int, entry: Heartbeat.TableEntry) {
+            self.index = index
             self.entry = entry
         }
     }
@@ -106,15 +106,15 @@ struct SentTable: Hashable, Sendable {
             return heartbeat
         }
         let votes = rows[own].votes
-        let places = rows.indices.filter {
+        let indices = rows.indices.filter {
             $0 == own || (votes ? rows[$0].changedIn : rows[$0].changedForAllIn) > since
         }
         // A change takes almost twice as many bytes as an entry of the whole table.
-        guard places.count <= rows.count / 2 else { return heartbeat }
+        guard indices.count <= rows.count / 2 else { return heartbeat }
         heartbeat.table = []
         heartbeat.changes = TableChanges(
             since: since,
-            entries: places.map { TableChanges.Change(place: $0, entry: rows[$0].entry) }
+            entries: indices.map { TableChanges.Change(index: $0, entry: rows[$0].entry) }
         )
         return heartbeat
     }
@@ -166,8 +166,8 @@ struct HeardTable: Hashable, Sendable {
             table = members.map { member in nodes.firstIndex(of: member.id).map { entries[$0] } }
         }
         for change in changes.entries {
-            guard table.indices.contains(change.place) else { return [] }
-            table[change.place] = change.entry
+            guard table.indices.contains(change.index) else { return [] }
+            table[change.index] = change.entry
         }
         return table.compactMap { $0 }
     }

@@ -73,7 +73,7 @@ extension Replica {
             return leader.renewal.stop()
         }
         let silent = leader.renewal.retry(renewingVoters, timeout: renewalTimeout(at: now), at: now)
-        for voter in silent where voter != me { beat(to: voter, isRetry: true, at: now) }
+        for voter in silent where voter != me { sendHeartbeat(to: voter, isRetry: true, at: now) }
     }
 
     /// How long to wait for a majority before the renewal is retried. Only voters with an unexpired

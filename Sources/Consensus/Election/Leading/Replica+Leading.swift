@@ -34,21 +34,23 @@ extension Replica {
 
     /// Starts the time in which the newest ballot must get a lease (R17, a leader that hears
     /// nothing).
-    mutating func giveTime(at now: Instant) { leader.giveTime(until: now + ballotTimeout) }
+    mutating func resetBallotDeadline(at now: Instant) {
+        leader.resetBallotDeadline(until: now + ballotTimeout)
+    }
 
     /// Brings the ballot's deadline forward once this host has a lease and its decree is on disk.
     /// The original deadline may be many leases away if an outage was measured as a round trip, and
     /// a leader that no longer hears the voters would block them for that long.
-    mutating func limitTime(roundTrip: Span, at now: Instant) {
+    mutating func shortenBallotDeadline(roundTrip: Span, at now: Instant) {
         guard leaseEnd(at: now) != nil, storeDue == .never else { return }
-        leader.limitTime(to: now + max(settings.lease, roundTrip) * 4)
+        leader.shortenBallotDeadline(to: now + max(settings.lease, roundTrip) * 4)
     }
 
     mutating func useBallot(at now: Instant) {
         if let decided = learner.decided { leader.dropOldBallots(by: decided, at: now) }
         if isStopOverdue(at: now) { return release(to: nil, at: now) }
         if leader.giveUpDue(learner.decided?.quorum) <= now {
-            failedToHold(at: now)
+            countLeaseFailure(at: now)
             return backOff(at: now)
         }
         guard isPrepared else { return fetchPromises(at: now) }
@@ -61,8 +63,8 @@ extension Replica {
             stopResending(.prepare)
         }
         if !isProposing, let next = nextDecree(at: now) { propose(next, at: now) }
-        if leader.restarting != nil { leader.passOnGrace(leaseEnd: leaseEnd(at: now), at: now) }
-        if heartbeats, leader.nextHeartbeat <= now { beat(at: now) }
+        if leader.restarting != nil { leader.announceGrace(leaseEnd: leaseEnd(at: now), at: now) }
+        if heartbeats, leader.nextHeartbeat <= now { sendHeartbeats(at: now) }
         if heartbeats, leader.renewal.retryAt <= now { retryRenewal(at: now) }
     }
 
@@ -78,7 +80,7 @@ extension Replica {
         if let pending { return pending.value }
         guard let decided = learner.decided else { return foundingDecree() }
         if decided.leader == me {
-            return nextOrder(at: now) ?? nextMaintenance(after: decided, at: now)
+            return nextCommandDecree(at: now) ?? nextMaintenance(after: decided, at: now)
                 ?? emptyDecree(after: decided)
         }
         var state = nextState(after: decided)
@@ -116,7 +118,7 @@ extension Replica {
         leader.propose(decree, to: phaseOneQuorum, lease: firstLease, at: now)
         guard let request = leader.proposal else { return }
         if learner.decided?.leader == me, request.accept.value.leader != me { handover.propose() }
-        if leader.recordAsked() { giveTime(at: now) }
+        if leader.markGrantsRequested() { resetBallotDeadline(at: now) }
         for node in choosers(of: request.accept.value).voters {
             ask(node, .accept, .accept(request), at: now)
         }
@@ -163,12 +165,12 @@ extension Replica {
             // A member that receives but cannot send never asks for the decree.
             ask(member.id, .decided, .decided(decree), after: after, isUrgent: true, at: now)
         }
-        if let before { countMaintenance(decree, after: before, at: now) }
-        settleOrder(decree, at: now)
+        if let before { recordMemberChanges(decree, after: before, at: now) }
+        answerProposedCommand(decree, at: now)
         let isHandedOver = before?.leader == me && decree.leader != me
         let hasNewVoters = before?.quorum.voters != decree.quorum.voters
-        if !isHandedOver, hasNewVoters { publishing.mayCease(.votersChanged) }
-        if hasNewVoters || before?.leader != me { giveTime(at: now) }
+        if !isHandedOver, hasNewVoters { publishing.setCeaseReason(.votersChanged) }
+        if hasNewVoters || before?.leader != me { resetBallotDeadline(at: now) }
         if isHandedOver || !mayStand(by: decree) {
             // This decree ends the lease of this host, so Decided and Release are sent together
             // (R18, release). A host that has only proposed another node's value again continues
@@ -183,11 +185,11 @@ extension Replica {
 
     /// Asks the voters for grants, and the other members for a sign of life (R15, heartbeats and
     /// grants).
-    private mutating func beat(at now: Instant) {
+    private mutating func sendHeartbeats(at now: Instant) {
         guard let decided = learner.decided, let newest = leader.ballots.indices.last else {
             return
         }
-        if leader.recordAsked() { giveTime(at: now) }
+        if leader.markGrantsRequested() { resetBallotDeadline(at: now) }
         var heartbeat = heartbeat(under: leader.ballots[newest].ballot, by: decided, at: now)
         sentTable.update(to: heartbeat, of: decided.state.members)
         for (member, entry) in zip(decided.state.members, heartbeat.table) where !entry.isHeard {
@@ -200,16 +202,16 @@ extension Replica {
             send(to: member.id, body, isInDoubt: isSilent(member.id, at: now))
         }
         heartbeat.decree = nil
-        for joiner in maintenance.joiners where joiner.place != nil {
+        for joiner in maintenance.joiners where joiner.oldIdentity != nil {
             send(to: joiner.member.id, .heartbeat(heartbeat))
         }
-        for node in future { beat(to: node, at: now) }
-        maintenance.beat(at: now, wait: settings.livenessWindow)
+        for node in future { sendHeartbeat(to: node, at: now) }
+        maintenance.recordHeartbeat(at: now, wait: settings.livenessWindow)
         leader.renewal.begin(timeout: renewalTimeout(at: now), at: now)
         leader.scheduleHeartbeat(at: now + own.clocks.shortened(settings.heartbeat))
     }
 
-    mutating func beat(to node: NodeID, isRetry: Bool = false, at now: Instant) {
+    mutating func sendHeartbeat(to node: NodeID, isRetry: Bool = false, at now: Instant) {
         guard heartbeats, let decided = learner.decided, let newest = leader.ballots.last else {
             return
         }
@@ -265,7 +267,7 @@ extension Replica {
             withPeer(node) { $0.acknowledged(ack, at: now) }
             recordWrite(ack.writeNumber, of: node, at: now)
             sentTable.acknowledged(ack, by: node)
-            recordAnswer(ack, of: node, at: now)
+            recordAck(ack, of: node, at: now)
         }
         guard isElector(node) else { return }
         count(node, under: ack.ballot, sentAt: ack.sentAt, lease: ack.lease, at: now)
@@ -286,9 +288,9 @@ extension Replica {
         guard leader.ballots.last?.ballot == ballot, learner.decided?.leader == me else { return }
         leader.renewal.granted(by: node, sentAt: sentAt, of: renewingVoters)
         candidate.succeeded()
-        if node != me { limitTime(roundTrip: now - sentAt, at: now) }
+        if node != me { shortenBallotDeadline(roundTrip: now - sentAt, at: now) }
         // The grant has ended when it arrives: the lease is too short for the network.
-        if end <= now, leaseEnd(at: now) == nil { failedToHold(at: now) }
+        if end <= now, leaseEnd(at: now) == nil { countLeaseFailure(at: now) }
     }
 
     /// Counts an expired lease as a sign that the lease may be too short. If this host had led for
@@ -296,24 +298,24 @@ extension Replica {
     /// forgotten.
     mutating func leaseRanOut(at now: Instant) {
         if now - maintenance.since > settings.lease * 4 { leader.demand.succeeded() }
-        if phase == .holdingBallot { failedToHold(at: now) }
+        if phase == .holdingBallot { countLeaseFailure(at: now) }
     }
 
-    private mutating func failedToHold(at now: Instant) {
+    private mutating func countLeaseFailure(at now: Instant) {
         let asked = leader.demand.length
         let needed = leaseNeeds().shortestLease(by: settings)
         leader.demand.failed(by: settings, needed: needed, trial: ballotTimeout, at: now)
         // The ballot gets new time with the longer lease (R17, a leader that hears nothing).
-        if leader.demand.length != asked { giveTime(at: now) }
+        if leader.demand.length != asked { resetBallotDeadline(at: now) }
     }
 
     // A restart.
 
     mutating func prepareRestart(grace: Span, at now: Instant) {
-        commands.takesMore = false
+        commands.acceptsNew = false
         commands.finish(by: now + settings.lease)
         let grace = min(grace, LeaseDemand.longest)
-        guard !isStopping, grace > usualLease, carriesOut(at: now) else { return }
+        guard !isStopping, grace > usualLease, acceptsCommands(at: now) else { return }
         leader.beginRestart(grace: grace, until: now + settings.lease, at: now)
     }
 
@@ -332,6 +334,6 @@ extension Replica {
     public func mayRestart(at now: Instant) -> Bool {
         if recordState.writing != nil || !commands.isEmpty, !isHalted { return false }
         guard let restarting = leader.restarting, leaseEnd(at: now) != nil else { return true }
-        return restarting.isTold || restarting.until <= now
+        return restarting.isAnnounced || restarting.until <= now
     }
 }

@@ -14,7 +14,7 @@ extension Replica {
         for index in peers.indices { peers[index].heartbeatHistory.begin() }
     }
 
-    mutating func recordAnswer(_ ack: Ack, of node: NodeID, at now: Instant) {
+    mutating func recordAck(_ ack: Ack, of node: NodeID, at now: Instant) {
         // Its greeting was forgotten while it was one of many strangers.
         if spoken(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
         guard let beat = maintenance.number(sentAt: ack.sentAt) else {
@@ -33,7 +33,7 @@ extension Replica {
     }
 
     mutating func nextMaintenance(after decided: Decree, at now: Instant) -> Decree? {
-        guard maintenance.beginTurn(nextHeartbeat: leader.nextHeartbeat, at: now) else {
+        guard maintenance.beginCheck(nextHeartbeat: leader.nextHeartbeat, at: now) else {
             return nil
         }
         // A new leader has measured no member before its first decree is on disk.
@@ -50,11 +50,11 @@ extension Replica {
     /// possible now is skipped, so that it does not block the others.
     private mutating func maintained(_ decided: Decree, at now: Instant) -> ClusterState? {
         var state = nextState(after: decided)
-        if changeView(&state, at: now) { return state }
+        if updateLiveness(&state, at: now) { return state }
         if let state = newMembers(state, after: decided, at: now) { return state }
         if let state = forgetMember(state, after: decided, at: now) { return state }
         let isChanged =
-            moveMembers(&state, after: decided, at: now) || endPause(&state, at: now)
+            updateLearnedAddresses(&state, after: decided, at: now) || endPause(&state, at: now)
             || adaptLease(&state, after: decided, at: now)
             || preempt(&state, after: decided, at: now)
         return isChanged ? state : nil
@@ -63,30 +63,34 @@ extension Replica {
     // Each of these returns whether it has changed the state.
 
     /// Marks members as down after a clean stop or a long silence, and as up when they are back.
-    private mutating func changeView(_ state: inout ClusterState, at now: Instant) -> Bool {
+    private mutating func updateLiveness(_ state: inout ClusterState, at now: Instant) -> Bool {
         var changed: [Int] = []
         for index in state.members.indices where state.members[index].id != me {
             let node = state.members[index].id
             let isUp = state.members[index].isUp
-            if isUp ? isMissed(node, at: now) : isBack(node, at: now) { changed.append(index) }
+            if isUp ? shouldMarkDown(node, at: now) : shouldMarkUp(node, at: now) {
+                changed.append(index)
+            }
         }
-        guard maintenance.batchView(hasChanged: !changed.isEmpty, at: now) else { return false }
-        let fallen = changed.filter { state.members[$0].isUp }
-        let stopped = fallen.filter { peer(state.members[$0].id)?.liveness.hasStopped == true }
+        guard maintenance.batchLivenessChanges(hasChanged: !changed.isEmpty, at: now) else {
+            return false
+        }
+        let down = changed.filter { state.members[$0].isUp }
+        let stopped = down.filter { peer(state.members[$0].id)?.liveness.hasStopped == true }
         // Members that are silent get a later decree than those that have stopped, because a decree
         // has only one cause.
         for index in changed where !state.members[index].isUp { state.members[index].isUp = true }
-        for index in stopped.isEmpty ? fallen : stopped { state.members[index].isUp = false }
-        state.cause = fallen.isEmpty ? .up : .down
+        for index in stopped.isEmpty ? down : stopped { state.members[index].isUp = false }
+        state.cause = down.isEmpty ? .up : .down
         state.initiator = stopped.first.map { .member(state.members[$0].id.name) } ?? .proposer
         return true
     }
 
-    mutating func countMaintenance(_ decree: Decree, after before: Decree, at now: Instant) {
+    mutating func recordMemberChanges(_ decree: Decree, after before: Decree, at now: Instant) {
         let backoff = before.state.settings.flappingBackoff
         for member in decree.state.members {
             guard let was = before.state.member(member.id) else {
-                withPeer(member.id) { $0.heartbeatHistory.rose(at: now) }
+                withPeer(member.id) { $0.heartbeatHistory.markedUp(at: now) }
                 continue
             }
             if member.learnedAddress != nil, member.learnedAddress != was.learnedAddress {
@@ -95,15 +99,15 @@ extension Replica {
             guard member.isUp != was.isUp else { continue }
             withPeer(member.id) { peer in
                 if member.isUp {
-                    peer.heartbeatHistory.rose(at: now)
+                    peer.heartbeatHistory.markedUp(at: now)
                 } else if decree.state.initiator == .proposer {
-                    peer.heartbeatHistory.fell(backoff, at: now)
+                    peer.heartbeatHistory.markedDown(backoff, at: now)
                 }
             }
         }
     }
 
-    private func isMissed(_ node: NodeID, at now: Instant) -> Bool {
+    private func shouldMarkDown(_ node: NodeID, at now: Instant) -> Bool {
         guard let peer = peer(node) else { return false }
         if peer.liveness.hasStopped { return true }
         // The silence may have begun under an earlier leader, but this one listens for a lease.
@@ -114,10 +118,10 @@ extension Replica {
             && now - maintenance.since >= settings.lease
     }
 
-    private func isBack(_ node: NodeID, at now: Instant) -> Bool {
+    private func shouldMarkUp(_ node: NodeID, at now: Instant) -> Bool {
         guard let heartbeatHistory = peer(node)?.heartbeatHistory,
-            let at = heartbeatHistory.answeredAt,
-            now - at <= settings.livenessWindow
+            let answeredAt = heartbeatHistory.answeredAt,
+            now - answeredAt <= settings.livenessWindow
         else { return false }
         return now - heartbeatHistory.steadySince
             >= heartbeatHistory.probation(settings.flappingBackoff)

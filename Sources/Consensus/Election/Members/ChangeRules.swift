@@ -12,15 +12,15 @@ import Paxos
 
 /// The reason why a command is not carried out, and what to do.
 struct Refused: Error, Hashable {
-    let sentence: String
+    let reason: String
     /// Whether the command may succeed in a moment.
     var isTemporary = false
     /// Whether that may take up to a minute. The leader then answers at once and lets the asking
     /// host retry, so that a caller who gives up knows that nothing has changed.
     var takesLong = false
 
-    init(_ sentence: String, isTemporary: Bool = false, takesLong: Bool = false) {
-        self.sentence = sentence
+    init(_ reason: String, isTemporary: Bool = false, takesLong: Bool = false) {
+        self.reason = reason
         self.isTemporary = isTemporary
         self.takesLong = takesLong
     }
@@ -63,7 +63,7 @@ struct ChangeRules {
     private func bestSuccessor(among nodes: [NodeID]) throws(Refused) -> NodeID? {
         guard let best = placement.best(among: nodes.filter(canTakeOver)) else { return nil }
         let better = nodes.map(health).first {
-            $0.isReportNew && !$0.isUpToDate
+            $0.isReportFresh && !$0.isUpToDate
                 && placement.rank(placement[$0.id]) < placement.rank(placement[best])
         }
         if let better, mayWait { throw Refused("\(better.id) lags", isTemporary: true) }
@@ -82,7 +82,7 @@ struct ChangeRules {
         case .transfer(let name): try transfer(&state, to: name, force: force)
         case .admit(let name, let role): try announce(&state, name, role)
         case .remove(let name): try remove(&state, name)
-        case .replace(let name, let other) where name == other: try returnPlace(&state, name)
+        case .replace(let name, let other) where name == other: try replaceIdentity(&state, name)
         case .replace(let name, let other): try replace(&state, name, by: other)
         case .set(let name, let change): try set(&state, name, change)
         case .settings(let change): try set(&state, change)
@@ -99,10 +99,10 @@ struct ChangeRules {
         try nameSuccessor(in: &state)
         if let objection = state.objection { throw Refused(objection) }
         guard fits(state) else { throw Refused("the decree would be too long; use fewer labels") }
-        try demandVersion(of: state)
-        try demandRelease(for: state)
-        try demandQuorum(for: state, force: force)
-        if !force { try demandSuccessor(for: state) }
+        try requireVersion(of: state)
+        try requireRelease(for: state)
+        try requireQuorum(for: state, force: force)
+        if !force { try requireSuccessor(for: state) }
         return state
     }
 
@@ -133,7 +133,7 @@ struct ChangeRules {
         } else {
             let successors = Succession.successors(of: decided, placement.handicap)
             guard let next = try bestSuccessor(among: successors) else {
-                try demandRelease(of: successors, for: state.settings)
+                try requireRelease(of: successors, for: state.settings)
                 throw Refused(
                     "no other voter that may lead is heard and up to date; start one, undrain it, "
                         + "or set its priority above 0",
@@ -232,9 +232,9 @@ struct ChangeRules {
     }
 
     /// Gives a member's place to the new identity of its host.
-    private func returnPlace(_ state: inout ClusterState, _ name: String) throws(Refused) {
+    private func replaceIdentity(_ state: inout ClusterState, _ name: String) throws(Refused) {
         let old = state.members[try Self.find(name, in: state)].id
-        guard let joiner = joiners.first(where: { $0.place == old }) else {
+        guard let joiner = joiners.first(where: { $0.oldIdentity == old }) else {
             throw Refused(
                 "no host with a new identity asks for the place of \(old); start it, or give the "
                     + "name of the member that should take the place"
@@ -318,7 +318,9 @@ struct ChangeRules {
         }
         // A change that gives a lease more time is allowed, even if that is still too little.
         let old = state.settings
-        if new.lease - new.heartbeat * 2 < old.lease - old.heartbeat * 2 { try demandTime(new) }
+        if new.lease - new.heartbeat * 2 < old.lease - old.heartbeat * 2 {
+            try requireSufficientLease(new)
+        }
         state.settings = new
         state.cause = .settings
     }
@@ -343,7 +345,7 @@ struct ChangeRules {
         // Some members may be able to lead only by this change.
         let others = state.members.filter { $0.mayLead && $0.isUp }.map(\.id)
         guard let successor = try bestSuccessor(among: successors + others) else {
-            try demandRelease(of: successors, for: state.settings)
+            try requireRelease(of: successors, for: state.settings)
             let isLagging = state.members.contains { $0.mayLead && health(of: $0.id).isHeard }
             throw Refused(
                 "\(leader) leads, and no other voter that may lead is heard and up to date; "
@@ -355,7 +357,7 @@ struct ChangeRules {
         state.epoch += 1
     }
 
-    private func demandVersion(of state: ClusterState) throws(Refused) {
+    private func requireVersion(of state: ClusterState) throws(Refused) {
         let version = state.settings.protocolVersion
         let isNew = version != decided.state.settings.protocolVersion
         for voter in state.voters where isNew || !decided.quorum.contains(voter) {
@@ -377,13 +379,13 @@ struct ChangeRules {
     /// Refuses to set `jobs=off` while a possible leader runs a release without that setting, and
     /// to hand over to such a host afterwards. It could not lead, and so could not switch the job
     /// on again.
-    private func demandRelease(for state: ClusterState) throws(Refused) {
+    private func requireRelease(for state: ClusterState) throws(Refused) {
         let isNew = state.settings.runsJobs != decided.state.settings.runsJobs
         let leaders = state.members.filter { isNew ? $0.mayLead : $0.id == state.leader }
-        try demandRelease(of: leaders.map(\.id), for: state.settings)
+        try requireRelease(of: leaders.map(\.id), for: state.settings)
     }
 
-    private func demandRelease(of nodes: [NodeID], for settings: Settings) throws(Refused) {
+    private func requireRelease(of nodes: [NodeID], for settings: Settings) throws(Refused) {
         let older = nodes.filter { $0 != leader && !health(of: $0).understands(settings) }
         if !older.isEmpty { throw Refused(olderHosts: older) }
     }
@@ -391,28 +393,28 @@ struct ChangeRules {
     /// Refuses a change of voters unless a majority of the new voters is alive, because no further
     /// decree could be chosen (hazard 7). Without `force`, it also refuses if the cluster can
     /// survive the failure of a voter now, but could not afterwards.
-    private func demandQuorum(for state: ClusterState, force: Bool) throws(Refused) {
+    private func requireQuorum(for state: ClusterState, force: Bool) throws(Refused) {
         guard state.voters != decided.state.voters else { return }
         func heard(_ quorum: Quorum) -> Int { quorum.voters.count { health(of: $0).isHeard } }
         let new = Quorum(of: state.voters)
         let count = new.voters.count
         let needed = new.needed
-        let answer = new.voters.count { health(of: $0).isLive }
-        let mayCome = heard(new)
-        guard answer >= needed else {
+        let liveCount = new.voters.count { health(of: $0).isLive }
+        let heardCount = heard(new)
+        guard liveCount >= needed else {
             throw Refused(
-                "this change would leave \(answer) of \(count) voters reachable, and a majority is "
+                "this change would leave \(liveCount) of \(count) voters reachable, and a majority is "
                     + "\(needed); start the others first",
-                isTemporary: mayCome >= needed
+                isTemporary: heardCount >= needed
             )
         }
         // A voter still counts as one to spare if its last report is late.
         let hadSpare = heard(decided.quorum) > decided.quorum.needed
-        if force || answer > needed || !hadSpare { return }
+        if force || liveCount > needed || !hadSpare { return }
         let left =
             count == 2
             ? "2 voters would be left and both are needed: one failure stops the cluster"
-            : "this change would leave \(answer) of \(count) voters reachable, and a majority is "
+            : "this change would leave \(liveCount) of \(count) voters reachable, and a majority is "
                 + "\(needed): one failure stops the cluster"
         // A member that waits may be fit for the vacated vote in a moment.
         let awaitsReplacement = decided.state.members.contains { old in
@@ -420,18 +422,18 @@ struct ChangeRules {
         }
         throw Refused(
             "\(left); add a voter first, or use --force",
-            isTemporary: mayCome > needed || awaitsReplacement
+            isTemporary: heardCount > needed || awaitsReplacement
         )
     }
 
     func hasQuorum(_ state: ClusterState) -> Bool {
-        (try? demandQuorum(for: state, force: true)) != nil
+        (try? requireQuorum(for: state, force: true)) != nil
     }
 
     /// Refuses a change that leaves only one host able to lead, while the voters that may not lead
     /// form a majority. If that host failed, the cluster would have a quorum but no leader, and
     /// only a leader can undrain the others.
-    private func demandSuccessor(for state: ClusterState) throws(Refused) {
+    private func requireSuccessor(for state: ClusterState) throws(Refused) {
         let unable = state.members.filter { $0.role.votes && !$0.mayLead }
         let able = state.members.filter { $0.mayLead && $0.isUp }
         let before = decided.state.members.filter(\.mayLead)
@@ -452,7 +454,7 @@ struct ChangeRules {
         )
     }
 
-    private func demandTime(_ new: Settings) throws(Refused) {
+    private func requireSufficientLease(_ new: Settings) throws(Refused) {
         let needed = needs.shortestLease(by: new)
         guard needed > new.lease else { return }
         let forClocks = needs.total - needs.trip - needs.syncs
@@ -474,7 +476,7 @@ struct ChangeRules {
     func admitting(_ next: ClusterState) -> ClusterState? {
         var state = next
         var names: [String] = []
-        for joiner in joiners where joiner.place == nil {
+        for joiner in joiners where joiner.oldIdentity == nil {
             var member = joiner.member
             let name = member.id.name
             guard state.member(named: name) == nil,
@@ -497,7 +499,7 @@ struct ChangeRules {
     }
 
     func replacing(_ next: ClusterState, where mayTake: (Joiner) -> Bool) -> ClusterState? {
-        for joiner in joiners where joiner.place != nil && mayTake(joiner) {
+        for joiner in joiners where joiner.oldIdentity != nil && mayTake(joiner) {
             guard isFit(joiner.member.id) else { continue }
             var state = next
             joiner.replaceMember(in: &state, where: fits)

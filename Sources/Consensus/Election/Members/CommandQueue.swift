@@ -3,7 +3,7 @@
 import Paxos
 
 /// A command that this leader must carry out.
-struct Order: Hashable, Sendable {
+struct QueuedCommand: Hashable, Sendable {
     fileprivate(set) var ask: Ask
     let from: NodeID
     /// Until this time, the leader retries the command after a temporary refusal, for example
@@ -30,8 +30,8 @@ struct CommandQueue: Hashable, Sendable {
         var time: Instant
     }
 
-    private(set) var waiting: [Order] = []
-    private(set) var inHand: Order?
+    private(set) var waiting: [QueuedCommand] = []
+    private(set) var proposed: QueuedCommand?
     private var verdicts: [Verdict] = []
     /// The time of the newest verdict that was evicted from `verdicts`. A command whose ticket is
     /// not newer than this is turned away, because it may be a delayed duplicate of a command whose
@@ -51,9 +51,9 @@ struct CommandQueue: Hashable, Sendable {
     private static let waitingLimit = 16
     private static let verdictsLimit = 64
 
-    mutating func add(_ order: Order, until end: Instant) -> Bool {
+    mutating func add(_ queued: QueuedCommand, until end: Instant) -> Bool {
         guard waiting.count < Self.waitingLimit else { return false }
-        waiting.append(order)
+        waiting.append(queued)
         waiting[waiting.count - 1].deadline = end
         return true
     }
@@ -61,15 +61,16 @@ struct CommandQueue: Hashable, Sendable {
     /// Returns whether the command is already queued or being proposed. If so, the newer of the two
     /// tickets is kept, because the asker ignores answers to older ones.
     mutating func update(_ ask: Ask) -> Bool {
-        func update(_ order: inout Order) {
-            guard let new = ask.attempt, let old = order.ask.attempt, new.ticket > old.ticket else {
+        func update(_ queued: inout QueuedCommand) {
+            guard let new = ask.attempt, let old = queued.ask.attempt, new.ticket > old.ticket
+            else {
                 return
             }
-            order.ask.attempt = new
+            queued.ask.attempt = new
         }
-        if var order = inHand, order.id == ask.id {
-            update(&order)
-            inHand = order
+        if var queued = proposed, queued.id == ask.id {
+            update(&queued)
+            proposed = queued
             return true
         }
         guard let index = waiting.firstIndex(where: { $0.id == ask.id }) else { return false }
@@ -85,35 +86,35 @@ struct CommandQueue: Hashable, Sendable {
         if verdicts.count > Self.verdictsLimit { forgottenUntil = verdicts.removeFirst().time }
     }
 
-    mutating func next() -> Order? {
-        inHand == nil && !waiting.isEmpty ? waiting.removeFirst() : nil
+    mutating func next() -> QueuedCommand? {
+        proposed == nil && !waiting.isEmpty ? waiting.removeFirst() : nil
     }
 
-    mutating func putBack(_ order: Order) { waiting.insert(order, at: 0) }
+    mutating func putBack(_ queued: QueuedCommand) { waiting.insert(queued, at: 0) }
 
-    mutating func putBack(_ order: Order, until deadline: Instant) {
-        putBack(order)
+    mutating func putBack(_ queued: QueuedCommand, until deadline: Instant) {
+        putBack(queued)
         waiting[0].deadline = deadline
     }
 
-    mutating func begin(_ order: Order) { inHand = order }
+    mutating func begin(_ queued: QueuedCommand) { proposed = queued }
 
     /// Called when this host has got a decree chosen. Returns the command that was being proposed,
     /// if the decree has carried it out. Otherwise another proposer's value was chosen first, and
     /// the command goes back into the queue.
-    mutating func settle(by decree: Decree) -> Order? {
+    mutating func settle(by decree: Decree) -> QueuedCommand? {
         if !proposesPendingValue {
             hasChosen = true
             needsDecree = false
         }
-        guard let order = inHand else { return nil }
-        inHand = nil
-        if decree.state.lastRequest == order.id { return order }
-        putBack(order)
+        guard let queued = proposed else { return nil }
+        proposed = nil
+        if decree.state.lastRequest == queued.id { return queued }
+        putBack(queued)
         return nil
     }
 
-    mutating func extendStop(until end: Instant) {
+    mutating func setStopDeadline(until end: Instant) {
         for index in waiting.indices where waiting[index].isStop { waiting[index].deadline = end }
     }
 
@@ -124,17 +125,17 @@ struct CommandQueue: Hashable, Sendable {
 
     /// Empties the queue when this host gives up its ballots, and returns the commands that still
     /// need an answer.
-    mutating func removeAll() -> [Order] {
+    mutating func removeAll() -> [QueuedCommand] {
         defer {
             waiting = []
-            inHand = nil
+            proposed = nil
             hasChosen = false
             needsDecree = false
         }
-        return waiting + (inHand.map { [$0] } ?? [])
+        return waiting + (proposed.map { [$0] } ?? [])
     }
 
-    mutating func remove(_ id: RequestID) -> Order? {
+    mutating func remove(_ id: RequestID) -> QueuedCommand? {
         waiting.firstIndex { $0.id == id }.map { waiting.remove(at: $0) }
     }
 }

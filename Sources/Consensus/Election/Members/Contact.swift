@@ -61,8 +61,8 @@ package struct Contact: Hashable, Sendable {
             }
             if isSettled { return known }
             // The decree may be old. Skip addresses of Join= that it already has.
-            let places = decree.state.members.flatMap(\.allAddresses)
-            var elsewhere = join.filter { !places.contains($0) }
+            let listed = decree.state.members.flatMap(\.allAddresses)
+            var elsewhere = join.filter { !listed.contains($0) }
             if isDisplaced, let own { elsewhere += own.allAddresses }
             return known + elsewhere.map { Contact(node: nil, addresses: [$0]) }
         }

@@ -16,7 +16,7 @@ struct CopyDetector: Hashable, Sendable {
     /// or if it is not certain which run sent it.
     private(set) var writeRun: UInt64?
     /// The start of the session over which `run` has greeted this host.
-    private var greetedOver = Instant.zero
+    private var helloSession = Instant.zero
     /// The peer's current run. `runSince` is when it became the current one, and `replacedRuns` are
     /// the runs before it (R23b, copies and old images).
     private(set) var run: UInt64?
@@ -37,46 +37,48 @@ struct CopyDetector: Hashable, Sendable {
     }
 
     /// The run that sent the peer's last message; nil if that is not certain.
-    var speaker: UInt64? { session == greetedOver ? run : nil }
+    var sendingRun: UInt64? { session == helloSession ? run : nil }
 
     /// Notes the session over which a message arrived. Detected copies send no further Hello, so
     /// the sign that both still run is that messages alternate between their sessions. Each change
     /// of session therefore extends the quarantine. A single run that reconnects extends it only
     /// once.
-    mutating func heard(over new: Instant, quiet: Span, at now: Instant) {
-        if session != new, copiedUntil > now { copiedUntil = now + quiet }
+    mutating func heard(over new: Instant, quarantine: Span, at now: Instant) {
+        if session != new, copiedUntil > now { copiedUntil = now + quarantine }
         session = new
     }
 
     /// Records a Hello, and returns whether it reveals two running copies of the peer. The peer is
-    /// then quarantined for the time `quiet`.
-    mutating func greeted(_ hello: Hello, session: Instant, quiet: Span, at now: Instant) -> Bool {
+    /// then quarantined for the time `quarantine`.
+    mutating func greeted(_ hello: Hello, session: Instant, quarantine: Span, at now: Instant)
+        -> Bool
+    {
         defer { wrote(hello.writeNumber, in: hello.run, at: now) }
         guard let last = run, last != hello.run else {
             if run == nil { runSince = now }
             run = hello.run
-            greetedOver = session
+            helloSession = session
             return false
         }
         // If the handshake is older than the present run, the greeting proves nothing: it may
         // have been delayed.
         guard session > runSince else {
             // Two runs can answer one handshake if a copy of its first message was late.
-            if session == greetedOver { greetedOver = .zero }
+            if session == helloSession { helloSession = .zero }
             return false
         }
         // A run returns that another run had replaced, over a later handshake: both are alive
         // (R23b, copies and old images).
         let isBack = replacedRuns.contains(hello.run)
         if isBack {
-            copiedUntil = now + quiet
+            copiedUntil = now + quarantine
             replacedRuns.removeAll { $0 == hello.run }
         }
         replacedRuns.append(last)
         if replacedRuns.count > 8 { replacedRuns.removeFirst() }
         run = hello.run
         runSince = now
-        greetedOver = session
+        helloSession = session
         return isBack
     }
 
@@ -94,6 +96,6 @@ struct CopyDetector: Hashable, Sendable {
         runSince = .zero
         session = .zero
         writeHeardAt = .zero
-        greetedOver = .zero
+        helloSession = .zero
     }
 }

@@ -31,7 +31,7 @@ extension Replica {
     /// Extends `membersUntil` after a heartbeat of the leader, which also receives its own
     /// heartbeats. The list counts as current for one ordinary lease at most, even if the leader
     /// holds a longer one for a restart.
-    mutating func recordNewestSlot(by heartbeat: Heartbeat, at now: Instant) {
+    mutating func extendMemberListValidity(by heartbeat: Heartbeat, at now: Instant) {
         guard heartbeat.leaseLeft > .zero else { return }
         let end = now + min(heartbeat.leaseLeft, settings.lease)
         currentList.announced(heartbeat.slot, until: end, onDisk: recordState.decided)

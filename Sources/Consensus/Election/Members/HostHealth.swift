@@ -9,7 +9,7 @@ struct HostHealth: Hashable, Sendable {
     /// Whether it holds the newest decree on disk, by its last report.
     var isUpToDate = false
     /// Whether that report came within two heartbeats.
-    var isReportNew = false
+    var isReportFresh = false
     /// How many heartbeats in a row it has answered.
     var streak = 0
     var versions: ClosedRange<UInt8>?
@@ -23,7 +23,7 @@ struct HostHealth: Hashable, Sendable {
 
     /// Whether the host has recently confirmed the newest decree. Only such a host may take over
     /// the leadership (R18, release), or count towards the majority that a change of voters needs.
-    var isLive: Bool { isUpToDate && isReportNew }
+    var isLive: Bool { isUpToDate && isReportFresh }
 
     /// A host must answer this many heartbeats in a row before the leader promotes it, or gives it
     /// the place of its old identity. An operator's `set` or `replace` by another member does not
@@ -37,7 +37,7 @@ struct HostHealth: Hashable, Sendable {
 
 extension Replica {
     var ownHealth: HostHealth {
-        var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportNew: true)
+        var host = HostHealth(id: me, isHeard: true, isUpToDate: true, isReportFresh: true)
         host.versions = own.versions
         host.isOlder = job.local.hasJob == nil
         return host
@@ -48,7 +48,7 @@ extension Replica {
             id: peer.id,
             isHeard: peer.liveness.isHeard(within: settings.livenessWindow, at: now),
             isUpToDate: peer.durableSlot >= decided.slot,
-            isReportNew: peer.liveness.isReporting(within: settings.freshnessWindow, at: now),
+            isReportFresh: peer.liveness.isReporting(within: settings.freshnessWindow, at: now),
             streak: peer.heartbeatHistory.streak,
             versions: peer.versions,
             isOlder: peer.versions != nil && peer.hasJob == nil

@@ -19,14 +19,14 @@ package struct Limits: Hashable, Sendable {
     /// not enlarge the members and announcements, because a full decree must not prevent a
     /// hand-over or marking a member as down.
     func hasRoom(for state: ClusterState, after old: ClusterState) -> Bool {
-        state.encoded.count <= room || state.load <= old.load
+        state.encoded.count <= room || state.membershipSize <= old.membershipSize
     }
 }
 
 extension ClusterState {
     /// The encoded size of the state without the fields that routine operation changes, such as the
     /// leader, the settings and the drain flags. It grows only with members and announcements.
-    fileprivate var load: Int {
+    fileprivate var membershipSize: Int {
         var state = self
         state.leader = .nobody
         state.initiator = .proposer

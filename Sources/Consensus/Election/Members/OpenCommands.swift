@@ -14,12 +14,12 @@ struct OpenCommand: Hashable, Sendable {
         case waiting
         case sent
         /// The leader has turned the command down for now, and is not asked again before then.
-        case resting(until: Instant)
+        case backingOff(until: Instant)
     }
 
     /// The last transmission of the command, which a leader may have received. While there is one,
     /// this host cannot rule out that the command takes effect.
-    struct Copy: Hashable, Sendable {
+    struct Transmission: Hashable, Sendable {
         let leader: NodeID
         let epoch: UInt64
         let ticket: Ticket
@@ -39,7 +39,7 @@ struct OpenCommand: Hashable, Sendable {
     /// still joining, this becomes true at the admission.
     var isLeave = false
     private(set) var stage = Stage.waiting
-    private(set) var copy: Copy?
+    private(set) var transmission: Transmission?
     /// No decree up to this slot has carried out the command.
     var clearedThrough: Slot
     /// The sentence of the last temporary refusal.
@@ -55,28 +55,28 @@ struct OpenCommand: Hashable, Sendable {
 
     /// The result to report if this host stops waiting now, without a final answer from a leader.
     var outcomeSoFar: Outcome {
-        copy != nil ? .unknown : postponement.map { .refused($0) } ?? .noLeader
+        transmission != nil ? .unknown : postponement.map { .refused($0) } ?? .noLeader
     }
 
-    /// The message for the leader of `copy`.
+    /// The message for the leader of `transmission`.
     var message: Ask {
         var message = ask
-        message.attempt = copy.map {
+        message.attempt = transmission.map {
             Attempt(ticket: $0.ticket, since: clearedThrough, mayBeProposed: $0.mayBeProposed)
         }
         return message
     }
 
     func isDue(under ballot: Ballot) -> Bool {
-        stage == .waiting || copy.map { ballot > $0.ticket.ballot } ?? false
+        stage == .waiting || transmission.map { ballot > $0.ticket.ballot } ?? false
     }
 
     mutating func send(_ command: Command, to leader: NodeID, epoch: UInt64, with ticket: Ticket) {
         // A new epoch needs a decree, which ends all earlier proposals. A new ballot does not.
-        let mayBeProposed = copy.map {
+        let mayBeProposed = transmission.map {
             $0.epoch == epoch && ($0.mayBeProposed || $0.ticket.ballot != ticket.ballot)
         }
-        copy = Copy(
+        transmission = Transmission(
             leader: leader,
             epoch: epoch,
             ticket: ticket,
@@ -86,20 +86,20 @@ struct OpenCommand: Hashable, Sendable {
         stage = .sent
     }
 
-    mutating func rest(until end: Instant) { stage = .resting(until: end) }
+    mutating func backOff(until end: Instant) { stage = .backingOff(until: end) }
 
-    mutating func wake(at now: Instant) {
-        if case .resting(let end) = stage, end <= now { stage = .waiting }
+    mutating func endBackOffIfDue(at now: Instant) {
+        if case .backingOff(let end) = stage, end <= now { stage = .waiting }
     }
 
     /// Schedules another attempt, under a new number, after a temporary refusal. The refused
-    /// attempt can never take effect, so its `copy` is forgotten.
+    /// attempt can never take effect, so its `transmission` is forgotten.
     mutating func postpone(because why: String, in slot: Slot, until end: Instant) {
         ask.id = ask.id.nextAttempt
-        copy = nil
+        transmission = nil
         clearedThrough = slot
         postponement = why
-        rest(until: end)
+        backOff(until: end)
     }
 }
 
@@ -109,7 +109,7 @@ struct OpenCommands: Hashable, Sendable {
     /// When a process that stops or restarts gives up on its commands.
     private(set) var end = Instant.never
     /// False once the process only waits for the open commands before it ends.
-    var takesMore = true
+    var acceptsNew = true
     /// Whether the process stops as soon as the last command has ended.
     var delaysExit = false
     /// Whether a command to remove this host has ended, and may have taken effect.
@@ -119,7 +119,7 @@ struct OpenCommands: Hashable, Sendable {
 
     var deadline: Instant {
         all.reduce(delaysExit ? end : .never) { soonest, command in
-            guard case .resting(let until) = command.stage else { return min(soonest, end) }
+            guard case .backingOff(let until) = command.stage else { return min(soonest, end) }
             return min(soonest, end, until)
         }
     }

@@ -17,7 +17,7 @@ public import Paxos
 struct RecoveryWatch: Hashable, Sendable {
     /// From this time on, the host is *adrift*: it has had no leader for so long that a recovery
     /// may have happened. Every run starts adrift.
-    private var adriftAt = Instant.zero
+    private var longOutageAt = Instant.zero
     /// Until then this host waits for silent voters before it takes a ballot.
     private(set) var waitUntil = Instant.zero
     /// The survivor that this host has met, while it is undecided whether to halt or to continue.
@@ -31,7 +31,7 @@ struct RecoveryWatch: Hashable, Sendable {
     /// recovery.
     private(set) var outlived: [NodeID]
     /// Until then no lease counts as a sign of a live leader, because this host was frozen.
-    private(set) var doubtsUntil = Instant.zero
+    private(set) var distrustsUntil = Instant.zero
     /// When this run began, if it began in a recovered cluster.
     private var apartSince: Instant?
 
@@ -43,26 +43,26 @@ struct RecoveryWatch: Hashable, Sendable {
     func timeApart(at now: Instant) -> Span { apartSince.map { now - $0 } ?? .zero }
 
     /// When this host halts.
-    var deadline: Instant { survivor == nil ? .never : max(haltsFrom, adriftAt) }
+    var deadline: Instant { survivor == nil ? .never : max(haltsFrom, longOutageAt) }
 
-    func isAdrift(at now: Instant) -> Bool { adriftAt <= now }
+    func isInLongOutage(at now: Instant) -> Bool { longOutageAt <= now }
 
     /// An operator needs longer than this to decide on a recovery, whatever the lease is.
     static let quickestRecovery = Span.milliseconds(10_000)
 
     /// How long a host must be without a leader to count as adrift. An ordinary election takes
     /// less.
-    static func longTime(lease: Span) -> Span { max(lease * 5, quickestRecovery) }
+    static func longOutage(lease: Span) -> Span { max(lease * 5, quickestRecovery) }
 
     /// This host has been frozen. It may have missed a whole outage, and a recovery.
-    mutating func thawed(doubtingUntil end: Instant, at now: Instant) {
-        adriftAt = min(adriftAt, now)
-        doubtsUntil = max(doubtsUntil, end)
+    mutating func resumedAfterFreeze(distrustingUntil end: Instant, at now: Instant) {
+        longOutageAt = min(longOutageAt, now)
+        distrustsUntil = max(distrustsUntil, end)
     }
 
     mutating func led(until end: Instant, lease: Span, at now: Instant) {
-        guard doubtsUntil <= now else { return }
-        adriftAt = max(adriftAt, end + Self.longTime(lease: lease))
+        guard distrustsUntil <= now else { return }
+        longOutageAt = max(longOutageAt, end + Self.longOutage(lease: lease))
         waitUntil = .zero
         if let survivor { outlive(survivor) }
     }
@@ -79,8 +79,8 @@ struct RecoveryWatch: Hashable, Sendable {
         guard survivor == nil, !outlived.contains(node) else { return }
         survivor = node
         metAt = now
-        abstains = isAdrift(at: now)
-        haltsFrom = max(now, doubtsUntil) + max(lease * 2, .milliseconds(1000))
+        abstains = isInLongOutage(at: now)
+        haltsFrom = max(now, distrustsUntil) + max(lease * 2, .milliseconds(1000))
     }
 
     mutating func outlive(_ node: NodeID) {
@@ -88,12 +88,12 @@ struct RecoveryWatch: Hashable, Sendable {
         if survivor == node {
             survivor = nil
             abstains = false
-            doubtsUntil = .zero
+            distrustsUntil = .zero
         }
     }
 
     mutating func forgetIncidentals() {
-        adriftAt = .never
+        longOutageAt = .never
         waitUntil = .zero
     }
 }
@@ -106,8 +106,8 @@ extension Replica {
     public var outlived: [NodeID] { recovery.outlived }
 
     mutating func heardOtherCluster(_ body: Message.Body, from node: NodeID, at now: Instant) {
-        let isNews = withPeer(node) { $0.namedOtherCluster(at: now) }
-        if isNews { emit(.otherCluster(node)) }
+        let shouldReport = withPeer(node) { $0.namedOtherCluster(at: now) }
+        if shouldReport { emit(.otherCluster(node)) }
         guard isMember(me), electorate.contains(node), let state = learner.decided?.state else {
             return
         }
@@ -116,14 +116,14 @@ extension Replica {
         if case .hello(let hello) = body {
             if state.isRecovered, hello.generation <= state.generation { return }
             checkOwnClock(by: hello, of: node, at: now)
-        } else if state.isRecovered || !recovery.isAdrift(at: now) {
+        } else if state.isRecovered || !recovery.isInLongOutage(at: now) {
             // Only a Hello can show that the leader which this host remembers is from long ago.
             return
         }
         recovery.met(node, lease: settings.lease, at: now)
         guard recovery.abstains else { return }
-        if leaseEnd(at: now) != nil { publishing.mayCease(.released) }
-        leader.disinherit()
+        if leaseEnd(at: now) != nil { publishing.setCeaseReason(.released) }
+        leader.dropInheritedLease()
         abandonBallots()
     }
 
@@ -134,10 +134,10 @@ extension Replica {
     mutating func checkForFreeze(at now: Instant) {
         guard let deadline, deadline < now else { return }
         // A host that stalls again during the doubt may not have emptied its socket.
-        let isInDoubt = deadline < recovery.doubtsUntil
+        let isInDoubt = deadline < recovery.distrustsUntil
         let limit = isInDoubt ? .milliseconds(1000) : RecoveryWatch.quickestRecovery
         guard now - deadline >= limit, electorate.count > 1 else { return }
-        recovery.thawed(doubtingUntil: now + .milliseconds(2500), at: now)
+        recovery.resumedAfterFreeze(distrustingUntil: now + .milliseconds(2500), at: now)
     }
 
     /// Detects a freeze during which this host's clock stood still, as in a paused virtual machine.
@@ -147,12 +147,15 @@ extension Replica {
     /// the survivor too.
     private mutating func checkOwnClock(by hello: Hello, of node: NodeID, at now: Instant) {
         guard recovery.survivor == nil, !recovery.outlived.contains(node),
-            !recovery.isAdrift(at: now), let seen = peer(node)?.seenInClusterAt,
+            !recovery.isInLongOutage(at: now), let seen = peer(node)?.seenInClusterAt,
             hello.apart > (now - seen) * 5 / 4 + settings.lease
         else { return }
         // A recovered copy of a disk, as from a drill, has also run apart, but on another host.
         if let decided = learner.decided, newAddress(of: node, by: decided) != nil { return }
-        recovery.thawed(doubtingUntil: now + RecoveryWatch.longTime(lease: settings.lease), at: now)
+        recovery.resumedAfterFreeze(
+            distrustingUntil: now + RecoveryWatch.longOutage(lease: settings.lease),
+            at: now
+        )
     }
 
     /// Notes that the node has sent a message as part of this cluster. If this host took it for a
@@ -161,7 +164,7 @@ extension Replica {
     /// before the freeze may still be queued.
     mutating func heardInOwnCluster(_ node: NodeID, at now: Instant) {
         withPeer(node) { $0.seenInCluster(at: now) }
-        if recovery.survivor == node, now < recovery.doubtsUntil,
+        if recovery.survivor == node, now < recovery.distrustsUntil,
             now - recovery.metAt > settings.lease
         {
             recovery.outlive(node)
@@ -172,11 +175,11 @@ extension Replica {
     /// Otherwise hosts that return together could elect a leader before a survivor reaches them.
     /// The delay does not count from the start of the process, because the network may come up much
     /// later.
-    mutating func recordReturn(of node: NodeID, at now: Instant) {
-        guard recovery.isAdrift(at: now), let voters = learner.decided?.quorum.voters,
+    mutating func waitForSurvivorIfFirstVoter(of node: NodeID, at now: Instant) {
+        guard recovery.isInLongOutage(at: now), let voters = learner.decided?.quorum.voters,
             voters.contains(node)
         else { return }
-        let long = RecoveryWatch.longTime(lease: settings.lease)
+        let long = RecoveryWatch.longOutage(lease: settings.lease)
         if voters.contains(where: { $0 != me && isHeard($0, within: long, at: now) }) { return }
         recovery.metFirstVoter(lease: settings.lease, at: now)
     }
@@ -184,7 +187,7 @@ extension Replica {
     /// The earliest time for a ballot, given that a silent voter may be a survivor. There is no
     /// wait if all voters are heard, except after a freeze, when their messages may be old.
     var silentVotersDue: Instant {
-        if recovery.doubtsUntil > lastStep { return recovery.doubtsUntil }
+        if recovery.distrustsUntil > lastStep { return recovery.distrustsUntil }
         let isWaiting =
             recovery.waitUntil > lastStep && !electorate.allSatisfy { isHeard($0, at: lastStep) }
         return isWaiting ? recovery.waitUntil : .zero

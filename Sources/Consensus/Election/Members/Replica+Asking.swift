@@ -17,7 +17,7 @@ extension Replica {
         if let objection = ask.command.objection {
             return emit(.answered(ask.id, .refused(objection)))
         }
-        guard !isHalted, commands.takesMore else { return emit(.answered(ask.id, .noLeader)) }
+        guard !isHalted, commands.acceptsNew else { return emit(.answered(ask.id, .noLeader)) }
         commands.all.append(
             OpenCommand(
                 ask,
@@ -35,7 +35,7 @@ extension Replica {
     }
 
     /// Whether a process that stops should still wait for the results of its commands.
-    func owesResults(at now: Instant) -> Bool {
+    func hasPendingResults(at now: Instant) -> Bool {
         now < commands.end && (!commands.isEmpty || recordState.holdsAnswer)
     }
 
@@ -52,11 +52,14 @@ extension Replica {
         if commands.end <= now { closeAllCommands() }
         for id in commands.all.map(\.id) {
             guard let index = commands.all.firstIndex(where: { $0.id == id }) else { continue }
-            commands.all[index].wake(at: now)
+            commands.all[index].endBackOffIfDue(at: now)
             do throws(Refused) {
                 try advanceCommand(index, at: now)
             } catch {
-                close(index, commands.all[index].copy == nil ? .refused(error.sentence) : .unknown)
+                close(
+                    index,
+                    commands.all[index].transmission == nil ? .refused(error.reason) : .unknown
+                )
             }
         }
     }
@@ -66,9 +69,11 @@ extension Replica {
         if removesThisHost, isMember(me) { commands.all[index].isLeave = true }
         let command = commands.all[index]
         let target = commandTarget(at: now)
-        if command.ask.command == .resume { try resume(command, hasLeader: target != nil, at: now) }
+        if command.ask.command == .resume {
+            try checkResume(command, hasLeader: target != nil, at: now)
+        }
         guard let (leader, ticket) = target, let decided = learner.decided else {
-            if command.members != nil, command.copy == nil { close(index) }
+            if command.members != nil, command.transmission == nil { close(index) }
             return
         }
         guard command.isDue(under: ticket.ballot) else { return }
@@ -81,12 +86,14 @@ extension Replica {
         }
         // The leader might choose this host, which is about to exit.
         if isStopping, leader != me, case .transfer = command.ask.command { return close(index) }
-        let readable = try readable(command.ask.command, by: leader)
-        commands.all[index].send(readable, to: leader, epoch: decided.epoch, with: ticket)
+        let adapted = try adapt(command.ask.command, by: leader)
+        commands.all[index].send(adapted, to: leader, epoch: decided.epoch, with: ticket)
         let message = commands.all[index].message
-        if let former = command.copy?.leader, former != leader { stopResending(.ask, to: former) }
+        if let former = command.transmission?.leader, former != leader {
+            stopResending(.ask, to: former)
+        }
         if leader == me {
-            enqueue(Order(ask: message, from: me, members: command.members), at: now)
+            enqueue(QueuedCommand(ask: message, from: me, members: command.members), at: now)
         } else {
             ask(leader, .ask, .ask(message), at: now)
         }
@@ -94,7 +101,7 @@ extension Replica {
 
     /// The leader of the newest decree, if it can take commands.
     private func commandTarget(at now: Instant) -> (leader: NodeID, ticket: Ticket)? {
-        if carriesOut(at: now), let ballot = leader.ballots.last?.ballot {
+        if acceptsCommands(at: now), let ballot = leader.ballots.last?.ballot {
             return (me, Ticket(ballot: ballot, sentAt: .zero))
         }
         guard let heard = heardLeader(at: now), heard.leader != me,
@@ -106,7 +113,7 @@ extension Replica {
     /// Adapts a command for a leader whose release does not know `jobs=`, and which would never
     /// reply to it. `jobs=on` is left out because it is already in force, and `jobs=off` is
     /// refused.
-    private func readable(_ command: Command, by leader: NodeID) throws(Refused) -> Command {
+    private func adapt(_ command: Command, by leader: NodeID) throws(Refused) -> Command {
         guard case .settings(var change) = command, let jobs = change[.jobs], leader != me,
             peer(leader)?.hasJob == nil, settings.runsJobs
         else { return command }
@@ -119,8 +126,8 @@ extension Replica {
     /// request of each kind, so commands must take turns.
     private mutating func retransmitOldest() {
         stopResending(.ask)
-        let oldest = commands.all.first { $0.stage == .sent && $0.copy?.leader != me }
-        guard !isHalted, let oldest, let leader = oldest.copy?.leader else { return }
+        let oldest = commands.all.first { $0.stage == .sent && $0.transmission?.leader != me }
+        guard !isHalted, let oldest, let leader = oldest.transmission?.leader else { return }
         ask(leader, .ask, .ask(oldest.message), at: lastStep)
     }
 
@@ -130,13 +137,14 @@ extension Replica {
         // A refusal of an earlier copy says nothing about the present one. An older release
         // returns no ticket.
         let index = commands.all.firstIndex { command in
-            command.ask.id == answer.id && command.stage == .sent && command.copy?.leader == node
-                && (answer.ticket ?? command.copy?.ticket) == command.copy?.ticket
+            command.ask.id == answer.id && command.stage == .sent
+                && command.transmission?.leader == node
+                && (answer.ticket ?? command.transmission?.ticket) == command.transmission?.ticket
         }
         guard let index else { return }
         let later = now + settings.heartbeat
         switch answer.outcome {
-        case .noLeader, .unknown: commands.all[index].rest(until: later)
+        case .noLeader, .unknown: commands.all[index].backOff(until: later)
         case .postponed(let why) where commands.all[index].retriesIfPostponed:
             commands.all[index].postpone(because: why, in: learner.slot, until: later)
         case .done, .refused, .postponed: return close(index, answer.outcome)
@@ -146,13 +154,15 @@ extension Replica {
 
     /// Completes the open commands that a newly learned decree shows to be done. Each decree names
     /// the last command that was carried out, so this works even if the leader's answer is lost.
-    mutating func settleCommands(by decree: Decree) {
+    mutating func completeCommands(by decree: Decree) {
         for (index, command) in commands.all.enumerated().reversed() {
             if let slot = commandLog.slot(of: command.ask.id) {
                 close(index, .done(slot: slot))
             } else if command.isLeave, !isMember(me) {
                 close(index, .done(slot: decree.slot))
-            } else if command.copy == nil || commandLog.isComplete(after: command.clearedThrough) {
+            } else if command.transmission == nil
+                || commandLog.isComplete(after: command.clearedThrough)
+            {
                 commands.all[index].clearedThrough = decree.slot
             }
         }
@@ -198,7 +208,9 @@ extension Replica {
 
     /// Refuses a `resume` that cannot succeed here. Without a leader, a host can end a pause only
     /// by getting elected, so it must be allowed to lead.
-    private func resume(_ command: OpenCommand, hasLeader: Bool, at now: Instant) throws(Refused) {
+    private func checkResume(_ command: OpenCommand, hasLeader: Bool, at now: Instant)
+        throws(Refused)
+    {
         guard !hasLeader, command.members == nil, let decided = learner.decided,
             decided.leader != me, !mayStand(by: decided), pauseEnd(at: now) != nil
         else { return }

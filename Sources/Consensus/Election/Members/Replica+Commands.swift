@@ -5,7 +5,7 @@ import Paxos
 // The leader carries out commands (R26, commands). `Replica+Asking.swift` is the other side.
 
 extension Replica {
-    func carriesOut(at now: Instant) -> Bool {
+    func acceptsCommands(at now: Instant) -> Bool {
         leaseEnd(at: now) != nil && phase == .holdingBallot
     }
 
@@ -26,57 +26,57 @@ extension Replica {
     }
 
     mutating func handleAsk(_ ask: Ask, from node: NodeID, at now: Instant) {
-        let order = Order(ask: ask, from: node)
-        guard let ticket = ask.attempt?.ticket else { return enqueue(order, at: now) }
+        let queued = QueuedCommand(ask: ask, from: node)
+        guard let ticket = ask.attempt?.ticket else { return enqueue(queued, at: now) }
         // This host may have forgotten that it refused an earlier copy, in this run or another one.
         let isLate = queue.forgottenUntil.map { ticket.sentAt <= $0 } ?? false
-        enqueue(order, isStale: isLate || !leader.holds(ticket.ballot), at: now)
+        enqueue(queued, isStale: isLate || !leader.holds(ticket.ballot), at: now)
     }
 
     /// Queues a command, making sure that it takes effect at most once. A duplicate gets the
     /// earlier result. If this host cannot tell whether the command is a duplicate, it replies
     /// `noLeader`, and the asker tries again.
-    mutating func enqueue(_ order: Order, isStale: Bool = false, at now: Instant) {
-        if queue.update(order.ask) { return }
-        if let slot = commandLog.slot(of: order.id) { return reply(to: order, .done(slot: slot)) }
+    mutating func enqueue(_ queued: QueuedCommand, isStale: Bool = false, at now: Instant) {
+        if queue.update(queued.ask) { return }
+        if let slot = commandLog.slot(of: queued.id) { return reply(to: queued, .done(slot: slot)) }
         // A leader that has just restarted takes a later copy, as soon as it has a ballot.
-        if leaseEnd(at: now) != nil, !carriesOut(at: now) { return }
-        let isCleared = order.ask.attempt.map { commandLog.isComplete(after: $0.since) } ?? true
-        guard carriesOut(at: now), isCleared else { return reply(to: order, .noLeader) }
-        if let verdict = queue.verdict(on: order.id) { return reply(to: order, verdict) }
-        guard !isStale else { return reply(to: order, .noLeader) }
-        if queue.add(order, until: now + settings.commandTimeout) { return }
-        refuse(order, .postponed("too many commands wait; try again in a moment"))
+        if leaseEnd(at: now) != nil, !acceptsCommands(at: now) { return }
+        let isCleared = queued.ask.attempt.map { commandLog.isComplete(after: $0.since) } ?? true
+        guard acceptsCommands(at: now), isCleared else { return reply(to: queued, .noLeader) }
+        if let verdict = queue.verdict(on: queued.id) { return reply(to: queued, verdict) }
+        guard !isStale else { return reply(to: queued, .noLeader) }
+        if queue.add(queued, until: now + settings.commandTimeout) { return }
+        refuse(queued, .postponed("too many commands wait; try again in a moment"))
     }
 
     /// Refuses a command, which guarantees that it will never take effect. If an earlier ballot may
     /// have proposed the command, that guarantee needs another decree to be chosen in that slot
     /// first. Until then the reply is `noLeader`, so that the asker tries again.
-    mutating func refuse(_ order: Order, _ refusal: Outcome) {
-        guard order.ask.attempt?.mayBeProposed ?? false, !queue.hasChosen else {
-            return reply(to: order, refusal)
+    mutating func refuse(_ queued: QueuedCommand, _ refusal: Outcome) {
+        guard queued.ask.attempt?.mayBeProposed ?? false, !queue.hasChosen else {
+            return reply(to: queued, refusal)
         }
         queue.needsDecree = true
-        reply(to: order, .noLeader)
+        reply(to: queued, .noLeader)
     }
 
-    private mutating func reply(to order: Order, _ outcome: Outcome) {
-        handover.withdraw(.command(order.id))
-        if order.isStop { return }
-        let answer = AskAnswer(id: order.id, outcome: outcome, ticket: order.ask.attempt?.ticket)
-        if order.from == me { return handleAnswer(answer, from: me, at: lastStep) }
-        if outcome != .noLeader, commandLog.slot(of: order.id) == nil {
-            queue.remember(outcome, of: order.id, at: lastStep)
+    private mutating func reply(to queued: QueuedCommand, _ outcome: Outcome) {
+        handover.withdraw(.command(queued.id))
+        if queued.isStop { return }
+        let answer = AskAnswer(id: queued.id, outcome: outcome, ticket: queued.ask.attempt?.ticket)
+        if queued.from == me { return handleAnswer(answer, from: me, at: lastStep) }
+        if outcome != .noLeader, commandLog.slot(of: queued.id) == nil {
+            queue.remember(outcome, of: queued.id, at: lastStep)
         }
         var after: RecordID?
         if case .done = outcome { after = recordState.after(.decided) }
-        send(to: order.from, .answer(answer), after: after)
+        send(to: queued.from, .answer(answer), after: after)
     }
 
     /// Replies `noLeader` to all queued commands when this host gives up its ballots. A command
     /// that was already proposed may still be chosen, which its asker learns from the next decree.
-    mutating func turnAwayCommands() {
-        for order in queue.removeAll() { reply(to: order, .noLeader) }
+    mutating func dropQueuedCommands() {
+        for queued in queue.removeAll() { reply(to: queued, .noLeader) }
     }
 
     /// A decree that changes nothing, if `refuse` needs one to rule out an earlier proposal of a
@@ -88,76 +88,76 @@ extension Replica {
         return Decree(ifAny: state, digest: Hash.self)
     }
 
-    mutating func nextOrder(at now: Instant) -> Decree? {
+    mutating func nextCommandDecree(at now: Instant) -> Decree? {
         // A leader calls this at every step, and usually no command waits.
         guard !queue.waiting.isEmpty, let decided = learner.decided, leaseEnd(at: now) != nil
         else { return nil }
-        while let order = queue.next() {
+        while let queued = queue.next() {
             // While the command waited, a proposal of an earlier ballot may have carried it out.
-            if let slot = commandLog.slot(of: order.id) {
-                reply(to: order, .done(slot: slot))
+            if let slot = commandLog.slot(of: queued.id) {
+                reply(to: queued, .done(slot: slot))
                 continue
             }
             do throws(Refused) {
-                var state = try change(order, from: decided, at: now)
+                var state = try change(queued, from: decided, at: now)
                 // A command that changes nothing is done without a new decree.
                 if state.agrees(with: decided.state) {
-                    reply(to: order, .done(slot: decided.slot))
+                    reply(to: queued, .done(slot: decided.slot))
                     continue
                 }
                 if state.leader != me, leader.isHeld {
                     // The command's timeout begins only when the programs have ended.
-                    queue.putBack(order, until: now + settings.commandTimeout)
-                    handover.endJob(for: .command(order.id))
+                    queue.putBack(queued, until: now + settings.commandTimeout)
+                    handover.endJob(for: .command(queued.id))
                     return nil
                 }
-                state.cause = order.isStop ? .stop : state.cause
-                if order.ask.command == .remove(name: order.from.name) { state.cause = .left }
-                state.initiator = .member(order.from.name)
-                state.lastRequest = order.id
+                state.cause = queued.isStop ? .stop : state.cause
+                if queued.ask.command == .remove(name: queued.from.name) { state.cause = .left }
+                state.initiator = .member(queued.from.name)
+                state.lastRequest = queued.id
                 guard
                     let decree = Decree(ifAny: state, within: Decree.changeLimit, digest: Hash.self)
                 else { throw Refused("the decree would be too long; use fewer labels") }
-                queue.begin(order)
+                queue.begin(queued)
                 return decree
             } catch {
-                if error.isTemporary, !error.takesLong, now < order.deadline {
-                    queue.putBack(order)
+                if error.isTemporary, !error.takesLong, now < queued.deadline {
+                    queue.putBack(queued)
                     return nil
                 }
-                if order.isStop { release(to: nil, at: now) }
-                let why = error.sentence
-                refuse(order, error.isTemporary ? .postponed(why) : .refused(why))
+                if queued.isStop { release(to: nil, at: now) }
+                let why = error.reason
+                refuse(queued, error.isTemporary ? .postponed(why) : .refused(why))
             }
         }
         return nil
     }
 
     private func change(
-        _ order: Order,
+        _ queued: QueuedCommand,
         from decided: Decree,
         at now: Instant
     ) throws(Refused) -> ClusterState {
-        guard isMember(order.from) else {
+        guard isMember(queued.from) else {
             // A host that asks to leave may have missed that it was removed or forgotten.
-            let name = order.from.name
+            let name = queued.from.name
             let state = decided.state
-            if order.ask.command == .remove(name: name), state.member(named: name) == nil,
+            if queued.ask.command == .remove(name: name), state.member(named: name) == nil,
                 !state.announced.contains(where: { $0.name == name })
             {
                 return state
             }
-            throw Refused(nonMember: order.from)
+            throw Refused(nonMember: queued.from)
         }
         var rules = rules(after: decided, at: now)
-        rules.mayWait = now < order.deadline
+        rules.mayWait = now < queued.deadline
         var state = nextState(after: decided)
-        guard let members = order.members else {
-            return try rules.change(state, by: order.ask.command, force: order.ask.force)
+        guard let members = queued.members else {
+            return try rules.change(state, by: queued.ask.command, force: queued.ask.force)
         }
         state.members = members
         state.cause = .settings
-        return try rules.checked(state, force: order.ask.force)
+        return try rules.checked(state, force: queued.ask.force)
     }
 
     func rules(after decided: Decree, at now: Instant) -> ChangeRules {
@@ -172,11 +172,11 @@ extension Replica {
         )
     }
 
-    mutating func settleOrder(_ decree: Decree, at now: Instant) {
+    mutating func answerProposedCommand(_ decree: Decree, at now: Instant) {
         // The successor must have this decree on disk, and reports that with its next reply.
-        queue.extendStop(until: now + settings.stopTimeout)
-        guard let order = queue.settle(by: decree) else { return }
-        reply(to: order, .done(slot: decree.slot))
+        queue.setStopDeadline(until: now + settings.stopTimeout)
+        guard let queued = queue.settle(by: decree) else { return }
+        reply(to: queued, .done(slot: decree.slot))
     }
 }
 

@@ -13,16 +13,18 @@ extension Replica {
     ) {
         var isAnswer = false
         for heard in hello.heard where heard.node == me {
-            checkImage(told: heard.number, in: hello.writeRun, by: node)
+            checkForRollback(told: heard.number, in: hello.writeRun, by: node)
             isAnswer = isAnswer || heard.number >= own.firstWrite
         }
         for survivor in hello.outlived where isMember(node) && electorate.contains(survivor) {
             recovery.outlive(survivor)
         }
-        let quiet = settings.copyQuarantine
+        let quarantine = settings.copyQuarantine
         let older = peer(node)?.copies.olderImage(shownBy: hello, of: node, session: session)
         if peer(node)?.copies.run != hello.run { sentTable.startOver(for: node) }
-        let isCopy = withPeer(node) { $0.greeted(hello, session: session, quiet: quiet, at: now) }
+        let isCopy = withPeer(node) {
+            $0.greeted(hello, session: session, quarantine: quarantine, at: now)
+        }
         if isCopy {
             emit(.copied(node))
             refuse(node, .zero, .copied)
@@ -36,7 +38,7 @@ extension Replica {
             // A leader whose programs outlast its stop sends no Release, which would end a pause.
             if node == learner.decided?.leader { candidate.endPause() }
             stopResending(.hello, to: node)
-            return maintenance.hurry(at: now)
+            return maintenance.scheduleCheck(at: now)
         }
         if isAnswer {
             stopResending(.hello, to: node)
@@ -50,7 +52,7 @@ extension Replica {
             ask(node, .canvass, .canvass(founding.question), at: now)
         }
         // A host that has just connected hears the leader now, and not at the next heartbeat.
-        if phase == .holdingBallot, isMember(node) { beat(to: node, at: now) }
+        if phase == .holdingBallot, isMember(node) { sendHeartbeat(to: node, at: now) }
     }
 
     /// Whether two copies of the node are alive. Then its messages do not count.
@@ -61,7 +63,7 @@ extension Replica {
     /// Halts if a peer's report shows that this host's disk was rolled back (R23a, copies and old
     /// images). That is the case if the peer knows a higher write number than this host has
     /// reached, or if another run has already used one of this run's write numbers.
-    mutating func checkImage(told number: UInt64, in run: UInt64? = nil, by node: NodeID) {
+    mutating func checkForRollback(told number: UInt64, in run: UInt64? = nil, by node: NodeID) {
         let isMadeTwice = number >= own.firstWrite && run.map { $0 != own.run } ?? false
         guard number > recordState.written || isMadeTwice, !isHalted else { return }
         emit(.olderImage(told: number, own: recordState.written, by: node))
@@ -70,7 +72,7 @@ extension Replica {
 
     /// Halts because a voter reports that two copies of this host are running. Both copies halt,
     /// since neither can know which is the right one (R23b, copies and old images).
-    mutating func toldOfCopy() {
+    mutating func haltAsDuplicate() {
         emit(.copied(me))
         halt()
     }

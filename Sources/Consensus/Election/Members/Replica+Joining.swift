@@ -22,13 +22,13 @@ struct Joiner: Hashable, Sendable {
     let since: Instant
     var askedAt: Instant
     /// The old identity whose place it will take; nil for a new name.
-    var place: NodeID?
+    var oldIdentity: NodeID?
 
     /// Replaces the old identity with this one, which inherits its role and priority. The labels
     /// are merged: new values win, and old labels are dropped as far as the limits require. If even
     /// the new labels alone do not fit, the old ones are kept instead.
     func replaceMember(in state: inout ClusterState, where fits: (ClusterState) -> Bool) {
-        guard let index = state.members.firstIndex(where: { $0.id == place }) else { return }
+        guard let index = state.members.firstIndex(where: { $0.id == oldIdentity }) else { return }
         let old = state.members[index].labels
         state.members[index].id = member.id
         if !member.addresses.isEmpty { state.members[index].addresses = member.addresses }
@@ -68,7 +68,7 @@ extension Join {
 /// A host that waits until an operator admits it.
 struct Applicant: Hashable, Sendable {
     let id: NodeID
-    let at: Instant
+    let askedAt: Instant
 }
 
 /// Decides when a host asks to join, and which host it asks.
@@ -127,9 +127,9 @@ struct RepeatedNotice: Hashable, Sendable {
     private var reportedAt: Instant?
 
     /// Returns whether to report the sentence: it is a new one, or the interval has passed.
-    mutating func recordIfNew(_ sentence: String, at now: Instant) -> Bool {
-        if text != sentence {
-            text = sentence
+    mutating func shouldReport(_ reason: String, at now: Instant) -> Bool {
+        if text != reason {
+            text = reason
             reportedAt = nil
         }
         return reportedAt.fireIfDue(now, after: .reportInterval)
@@ -167,23 +167,23 @@ extension Replica {
         stopResending(.join, to: node)
         guard isJoining else { return }
         joining.answered(answer, heartbeat: settings.heartbeat, at: now)
-        guard case .refused(let sentence) = answer else { return }
-        let isNews = joining.refusal.recordIfNew(sentence, at: now)
-        if isNews { emit(.joinRefused(node, sentence)) }
+        guard case .refused(let reason) = answer else { return }
+        let shouldReport = joining.refusal.shouldReport(reason, at: now)
+        if shouldReport { emit(.joinRefused(node, reason)) }
     }
 
     // The leader.
 
     /// Whether a new identity replaces the old one of the same name without a command. That is
     /// never so if hosts need an operator's approval, because any host can claim a name.
-    private var replacesByItself: Bool { settings.autoReplace && settings.admission == .open }
+    private var replacesAutomatically: Bool { settings.autoReplace && settings.admission == .open }
 
     func applicants(at now: Instant) -> [String] {
         guard leaseEnd(at: now) != nil else { return heardLeader(at: now)?.applicants ?? [] }
         // A member that is up again has its place: its host no longer runs with another identity.
         return maintenance.applicants.filter { applicant in
             let namesake = learner.decided?.state.member(named: applicant.id.name)
-            return now - applicant.at <= Maintenance.joinLife && !(namesake?.isUp ?? false)
+            return now - applicant.askedAt <= Maintenance.joinTimeout && !(namesake?.isUp ?? false)
                 && !isMember(applicant.id)
         }
         .map(\.id.name)
@@ -191,7 +191,7 @@ extension Replica {
 
     mutating func handleJoin(_ join: Join, from node: NodeID, at now: Instant) {
         guard let decided = learner.decided, join.member.id == node, !isMember(node) else { return }
-        guard carriesOut(at: now) else { return send(to: node, .joinAnswer(.notLeader)) }
+        guard acceptsCommands(at: now) else { return send(to: node, .joinAnswer(.notLeader)) }
         if let objection = objection(to: join, decided.state, at: now) {
             if isUnannounced(node.name, in: decided.state) {
                 maintenance.recordApplicant(node, at: now)
@@ -201,14 +201,14 @@ extension Replica {
         let old = decided.state.member(named: node.name)
         maintenance.recordJoin(join, replacing: old?.id, at: now)
         guard let old else { return }
-        if replacesByItself, !keepsPlace(old, from: join.member, in: decided.state) {
+        if replacesAutomatically, !isReserved(old, from: join.member, in: decided.state) {
             return send(to: node, .joinAnswer(.watched))
         }
         maintenance.recordApplicant(node, at: now)
         let command = "run 'electctl replace \(node) --by \(node)'"
         refuseJoin(
             of: node,
-            replacesByItself
+            replacesAutomatically
                 ? "\(node) has a new identity, and the old one keeps its place for 5 minutes; mount its "
                     + "disk if that is missing, otherwise \(command), or wait"
                 : "\(node) is a member that is down, and this cluster replaces members only by command; "
@@ -224,7 +224,7 @@ extension Replica {
     /// - The old member was kept by `electctl recover`, so its identity cannot return. It is
     ///   recognized by waiting for a role in a recovered cluster, although other members may do
     ///   that too.
-    private func keepsPlace(_ old: Member, from new: Member, in state: ClusterState) -> Bool {
+    private func isReserved(_ old: Member, from new: Member, in state: ClusterState) -> Bool {
         if state.isRecovered, old.asked != nil { return false }
         return !old.isPassing || (old.asked ?? old.role) != (new.asked ?? new.role)
     }
@@ -259,7 +259,9 @@ extension Replica {
                 "the cluster has \(state.members.count) members, and no more fit; remove one first"
         }
         // A host that asks again takes no second place, and one that waits for its old place none.
-        let others = maintenance.joiners.count { $0.place == nil && $0.member.id.name != name }
+        let others = maintenance.joiners.count {
+            $0.oldIdentity == nil && $0.member.id.name != name
+        }
         guard others < own.limits.newNames else {
             return
                 "\(others) hosts want to join already; wait until \(name) asks again, or stop the "
@@ -292,17 +294,17 @@ extension Replica {
         }
     }
 
-    private mutating func refuseJoin(of node: NodeID, _ sentence: String, at now: Instant) {
-        send(to: node, .joinAnswer(.refused(sentence)))
-        let isNews = withPeer(node) { $0.joinRefusal.recordIfNew(sentence, at: now) }
-        if isNews { emit(.joinRefused(node, sentence)) }
+    private mutating func refuseJoin(of node: NodeID, _ reason: String, at now: Instant) {
+        send(to: node, .joinAnswer(.refused(reason)))
+        let shouldReport = withPeer(node) { $0.joinRefusal.shouldReport(reason, at: now) }
+        if shouldReport { emit(.joinRefused(node, reason)) }
     }
 
     mutating func dropJoiners(at now: Instant) {
         for joiner in maintenance.joiners {
             let node = joiner.member.id
             let answered = peer(node)?.heartbeatHistory.answeredAt ?? .zero
-            if now - max(joiner.askedAt, answered) > Maintenance.joinLife {
+            if now - max(joiner.askedAt, answered) > Maintenance.joinTimeout {
                 maintenance.dropJoiner(node)
             } else if let objection = objection(toVersionsOf: node.name, joiner.versions) {
                 // The cluster has changed its version since the host asked.
@@ -322,11 +324,11 @@ extension Replica {
         }
         let rules = rules(after: decided, at: now)
         if let state = rules.admitting(next) { return state }
-        if replacesByItself {
+        if replacesAutomatically {
             let state = rules.replacing(next) { joiner in
-                guard let old = joiner.place.flatMap(next.member) else { return false }
+                guard let old = joiner.oldIdentity.flatMap(next.member) else { return false }
                 let isDue =
-                    !keepsPlace(old, from: joiner.member, in: next)
+                    !isReserved(old, from: joiner.member, in: next)
                     || now - joiner.since >= own.limits.placeKept
                 return isDue && isAbsent(old, at: now)
             }

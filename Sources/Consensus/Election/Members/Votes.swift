@@ -38,8 +38,10 @@ extension ClusterState {
         let count = voters.count
         let size = count.isMultiple(of: 2) ? 1 : 2
         guard settings.autoPromote, count + size <= Int(settings.maxVoters) else { return [] }
-        let takesPassing = count < 3 || size == 1
-        let able = waiting.filter { (takesPassing || !members[$0].isPassing) && isFit(members[$0]) }
+        let allowsEphemeral = count < 3 || size == 1
+        let able = waiting.filter {
+            (allowsEphemeral || !members[$0].isPassing) && isFit(members[$0])
+        }
         return able.count >= size ? Array(able.prefix(size)) : []
     }
 

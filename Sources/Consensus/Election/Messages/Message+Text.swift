@@ -51,7 +51,7 @@ extension JoinAnswer {
         switch self {
         case .notLeader: "not the leader"
         case .watched: "watched"
-        case .refused(let sentence): sentence
+        case .refused(let reason): reason
         }
     }
 }

@@ -6,7 +6,7 @@ import Paxos
 /// sync before reply).
 ///
 /// Only one write is under way at a time, and the next write collects all changes made meanwhile.
-/// For each part of the record, `heldBy` has the number of the first write that contains its
+/// For each part of the record, `containedIn` has the number of the first write that contains its
 /// current value. A reply is held back until all parts that it depends on are on disk, even if it
 /// answers a duplicate request.
 ///
@@ -23,7 +23,7 @@ struct RecordState: Hashable, Sendable {
     /// The decree on disk. No newer one may be published (R5, learned decrees).
     private(set) var decided: Decree?
     private(set) var writing: Record?
-    private var heldBy: [UInt64]
+    private var containedIn: [UInt64]
 
     private var began = Instant.zero
     private var syncTimes: [Span] = []
@@ -32,26 +32,26 @@ struct RecordState: Hashable, Sendable {
     private var messages: [Waiting<Envelope>] = []
     private var events: [Waiting<Event>] = []
 
-    private struct Waiting<What: Hashable & Sendable>: Hashable, Sendable {
-        var what: What
+    private struct Waiting<Item: Hashable & Sendable>: Hashable, Sendable {
+        var item: Item
         let after: RecordID
     }
 
     init(written: UInt64 = 0, decided: Decree? = nil) {
         self.written = written
         self.decided = decided
-        heldBy = Array(repeating: written, count: Part.allCases.count)
+        containedIn = Array(repeating: written, count: Part.allCases.count)
     }
 
     private var next: UInt64 { (writing?.id.number ?? written) + 1 }
 
-    mutating func changed(_ part: Part) { heldBy[part.rawValue] = next }
+    mutating func changed(_ part: Part) { containedIn[part.rawValue] = next }
 
     /// The write that must be on disk before a reply that rests on these parts may leave;
     /// nil if all of them are on disk.
     func after(_ parts: Part...) -> RecordID? {
         var newest: UInt64 = 0
-        for part in parts { newest = max(newest, heldBy[part.rawValue]) }
+        for part in parts { newest = max(newest, containedIn[part.rawValue]) }
         return newest > written ? RecordID(newest) : nil
     }
 
@@ -64,7 +64,7 @@ struct RecordState: Hashable, Sendable {
     }
 
     var due: RecordID? {
-        guard writing == nil, heldBy.contains(where: { $0 > written }) else { return nil }
+        guard writing == nil, containedIn.contains(where: { $0 > written }) else { return nil }
         return RecordID(next)
     }
 
@@ -93,30 +93,30 @@ struct RecordState: Hashable, Sendable {
     /// kind to the same node, because otherwise each heartbeat would add another ack while a sync
     /// hangs.
     mutating func hold(_ envelope: Envelope, until id: RecordID) {
-        messages.removeAll { $0.after == id && envelope.overtakes($0.what) }
-        messages.append(Waiting(what: envelope, after: id))
+        messages.removeAll { $0.after == id && envelope.overtakes($0.item) }
+        messages.append(Waiting(item: envelope, after: id))
     }
 
     mutating func hold(_ event: Event, until id: RecordID) {
-        events.append(Waiting(what: event, after: id))
+        events.append(Waiting(item: event, after: id))
     }
 
     func holdsMessage(where isWanted: (Envelope) -> Bool) -> Bool {
-        messages.contains { isWanted($0.what) }
+        messages.contains { isWanted($0.item) }
     }
 
     var holdsEvents: Bool { !events.isEmpty }
 
     /// Whether the result of a command waits for a write.
     var holdsAnswer: Bool {
-        events.contains { if case .answered = $0.what { true } else { false } }
+        events.contains { if case .answered = $0.item { true } else { false } }
     }
 
     mutating func release(_ id: RecordID) -> (messages: [Envelope], events: [Event]) {
         guard !messages.isEmpty || !events.isEmpty else { return ([], []) }
         let ready = (
-            messages.filter { $0.after <= id }.map(\.what),
-            events.filter { $0.after <= id }.map(\.what)
+            messages.filter { $0.after <= id }.map(\.item),
+            events.filter { $0.after <= id }.map(\.item)
         )
         messages.removeAll { $0.after <= id }
         events.removeAll { $0.after <= id }
@@ -131,7 +131,7 @@ struct RecordState: Hashable, Sendable {
         began = .zero
         syncTimes = []
         recentSync = RecentWorst()
-        for index in messages.indices { messages[index].what.forgetIncidentals() }
+        for index in messages.indices { messages[index].item.forgetIncidentals() }
     }
 }
 

@@ -7,12 +7,12 @@ extension Replica {
         if let ours = learner.decided {
             guard decree.cluster == ours.cluster else { return }
             if learner.contradicts(decree) {
-                let oddity = "another decree \(decree.slot) than ours is decided"
-                return contradicted(by: node, oddity, at: now)
+                let inconsistency = "another decree \(decree.slot) than ours is decided"
+                return contradicted(by: node, inconsistency, at: now)
             }
             guard decree.slot > ours.slot else { return }
-            if let oddity = epochOddity(of: decree) {
-                return contradicted(by: node, oddity, at: now)
+            if let inconsistency = epochInconsistency(of: decree) {
+                return contradicted(by: node, inconsistency, at: now)
             }
             // Each decree has the digest of the one before it. If that is not ours, two were
             // chosen in one slot. (A recovery cannot be the reason: it begins another cluster.)
@@ -53,20 +53,20 @@ extension Replica {
     }
 
     /// The reason why this cannot be the decree of the open slot (R11, Accept; R13, proposing).
-    func oddity(of decree: Decree) -> String? {
+    func inconsistency(of decree: Decree) -> String? {
         guard decree.state.previous == (learner.decided?.id ?? .none) else {
             return "decree \(decree.slot) rests on another decree \(decree.slot - 1) than ours"
         }
         if let ours = learner.decided, decree.cluster != ours.cluster {
             return "decree \(decree.slot) is of another cluster"
         }
-        return epochOddity(of: decree)
+        return epochInconsistency(of: decree)
     }
 
     /// Describes how the decree's epoch conflicts with the newest decree; nil if it does not. An
     /// epoch never decreases, grows by at most one for each slot, and has only one leader
     /// (R13, proposing).
-    private func epochOddity(of decree: Decree) -> String? {
+    private func epochInconsistency(of decree: Decree) -> String? {
         guard let ours = learner.decided else { return nil }
         if decree.epoch > ours.epoch {
             let isJump = decree.epoch - ours.epoch > decree.slot - ours.slot
@@ -87,7 +87,9 @@ extension Replica {
         if let ours = learner.decided {
             invariant(decree.epoch >= ours.epoch, "epoch \(decree.epoch) after \(ours.epoch)")
         }
-        if learner.decided?.leader == me, decree.leader != me { publishing.mayCease(.succeeded) }
+        if learner.decided?.leader == me, decree.leader != me {
+            publishing.setCeaseReason(.succeeded)
+        }
         let before = learner.decided?.state
         let isForgotten = isForgotten(by: decree)
         let newest = learner.decided
@@ -95,8 +97,8 @@ extension Replica {
         commandLog.record(decree, after: newest)
         recentDecrees.remember(decree)
         if isForgotten { joining = Joining() }
-        recordLease(decree.state.settings, after: before?.settings)
-        if let before { leader.joins.observe(decree.state, after: before, at: now) }
+        leaseDecided(decree.state.settings, after: before?.settings)
+        if let before { leader.joins.update(decree.state, after: before, at: now) }
         if let old = before?.leader, old != decree.leader {
             let hasRunOut = candidate.resignation.take() != nil || decree.state.cause == .expired
             if hasRunOut, let index = index(of: old) { peers[index].liveness.lostLeadership() }
@@ -104,17 +106,17 @@ extension Replica {
         voter.open(decree.slot + 1, &recordState)
         recordState.changed(.decided)
         if founding.end() { recordState.changed(.origin) }
-        leader.disinherit()
-        candidate.observe(decree)
+        leader.dropInheritedLease()
+        candidate.decreeLearned(decree)
         candidate.contactRetry.postpone(until: now + settings.lease)
-        candidate.recordPause(decree.state.pause, at: now)
+        candidate.startPauseTimer(decree.state.pause, at: now)
         stopResending(.join)
         // A request that outlived its admission would undo a later removal.
         for joiner in maintenance.joiners where isMember(joiner.member.id) {
             maintenance.dropJoiner(joiner.member.id)
         }
         joining.restart(isMember: isMember(me))
-        meetMembers(at: now)
+        updatePeers(at: now)
         updateJobMemory()
         for index in peers.indices {
             // The members will report again whether this host has moved.
@@ -126,7 +128,7 @@ extension Replica {
         }
         outgoing.decided(decree)
         emit(.decided(decree), after: recordState.after(.decided))
-        settleCommands(by: decree)
+        completeCommands(by: decree)
     }
 
     // Passing the newest decree on before this host exits (R22, leaving).
@@ -140,10 +142,10 @@ extension Replica {
         phase = .departing
         retryContact(at: now)
         for voter in electorate { offerDecree(to: voter, at: now) }
-        countDeparture()
+        finishDepartureIfStored()
     }
 
-    mutating func countDeparture() {
+    mutating func finishDepartureIfStored() {
         guard let decided = learner.decided else { return }
         let isStored = decided.quorum.isMet { node in
             let slot = node == me ? recordState.decided?.slot : peer(node)?.durableSlot

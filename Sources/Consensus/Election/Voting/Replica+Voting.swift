@@ -13,7 +13,7 @@ extension Replica {
     /// first needs a Hello from another voter, which would reveal a rolled-back disk (R23, copies
     /// and old images). It also stays silent while it gives way to a recovered cluster
     /// (R25, recovery).
-    var isAwake: Bool {
+    var mayRespond: Bool {
         if recovery.abstains { return false }
         guard let decided = learner.decided else {
             return founding.list?.entries.count == 1 || knownFounders.count > 1
@@ -28,20 +28,20 @@ extension Replica {
     var isVoter: Bool { learner.decided?.quorum.contains(me) ?? false }
 
     /// Whether the node may lead by the newest decree (R8, voter guard).
-    func mayAsk(_ node: NodeID) -> Bool {
+    func mayLead(_ node: NodeID) -> Bool {
         learner.decided?.mayLead(node) ?? false
     }
 
     mutating func handlePrepare(_ request: PrepareRequest, from node: NodeID, at now: Instant) {
         let ballot = request.prepare.ballot
         let slot = request.prepare.slot
-        guard ballot.owner == node, isAwake else { return }
+        guard ballot.owner == node, mayRespond else { return }
         if learner.decided == nil {
             guard isFoundedBy(request) else { return }
         } else {
             // If the sender knows a higher slot, `receive` asks it for its decree.
             guard slot == voter.slot, isVoter || request.isForFutureVoter else { return }
-            guard mayAsk(node) else { return refuse(node, ballot, .standing) }
+            guard mayLead(node) else { return refuse(node, ballot, .standing) }
         }
         let wait = voter.waitOfPrepare(by: node, to: me, at: now)
         if let refusal = voter.refusal(of: ballot, wait: wait) {
@@ -62,12 +62,12 @@ extension Replica {
     mutating func handleAccept(_ request: AcceptRequest, from node: NodeID, at now: Instant) {
         let ballot = request.accept.ballot
         let decree = request.accept.value
-        guard ballot.owner == node, request.accept.slot == decree.slot, isAwake else { return }
+        guard ballot.owner == node, request.accept.slot == decree.slot, mayRespond else { return }
         guard decree.slot == voter.slot else { return }
         // This host must accept a decree that its own record reports. Otherwise it would propose
         // the decree forever.
-        if node != me, let oddity = oddity(of: decree) {
-            return contradicted(by: node, oddity, at: now)
+        if node != me, let inconsistency = inconsistency(of: decree) {
+            return contradicted(by: node, inconsistency, at: now)
         }
         if voter.acceptor.contradicts(request.accept) {
             return contradicted(by: node, "two values under ballot \(ballot)", at: now)
@@ -77,7 +77,7 @@ extension Replica {
             guard isFounder, decree.quorum.contains(me) else { return }
         } else {
             guard isVoter else { return }
-            guard mayAsk(node) else { return refuse(node, ballot, .standing) }
+            guard mayLead(node) else { return refuse(node, ballot, .standing) }
         }
         let wait = voter.voterGuard.wait(of: node, promised: voter.promised, at: now)
         if let refusal = voter.refusal(of: ballot, wait: wait) {
@@ -102,7 +102,7 @@ extension Replica {
         if heartbeat.leaseLeft > .zero, isMember(node) {
             recovery.led(until: now + heartbeat.leaseLeft, lease: settings.lease, at: now)
         }
-        guard heartbeat.ballot.owner == node, isAwake, heartbeat.slot == learner.slot,
+        guard heartbeat.ballot.owner == node, mayRespond, heartbeat.slot == learner.slot,
             let decided = learner.decided
         else { return }
         // The owner has released this ballot, so it gets no grant and is not followed
@@ -112,11 +112,11 @@ extension Replica {
         // after a start).
         if node != me, node == decided.leader { follow(heartbeat, of: node, at: now) }
         guard !isHalted else { return }
-        if node == decided.leader { recordNewestSlot(by: heartbeat, at: now) }
+        if node == decided.leader { extendMemberListValidity(by: heartbeat, at: now) }
         var after: RecordID?
         let grants = isVoter || heartbeat.isForFutureVoter
         if grants {
-            guard mayAsk(node) else { return refuse(node, heartbeat.ballot, .standing) }
+            guard mayLead(node) else { return refuse(node, heartbeat.ballot, .standing) }
             let wait = voter.voterGuard.wait(of: node, promised: voter.promised, at: now)
             if let refusal = voter.refusal(of: heartbeat.ballot, wait: wait) {
                 return send(to: node, .refuse(refusal))
@@ -164,7 +164,7 @@ extension Replica {
                 job: HeardJob(heartbeat, after: heardLeader?.job, at: now)
             )
             publishing.leaderHeard(in: heartbeat.slot)
-            recordLeader(until: now + heartbeat.leaseLeft)
+            postponeContact(until: now + heartbeat.leaseLeft)
             candidate.leaderHeard()
             leader.demand.end()
             endRelease(at: now)
@@ -172,16 +172,16 @@ extension Replica {
         }
         let members = decided.state.members
         guard let table = heardTable.merge(heartbeat, of: members) else {
-            let place = decided.state.index(of: me)
-            if let own = heartbeat.changes?.entries.first(where: { $0.place == place }) {
-                checkImage(told: own.entry.writeNumber, by: node)
+            let index = decided.state.index(of: me)
+            if let own = heartbeat.changes?.entries.first(where: { $0.index == index }) {
+                checkForRollback(told: own.entry.writeNumber, by: node)
             }
             return
         }
         let heardSince = now - settings.livenessWindow
         for (member, entry) in zip(members, table) {
             if member.id == me {
-                checkImage(told: entry.writeNumber, by: node)
+                checkForRollback(told: entry.writeNumber, by: node)
             } else {
                 withPeer(member.id) {
                     $0.described(by: entry, knowsJobs: heartbeat.job != nil, at: now)
@@ -198,11 +198,11 @@ extension Replica {
         let wait = voter.voterGuard.waitOfProposer(node, promised: voter.promised, at: now)
         let blank = founding.blank(own.member)
         if learner.decided == nil {
-            serves = blank != nil && isAwake
+            serves = blank != nil && mayRespond
             checkList(canvass.list, canvass.names, of: node)
         } else {
             checkLatecomer(canvass.names, node)
-            serves = isVoter && isAwake && mayAsk(node) && wait == .zero
+            serves = isVoter && mayRespond && mayLead(node) && wait == .zero
         }
         let reply = CanvassReply(
             durableSlot: recordState.decided?.slot ?? 0,
@@ -219,7 +219,7 @@ extension Replica {
     /// the message, so this is reported once a minute at most.
     mutating func contradicted(by node: NodeID, _ what: String, at now: Instant) {
         guard node != me else { return emit(.contradiction(node, what)) }
-        let isNews = withPeer(node) { $0.contradicted(at: now) }
-        if isNews { emit(.contradiction(node, what)) }
+        let shouldReport = withPeer(node) { $0.contradicted(at: now) }
+        if shouldReport { emit(.contradiction(node, what)) }
     }
 }

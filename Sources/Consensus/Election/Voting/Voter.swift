@@ -128,7 +128,7 @@ struct Voter: Hashable, Sendable {
         if lease > longestLease {
             longestLease = lease
             recordState.changed(.maxLease)
-        } else if lease < longestLease, voterGuard.isAtPeace(at: end),
+        } else if lease < longestLease, voterGuard.haveGrantsExpired(at: end),
             recordState.after(.promised, .accepted, .decided, .maxLease) == nil
         {
             longestLease = lease
@@ -195,9 +195,9 @@ struct VoterGuard: Hashable, Sendable {
     }
 
     /// When all grants of this voter have expired, including any that it forgot in a restart.
-    var peaceAt: Instant { max(holdoffUntil, grantUntil) }
+    var grantsExpireAt: Instant { max(holdoffUntil, grantUntil) }
 
-    func isAtPeace(at now: Instant) -> Bool { now >= peaceAt }
+    func haveGrantsExpired(at now: Instant) -> Bool { now >= grantsExpireAt }
 
     func isReleased(_ ballot: Ballot) -> Bool {
         ballot <= released && ballot.owner == released.owner
