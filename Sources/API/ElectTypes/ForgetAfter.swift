@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The label with which a host says that it is passing: the cluster forgets it when it has been down
-/// for this time.
+/// The label that makes a member ephemeral. Its value is the time for which the member may be down
+/// before the cluster removes it.
 package enum ForgetAfter {
     package static let label = "electd.forget-after"
 

@@ -25,7 +25,7 @@ public enum HostName {
         }
     }
 
-    /// Returns a sentence that says why the name is not valid; nil if it is.
+    /// Explains why the name is not valid; nil if it is.
     public static func objection(to name: String) -> String? {
         if isValid(name.utf8) { return nil }
         return """

@@ -17,6 +17,7 @@ public struct Inventory: Hashable, Sendable {
         public static func < (a: Self, b: Self) -> Bool { a.rawValue < b.rawValue }
     }
 
+    /// A unit, a timer or a failing check.
     public struct Item: Hashable, Sendable {
         public var name: String
         /// For a timer, a wall-clock time in microseconds; otherwise 0.

@@ -61,7 +61,7 @@ public struct Failures: Hashable, Sendable {
 public enum JobRequest: Hashable, Sendable {
     case update(LocalJob)
     /// The job has not ended, so this host stays the leader. Each command that waits for the hand-over
-    /// is refused with this sentence.
+    /// is refused with this reason.
     case abort(String)
     /// The job has not ended, but the guard will end it with the lease. So the commands are refused as
     /// well, this host stops renewing its lease, and the voters hold an election when it has run out.

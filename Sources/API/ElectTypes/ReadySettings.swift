@@ -2,6 +2,7 @@
 
 /// The section `[Ready]`: a host is ready while all its conditions hold.
 public struct ReadySettings: Hashable, Sendable {
+    /// One health check, or one program that reports its own readiness.
     public struct Condition: Hashable, Sendable, CustomStringConvertible {
         public enum Kind: String, Sendable {
             case unit = "Unit"

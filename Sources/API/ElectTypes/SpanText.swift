@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How sentences write a duration: `0.48ms`, `920ms`, `2.1s`, `3min 20s`. An operator can copy it into
+// How messages write a duration: `0.48ms`, `920ms`, `2.1s`, `3min 20s`. An operator can copy it into
 // an option or into electd.conf. Tables and values that programs read have their released formats.
 
 extension Span {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The files of the companion, which only root can write; see docs/supervision.adoc.
+/// The files of electd-switch, which only root can write; see docs/supervision.adoc.
 package enum SwitchFile: String, Sendable {
     /// The gates: units of the leader, or of a follower, may start while the file exists.
     case permitted, following
-    /// The next `permitted`, while the companion checks the lease once more.
+    /// The next `permitted`, while electd-switch checks the lease once more.
     case opening
-    /// The companion's notes on each unit since the gate opened.
+    /// electd-switch's notes on each unit since the gate opened.
     case notes
     case leaderEnvironment = "leader.env"
     case followerEnvironment = "follower.env"

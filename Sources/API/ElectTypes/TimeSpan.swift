@@ -3,6 +3,7 @@
 // Times in the format of systemd.time(7): `500ms`, `2s`, `1min 30s`. Numbers with units are added
 // up, and a number without a unit counts seconds. The printed form can be read again.
 
+/// Why a text is not a valid time span.
 public enum TimeSpanError: Error, Hashable, Sendable, CustomStringConvertible {
     case notANumber(String)
     case unknownUnit(String)

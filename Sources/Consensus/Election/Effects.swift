@@ -2,6 +2,7 @@
 
 public import Paxos
 
+/// Everything that can happen to a replica. `Replica.step` handles one input at a time.
 public enum Input: Sendable {
     /// The first input of a run. The caller must already have written the record again, under
     /// `Recovered.record.id`, so that each run begins with a write number of its own.
@@ -25,6 +26,7 @@ public enum Input: Sendable {
     case located(NodeID, address: String?)
 }
 
+/// What a replica starts from: its configuration, and the state that the previous process left.
 public struct Recovered: Sendable {
     public var record: Record
     /// This host's member entry, which goes into the first decree or into a request to join.
@@ -70,6 +72,7 @@ public struct Recovered: Sendable {
     }
 }
 
+/// What the programs and operators on this host can ask of its replica.
 public enum Request: Hashable, Sendable {
     /// An operator's command. It gets exactly one `Event.answered`, and waits for a leader until
     /// then. With `retriesIfPostponed` it also waits while the leader refuses it for now.
@@ -87,7 +90,7 @@ public enum Request: Hashable, Sendable {
 
 /// The things to do now, in the only order that is safe:
 ///
-///     withdraw ▶ write ▶ send ▶ publish ▶ tell
+///     withdraw ▶ write ▶ send ▶ publish ▶ emit
 ///
 /// The program around the replica, its *shell*, simply performs the effects one by one. It never
 /// has to hold one back: a message or an event that depends on a write is returned only by the step
@@ -106,6 +109,7 @@ public struct Effects: Hashable, Sendable {
     public init() {}
 }
 
+/// One action that the shell must perform for the replica.
 public enum Effect: Sendable {
     /// Take back the published claim to lead: from the lease page first, with a full memory fence,
     /// and then from the files and the socket (R18, release). This must not wait for the disk.
@@ -137,6 +141,7 @@ extension Effects: RandomAccessCollection {
     }
 }
 
+/// An outgoing message, with its receiver and the instructions for the session layer.
 public struct Envelope: Hashable, Sendable {
     public var to: NodeID
     /// A message that is sent again keeps its number, so the receiver can use fragments that

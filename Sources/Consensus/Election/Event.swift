@@ -47,6 +47,7 @@ public enum Event: Hashable, Sendable {
     case contradiction(NodeID, String)
     case leaseAdapted(Span, set: Span)
 
+    /// Why a host no longer leads.
     public enum Ceased: Hashable, Sendable {
         case expired
         case released

@@ -17,6 +17,7 @@ struct Peer: Hashable, Sendable {
     /// The last time at which the peer is known to have belonged to this cluster, from its own
     /// messages or from the leader's heartbeats (R25, recovery).
     private(set) var seenInClusterAt: Instant?
+    /// The highest slot that the peer's messages have carried since it started.
     private(set) var shownSlot: Slot = 0
     /// The newest slot that it holds on disk.
     private(set) var durableSlot: Slot = 0

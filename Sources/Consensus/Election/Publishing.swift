@@ -20,7 +20,7 @@ struct Publishing: Hashable, Sendable {
 
     mutating func leaderHeard(in slot: Slot) { floor = floor ?? slot }
 
-    /// Notes the reason to report if this host stops leading in this step. `halted` does not
+    /// Records the reason to report if this host stops leading in this step. `halted` does not
     /// replace a more specific reason, such as a release just before the halt.
     mutating func setCeaseReason(_ why: Event.Ceased) {
         if why != .halted || ceaseReason == .expired { ceaseReason = why }

@@ -279,7 +279,8 @@ extension Replica {
 
     mutating func withPeer<Result>(_ node: NodeID, _ change: (inout Peer) -> Result) -> Result {
         if let index = index(of: node) { return change(&peers[index]) }
-        // A host that asks to join would lose the heartbeats that it has answered.
+        // Make room by evicting a non-member. Joining hosts are kept, because they would otherwise
+        // lose their count of answered heartbeats.
         let strangers = peers.indices.filter { index in
             let node = peers[index].id
             return !isMember(node) && !maintenance.joiners.contains { $0.member.id == node }
@@ -299,6 +300,7 @@ extension Replica {
         withPeer(node) { $0.copies.wrote(number, in: $0.copies.sendingRun, at: now) }
     }
 
+    /// The protocol versions that the node supports; nil before its Hello.
     func spoken(by node: NodeID) -> ClosedRange<UInt8>? {
         node == me ? own.versions : peer(node)?.versions
     }
@@ -317,6 +319,7 @@ extension Replica {
         learner.decided?.state.index(of: node) != nil
     }
 
+    /// Gives each member of the newest decree a `Peer`, and updates its pacing and liveness.
     mutating func updatePeers(at now: Instant) {
         guard let decided = learner.decided else { return }
         let observers = decided.state.members.count - decided.quorum.voters.count

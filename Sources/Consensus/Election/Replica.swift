@@ -95,6 +95,7 @@ public struct Replica<Hash: DigestFunction>: Hashable, Sendable {
         return outgoing.effects
     }
 
+    /// Does all work that is due, until none is left, and then completes the effects of this step.
     private mutating func settle(at now: Instant) {
         var turns = 0
         var hasHeard: Bool

@@ -24,6 +24,7 @@ public struct View: Hashable, Sendable {
     /// Whether this host has met a voter that was recovered without it, and does not vote.
     public var abstains = false
 
+    /// What this host knows about its connection to one member.
     public struct Seen: Hashable, Sendable {
         public var id: NodeID
         /// Whether the member answers. Followers do not talk to each other, so for the other
@@ -77,7 +78,7 @@ extension Replica {
             // Only a leader sends all members requests all the time.
             if leads { return liveness.isAnswering(within: window, at: now) }
             if follows, heardLeader?.leader != node { return liveness.answersLeader }
-            // A leader that is back does not answer a canvass of the time before.
+            // While there is a leader, an unanswered canvass from before its return proves nothing.
             let isUnanswered =
                 !follows && liveness.ignoresCanvass(for: settings.lease, at: now)
             return liveness.isHeard(within: window, at: now) && !isUnanswered

@@ -3,7 +3,7 @@
 import ElectTypes
 import Election
 
-/// The byte of a host in the field `units` is its place in this list.
+/// The field `units` has one byte for each host, which is an index into this list.
 private let hasUnitsByCode: [Bool?] = [false, true, nil]
 
 extension FieldWriter {
@@ -15,7 +15,7 @@ extension FieldWriter {
 }
 
 extension FieldCursor {
-    /// Whether each of so many hosts has units; empty without the field.
+    /// Reads for each of `count` hosts whether it has leader units; empty if the field is missing.
     mutating func units(of count: Int) throws(WireError) -> [Bool?] {
         guard let field = try field(ifAny: Tag.units) else { return [] }
         guard field.count == count else { throw .fields(.length(tag: Tag.units)) }

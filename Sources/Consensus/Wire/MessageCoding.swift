@@ -11,6 +11,7 @@ import Paxos
 // After the version there is one field whose tag is the kind. It contains the length, so a
 // truncated message is never valid.
 
+/// The result of decoding a received message.
 public enum Arrival: Hashable, Sendable {
     case message(Message)
     case unusablePatch(UnusablePatch)
@@ -265,7 +266,7 @@ public enum WireVersion {
     public static let supported = ProtocolVersion.supported
 }
 
-/// The receiver counts the error and does not reply.
+/// Why a message could not be decoded. The receiver counts the error and does not reply.
 public enum WireError: Error, Hashable, Sendable, CustomStringConvertible {
     case tooLong(Int)
     case empty

@@ -10,6 +10,7 @@ public import Paxos
 //
 // Older releases count them as unknown.
 
+/// An echo request that measures the round trip to a member.
 public struct Probe: Hashable, Sendable {
     /// Only the sender can interpret this time.
     public var sentAt: Instant
@@ -22,6 +23,7 @@ public struct Probe: Hashable, Sendable {
     }
 }
 
+/// The answer to a `Probe`, with the member's clock, release and own measurements.
 public struct ProbeReply: Hashable, Sendable {
     /// `sentAt` of the probe.
     public var sentAt: Instant
@@ -62,7 +64,7 @@ enum ProbeKind: UInt8 {
 extension Probe {
     public var encoded: [UInt8] { encoded(padding: nil) }
 
-    /// Returns the probe with this length, to test whether a way carries long datagrams.
+    /// Returns the probe with this length, to test whether a network path carries large datagrams.
     public func encoded(length: Int) -> [UInt8] {
         encoded(padding: length - encoded(padding: 0).count)
     }

@@ -4,9 +4,10 @@ import Election
 
 // A changed entry of the leader's table:
 //
-//   place │ flags │ write number │ bytes of a later release, which are ignored
+//   index │ flags │ write number │ bytes of a later release, which are ignored
 //     1       1          8
 
+/// The bits of the byte `flags`.
 private enum EntryFlag {
     static let heard: UInt8 = 1, ready: UInt8 = 2, hasUnits: UInt8 = 4, hasNoUnits: UInt8 = 8
 }

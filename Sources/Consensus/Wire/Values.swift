@@ -241,6 +241,7 @@ struct FieldCursor {
 }
 
 extension Field {
+    /// Decodes this field with `value`, and turns a `FieldError` into a `WireError`.
     func reading<Value>(
         _ value: (Field) throws(FieldError) -> Value
     ) throws(WireError) -> Value {

@@ -50,7 +50,7 @@ public enum Cause: UInt8, Hashable, Sendable, CaseIterable, CustomStringConverti
     }
 }
 
-/// The random number of a command. A copy with the same number is not carried out again.
+/// The random number of a command. A duplicate with the same number is not carried out again.
 public struct RequestID: Hashable, Sendable {
     public let number: UInt64
 

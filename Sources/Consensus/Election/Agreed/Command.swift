@@ -95,7 +95,7 @@ public struct MemberChange: Hashable, Sendable {
 public enum Outcome: Hashable, Sendable {
     /// The change was made once, or was already in force. The decree of this slot includes it.
     case done(slot: Slot)
-    /// The command will never take effect. The sentence says why, and what to do.
+    /// The command will never take effect. The text says why, and what to do.
     case refused(String)
     /// A refusal, but the same command may succeed in a moment.
     case postponed(String)

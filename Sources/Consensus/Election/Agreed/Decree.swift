@@ -99,6 +99,7 @@ public final class Decree: Chained {
     public func hash(into hasher: inout Hasher) { hasher.combine(id) }
 }
 
+/// Why bytes from the network or the disk are not a valid decree.
 public enum DecreeError: Error, Hashable, Sendable, CustomStringConvertible {
     case tooLong(Int)
     case fields(FieldError)

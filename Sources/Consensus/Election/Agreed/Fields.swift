@@ -4,6 +4,7 @@
 // two bytes, and the value. Tags never descend, and numbers are big-endian in their full width, so
 // a value has only one encoding. A reader skips unknown tags and reports that it did (R11, Accept).
 
+/// Encodes fields. The caller must write them in ascending order of their tags.
 public struct FieldWriter: Sendable {
     public private(set) var bytes: [UInt8] = []
     private var lastTag: UInt8 = 0
@@ -96,6 +97,7 @@ public enum FieldError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
+/// One field that was read. Its accessors decode the value and check its length.
 public struct Field: Sendable {
     public let tag: UInt8
     private let source: [UInt8]

@@ -2,6 +2,7 @@
 
 public import Paxos
 
+/// A member's part in elections.
 public enum Role: UInt8, Hashable, Sendable, CaseIterable, CustomStringConvertible {
     /// Votes, and may lead.
     case voter = 1
@@ -34,6 +35,7 @@ public struct Label: Hashable, Sendable {
     }
 }
 
+/// One host's entry in a decree.
 public struct Member: Hashable, Sendable {
     public var id: NodeID
     public var role: Role
@@ -73,6 +75,7 @@ public struct Member: Hashable, Sendable {
 
     public var allAddresses: [String] { addresses + (learnedAddress.map { [$0] } ?? []) }
 
+    /// Why this entry is invalid; nil if it is valid.
     public var objection: String? {
         guard addresses.count <= Self.addressLimit else {
             return "\(id) has \(addresses.count) addresses, at most \(Self.addressLimit) are kept"

@@ -12,6 +12,7 @@
 
 import Paxos
 
+/// Why `electctl recover` cannot create a new cluster from this host's record.
 public enum RootError: Error, Hashable, Sendable, CustomStringConvertible {
     case noMember(String, members: [String])
     case isNoMember(String)

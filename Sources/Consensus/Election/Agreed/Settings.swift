@@ -58,6 +58,7 @@ public struct Settings: Hashable, Sendable {
     /// The longest wait that a policy may have: a day.
     public static let longestMilliseconds: UInt64 = 86_400_000
 
+    /// Why these settings are invalid; nil if they are valid.
     public var objection: String? {
         guard Self.leaseLimits.contains(leaseMilliseconds) else {
             return "a lease of \(lease.exactText) is not between 20ms and 1min"

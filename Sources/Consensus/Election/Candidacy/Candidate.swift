@@ -54,7 +54,8 @@ struct Candidate: Hashable, Sendable {
         if successor != decree.leader { successor = nil }
     }
 
-    /// A majority has served this host's ballot.
+    /// Resets the back-off, because voters have accepted this host's proposal or granted it a
+    /// lease.
     mutating func succeeded() {
         failedBallots = 0
         contest = Contest()
@@ -76,11 +77,11 @@ struct Candidate: Hashable, Sendable {
         resignation = nil
     }
 
-    /// Notes why the leader gives up. The first reason is kept, because a leader whose disk has
+    /// Records why the leader gives up. The first reason is kept, because a leader whose disk has
     /// failed may also report a stop afterwards.
     mutating func leaderResigned(_ why: Resignation) { resignation = resignation ?? why }
 
-    /// Notes that the leader's process seems to be gone. It has sent no Release, so its lease must
+    /// Records that the leader's process seems to be gone. It has sent no Release, so its lease must
     /// still expire before another host is elected.
     mutating func leaderCrashed(_ node: NodeID) {
         if departedLeader != node {
@@ -90,7 +91,7 @@ struct Candidate: Hashable, Sendable {
         if successor == node { backoffUntil = .zero }
     }
 
-    /// Notes the leader's Release. If it names another host as the successor, this host waits until
+    /// Records the leader's Release. If it names another host as the successor, this host waits until
     /// `end`, so that even a successor with a slow disk can go first. A repeated Release does not
     /// extend the wait.
     mutating func leaderReleased(_ release: Release, me: NodeID, until end: Instant) {
@@ -105,13 +106,14 @@ struct Candidate: Hashable, Sendable {
         contest = Contest()
     }
 
-    /// Notes that this host has given up its leadership. It may lead again, but lets the other
+    /// Records that this host has given up its leadership. It may lead again, but lets the other
     /// candidates go first until `end`.
     mutating func resigned(_ me: NodeID, until end: Instant) {
         wait(until: end)
         departedLeader = me
     }
 
+    /// Starts the timer when this process first sees a pause. Later decrees do not restart it.
     mutating func startPauseTimer(_ agreed: Pause?, at now: Instant) {
         guard let agreed, agreed.since != pause.since else { return }
         pause = PauseTimer(since: agreed.since, until: now + agreed.span)
@@ -155,7 +157,7 @@ struct Candidate: Hashable, Sendable {
     }
 }
 
-/// A pause of elections, as this run counts it.
+/// When a pause of elections ends on this host's clock. `since` identifies the pause.
 struct PauseTimer: Hashable, Sendable {
     var since: Slot = 0
     var until = Instant.zero
@@ -227,7 +229,8 @@ struct Canvassing: Hashable, Sendable {
         index(of: node).map { replies[$0].freeAt(retryDelay: retryDelay) }
     }
 
-    /// When a majority will be free, or should be asked again; nil before a majority has answered.
+    /// When the grants of a majority of the voters will have expired, so that they can vote for
+    /// this host, or when to ask them again. Nil until a majority has answered.
     func freeAt(by quorum: Quorum, me: NodeID, ownWait: Span, retryDelay: Span) -> Instant? {
         let times = quorum.voters.compactMap { voter in
             voter == me ? since + ownWait : freeAt(of: voter, retryDelay: retryDelay)

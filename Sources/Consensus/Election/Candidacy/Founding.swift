@@ -2,7 +2,8 @@
 
 import Paxos
 
-/// A host's part in founding a cluster, up to the first decree (R10, founding).
+/// The state of a *founder*: a host that `electctl init` has prepared to create a cluster. It is
+/// needed only until the first decree (R10, founding).
 struct Founding: Hashable, Sendable {
     private(set) var origin = Origin.join
     /// The operator's initial list; nil if this host founds nothing, or has a decree.
@@ -101,7 +102,7 @@ extension Replica {
     /// Whether this host may help to found a cluster (R20, who may found).
     var isFounder: Bool { founding.list != nil }
 
-    /// The founders that have greeted this run, and this host itself.
+    /// This host, and the hosts on the initial list that have sent it a Hello since it started.
     var knownFounders: [NodeID] {
         guard let list = founding.list else { return [] }
         var known = [me]

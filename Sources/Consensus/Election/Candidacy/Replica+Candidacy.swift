@@ -33,7 +33,8 @@ extension Replica {
             * (1 << candidate.failedBallots) + candidate.contest.protectedTime * 2
     }
 
-    /// The voters; before the first decree, every founder that has greeted this run.
+    /// The hosts that vote in the next election. Before the first decree, these are
+    /// `knownFounders`.
     var electorate: [NodeID] { learner.decided?.quorum.voters ?? knownFounders }
 
     /// Whether the node is a current or future voter. Only their votes are stored, because
@@ -352,7 +353,7 @@ extension Replica {
     /// or be gone, but an observer may have become a voter since, or know one.
     mutating func canvassNextObserver() {
         let observers = learner.decided?.state.members.filter { !$0.role.votes } ?? []
-        // Each observer begins behind its own place. Otherwise all of them would flood the same
+        // Each observer begins after its own index. Otherwise all of them would flood the same
         // host with handshakes.
         let others = Array(observers.split { $0.id == me }.reversed().joined())
         guard phase != .departing, !others.isEmpty else { return }
@@ -369,7 +370,7 @@ extension Replica {
         return phase == .departing ? decided.state.members.map(\.id) : electorate
     }
 
-    /// Notes a leader whose lease lasts until `end`, and postpones `retryContact` until one lease
+    /// Records a leader whose lease lasts until `end`, and postpones `retryContact` until one lease
     /// after that.
     mutating func postponeContact(until end: Instant) {
         let next = end + settings.lease

@@ -87,7 +87,7 @@ extension Replica {
         if voter.promised.owner == node, voter.promised > release.ballot { return }
         let was = voter.voterGuard.released
         voter.release(release.ballot)
-        // The canvass has answers of voters that were bound to that node. So it starts again.
+        // Restart the canvass, because its replies date from before the voters were released.
         if voter.voterGuard.released != was, case .canvassing = phase { abandonBallots() }
         if heardLeader?.leader == node { heardLeader = nil }
         // The Release of an earlier leader says nothing about the present one.

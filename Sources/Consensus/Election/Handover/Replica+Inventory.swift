@@ -12,6 +12,7 @@ import Paxos
 // The lists go directly to the members and not through the leader. So heartbeats do not grow, and a
 // returning host learns when timers last ran even before an election.
 
+/// This host's lists, with the versions by which peers acknowledge them.
 struct OwnInventory: Hashable, Sendable {
     private(set) var lists = Inventory()
     /// Version 0 is the empty list, which is never sent.

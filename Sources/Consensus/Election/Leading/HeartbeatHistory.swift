@@ -35,7 +35,7 @@ struct HeartbeatHistory: Hashable, Sendable {
 
     var seenAt: Instant? { answeredAt.map { max($0, heardAt ?? $0) } ?? heardAt }
 
-    /// Notes that the member was marked as down. The count starts again if it had stayed up for
+    /// Records that the member was marked as down. The count starts again if it had stayed up for
     /// longer than the longest back-off.
     mutating func markedDown(_ backoff: Backoff, at now: Instant) {
         let isForgiven = now - upSince > backoff.limit

@@ -180,7 +180,7 @@ struct Leader: Hashable, Sendable {
         ballots[index].recordPromise(of: node)
     }
 
-    /// Notes a voter that is bound to another node. Returns whether the others can make a quorum.
+    /// Records a voter that is bound to another node. Returns whether the others can make a quorum.
     mutating func refused(by node: NodeID, of quorum: Quorum) -> Bool {
         guard let index = ballots.indices.last else { return false }
         ballots[index].recordRefusal(of: node)

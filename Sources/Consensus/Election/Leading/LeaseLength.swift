@@ -155,6 +155,7 @@ extension Replica {
         return true
     }
 
+    /// Stops asking for longer grants once a decree has that length, and reports an adapted lease.
     mutating func leaseDecided(_ new: Settings, after old: Settings?) {
         if (leader.demand.length ?? .zero) <= new.lease { leader.demand.end() }
         let isAdapted =

@@ -97,7 +97,7 @@ struct Maintenance: Hashable, Sendable {
         handoverRetryAt = now + handoverDelay
     }
 
-    /// Notes a request to join. A host with a new name is admitted at once, as an observer.
+    /// Records a request to join. A host with a new name is admitted at once, as an observer.
     mutating func recordJoin(_ join: Join, replacing old: NodeID?, at now: Instant) {
         let member = join.newMember
         let since = min(
@@ -121,7 +121,7 @@ struct Maintenance: Hashable, Sendable {
 
     mutating func dropJoiner(_ node: NodeID) { joiners.removeAll { $0.member.id == node } }
 
-    /// Notes a host that waits for an operator. `electctl status` shows it on every member.
+    /// Records a host that waits for an operator. `electctl status` shows it on every member.
     mutating func recordApplicant(_ node: NodeID, at now: Instant) {
         applicants.removeAll { $0.id.name == node.name || now - $0.askedAt > Self.joinTimeout }
         applicants.append(Applicant(id: node, askedAt: now))
@@ -136,6 +136,8 @@ struct Maintenance: Hashable, Sendable {
         sendTimes.append(now)
     }
 
+    /// The sequence number of the regular heartbeat that was sent then; nil if it is too old, or
+    /// was a retry.
     func number(sentAt: Instant) -> UInt64? {
         sendTimes.lastIndex(of: sentAt).map { heartbeatCount - UInt64(sendTimes.count - 1 - $0) }
     }

@@ -15,7 +15,7 @@ extension Replica {
     }
 
     mutating func recordAck(_ ack: Ack, of node: NodeID, at now: Instant) {
-        // Its greeting was forgotten while it was one of many strangers.
+        // The node's versions are unknown if it was evicted from `peers` before it became a member.
         if spoken(by: node) == nil, !isAsking(node, .hello) { greet(node, at: now) }
         guard let beat = maintenance.number(sentAt: ack.sentAt) else {
             if now - ack.sentAt <= settings.livenessWindow {
@@ -86,6 +86,7 @@ extension Replica {
         return true
     }
 
+    /// Updates the flap detection and the rate limit for addresses after a decree of this leader.
     mutating func recordMemberChanges(_ decree: Decree, after before: Decree, at now: Instant) {
         let backoff = before.state.settings.flappingBackoff
         for member in decree.state.members {

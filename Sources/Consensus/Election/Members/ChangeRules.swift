@@ -33,6 +33,8 @@ extension Refused {
     }
 }
 
+/// Applies a command or an automatic change to the cluster's state, and refuses it if the cluster
+/// could not work afterwards.
 struct ChangeRules {
     let leader: NodeID
     let decided: Decree
@@ -408,7 +410,7 @@ struct ChangeRules {
                 isTemporary: heardCount >= needed
             )
         }
-        // A voter still counts as one to spare if its last report is late.
+        // Whether the cluster could lose a voter now. A voter whose report is merely late counts.
         let hadSpare = heard(decided.quorum) > decided.quorum.needed
         if force || liveCount > needed || !hadSpare { return }
         let left =
@@ -437,7 +439,7 @@ struct ChangeRules {
         let unable = state.members.filter { $0.role.votes && !$0.mayLead }
         let able = state.members.filter { $0.mayLead && $0.isUp }
         let before = decided.state.members.filter(\.mayLead)
-        // To remove a member that is down takes no candidate away.
+        // Removing a member that is down does not reduce the number of possible leaders.
         let losesOne = before.contains { !(state.member($0.id)?.mayLead ?? !$0.isUp) }
         guard able.count == 1, let only = able.first, before.count > 1, losesOne,
             unable.count >= Quorum(of: state.voters).needed

@@ -19,8 +19,8 @@ struct QueuedCommand: Hashable, Sendable {
 
 /// The commands that a leader carries out, one after another.
 ///
-///     ask ─▶ waiting ─▶ in hand ─▶ decree ─▶ answer
-///               └── refused, or already in force ──┘
+///     ask ─▶ waiting ─▶ proposed ─▶ decree ─▶ answer
+///               └── refused, or already in force ───┘
 struct CommandQueue: Hashable, Sendable {
     /// The result of a command that was refused or changed nothing. No decree records such a
     /// result, so the leader keeps it in order to give the same answer to a duplicate.
@@ -114,6 +114,7 @@ struct CommandQueue: Hashable, Sendable {
         return nil
     }
 
+    /// Sets the deadline of the transfer with which a stopping leader hands over.
     mutating func setStopDeadline(until end: Instant) {
         for index in waiting.indices where waiting[index].isStop { waiting[index].deadline = end }
     }

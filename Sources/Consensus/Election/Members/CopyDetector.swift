@@ -15,20 +15,20 @@ struct CopyDetector: Hashable, Sendable {
     /// The run of the peer that reported `writeNumber`. Nil if the number came from another host,
     /// or if it is not certain which run sent it.
     private(set) var writeRun: UInt64?
-    /// The start of the session over which `run` has greeted this host.
+    /// When the session began in which the Hello of the peer's current run arrived.
     private var helloSession = Instant.zero
     /// The peer's current run. `runSince` is when it became the current one, and `replacedRuns` are
     /// the runs before it (R23b, copies and old images).
     private(set) var run: UInt64?
     private var runSince = Instant.zero
     private var replacedRuns: [UInt64] = []
-    /// Until then, two copies of the node count as running.
+    /// The end of the quarantine that begins when two hosts are found to use this identity.
     private(set) var copiedUntil = Instant.zero
     /// The start of the session over which it was last heard.
     private var session = Instant.zero
 
-    /// Notes a write of its record (R23, copies and old images). The run is nil if it is not
-    /// certain.
+    /// Raises the peer's highest known write number. `run` is nil if it is uncertain which run
+    /// wrote.
     mutating func wrote(_ number: UInt64, in run: UInt64? = nil, at now: Instant) {
         guard number > writeNumber else { return }
         writeNumber = number
@@ -39,10 +39,10 @@ struct CopyDetector: Hashable, Sendable {
     /// The run that sent the peer's last message; nil if that is not certain.
     var sendingRun: UInt64? { session == helloSession ? run : nil }
 
-    /// Notes the session over which a message arrived. Detected copies send no further Hello, so
-    /// the sign that both still run is that messages alternate between their sessions. Each change
-    /// of session therefore extends the quarantine. A single run that reconnects extends it only
-    /// once.
+    /// Records the session in which a message arrived. Two hosts with the same identity send no
+    /// further Hello once they are detected, so the sign that both still run is that messages
+    /// alternate between their sessions. Each change of session therefore extends the quarantine. A
+    /// single host that reconnects extends it only once.
     mutating func heard(over new: Instant, quarantine: Span, at now: Instant) {
         if session != new, copiedUntil > now { copiedUntil = now + quarantine }
         session = new

@@ -4,13 +4,13 @@ import Paxos
 
 /// The limits on members. A simulator makes them small, so that a few hosts reach them.
 package struct Limits: Hashable, Sendable {
-    /// See `Decree.roomLimit`.
+    /// The size in bytes up to which members and labels may fill a decree; see `Decree.roomLimit`.
     package var room = Decree.roomLimit
     /// How many hosts with new names may wait to be admitted.
     package var newNames = 32
     /// How many peers are remembered that are neither members nor waiting to join.
     package var strangers = 64
-    /// How long a member keeps its place when a new identity asks for it.
+    /// How long the name of a member that is down stays reserved when a new identity asks for it.
     package var placeKept = Span.milliseconds(300_000)
 
     package init() {}

@@ -8,7 +8,7 @@ import Paxos
 ///                 ▼                                                   │
 ///     given ─▶ waiting ── a leader is heard ─▶ sent ──────────────────┤
 ///                 ▲                             │                     └─▶ done, refused, unknown
-///                 └──── resting ◀── "not now" ──┘
+///                 └─ backingOff ◀── "not now" ──┘
 struct OpenCommand: Hashable, Sendable {
     enum Stage: Hashable, Sendable {
         case waiting
@@ -42,7 +42,7 @@ struct OpenCommand: Hashable, Sendable {
     private(set) var transmission: Transmission?
     /// No decree up to this slot has carried out the command.
     var clearedThrough: Slot
-    /// The sentence of the last temporary refusal.
+    /// The reason for the last temporary refusal.
     private var postponement: String?
 
     init(_ ask: Ask, members: [Member]?, retriesIfPostponed: Bool, in slot: Slot) {
@@ -67,6 +67,8 @@ struct OpenCommand: Hashable, Sendable {
         return message
     }
 
+    /// Whether to send the command to the leader of this ballot. A higher ballot needs a new
+    /// transmission, because the leader may have lost its queue.
     func isDue(under ballot: Ballot) -> Bool {
         stage == .waiting || transmission.map { ballot > $0.ticket.ballot } ?? false
     }
@@ -103,7 +105,8 @@ struct OpenCommand: Hashable, Sendable {
     }
 }
 
-/// The commands that were given on this host. `Replica+Asking.swift` has their rules.
+/// Tracks the commands that were given on this host until each has a result, and lets a process
+/// that is exiting wait for them. The rules are in `Replica+Asking.swift`.
 struct OpenCommands: Hashable, Sendable {
     var all: [OpenCommand] = []
     /// When a process that stops or restarts gives up on its commands.

@@ -15,8 +15,8 @@ public import Paxos
 /// A host that was frozen, by SIGSTOP or with its virtual machine, still remembers a leader and
 /// finds old heartbeats in its socket. Neither shows that there is a leader now.
 struct RecoveryWatch: Hashable, Sendable {
-    /// From this time on, the host is *adrift*: it has had no leader for so long that a recovery
-    /// may have happened. Every run starts adrift.
+    /// From this time on, the host has had no leader for so long that an operator may have run
+    /// `electctl recover` elsewhere. A process that has just started must assume the same.
     private var longOutageAt = Instant.zero
     /// Until then this host waits for silent voters before it takes a ballot.
     private(set) var waitUntil = Instant.zero
@@ -50,7 +50,7 @@ struct RecoveryWatch: Hashable, Sendable {
     /// An operator needs longer than this to decide on a recovery, whatever the lease is.
     static let quickestRecovery = Span.milliseconds(10_000)
 
-    /// How long a host must be without a leader to count as adrift. An ordinary election takes
+    /// How long an outage must last before a recovery is plausible. An ordinary election takes
     /// less.
     static func longOutage(lease: Span) -> Span { max(lease * 5, quickestRecovery) }
 
@@ -158,7 +158,7 @@ extension Replica {
         )
     }
 
-    /// Notes that the node has sent a message as part of this cluster. If this host took it for a
+    /// Records that the node has sent a message as part of this cluster. If this host took it for a
     /// survivor after a freeze, then only a copy of its disk was recovered, and this host may
     /// continue. The first lease after meeting the survivor does not count, because messages from
     /// before the freeze may still be queued.

@@ -134,7 +134,7 @@ extension Replica {
     // Results.
 
     mutating func handleAnswer(_ answer: AskAnswer, from node: NodeID, at now: Instant) {
-        // A refusal of an earlier copy says nothing about the present one. An older release
+        // A refusal of an earlier transmission says nothing about the present one. An older release
         // returns no ticket.
         let index = commands.all.firstIndex { command in
             command.ask.id == answer.id && command.stage == .sent

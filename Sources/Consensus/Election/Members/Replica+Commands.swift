@@ -5,6 +5,8 @@ import Paxos
 // The leader carries out commands (R26, commands). `Replica+Asking.swift` is the other side.
 
 extension Replica {
+    /// Whether this host leads and can propose. A restarted leader has its lease before it has a
+    /// ballot.
     func acceptsCommands(at now: Instant) -> Bool {
         leaseEnd(at: now) != nil && phase == .holdingBallot
     }
@@ -28,7 +30,7 @@ extension Replica {
     mutating func handleAsk(_ ask: Ask, from node: NodeID, at now: Instant) {
         let queued = QueuedCommand(ask: ask, from: node)
         guard let ticket = ask.attempt?.ticket else { return enqueue(queued, at: now) }
-        // This host may have forgotten that it refused an earlier copy, in this run or another one.
+        // This host may have forgotten that it refused the command, in this run or another one.
         let isLate = queue.forgottenUntil.map { ticket.sentAt <= $0 } ?? false
         enqueue(queued, isStale: isLate || !leader.holds(ticket.ballot), at: now)
     }
@@ -39,7 +41,7 @@ extension Replica {
     mutating func enqueue(_ queued: QueuedCommand, isStale: Bool = false, at now: Instant) {
         if queue.update(queued.ask) { return }
         if let slot = commandLog.slot(of: queued.id) { return reply(to: queued, .done(slot: slot)) }
-        // A leader that has just restarted takes a later copy, as soon as it has a ballot.
+        // A restarted leader without a ballot stays silent, and handles a later retransmission.
         if leaseEnd(at: now) != nil, !acceptsCommands(at: now) { return }
         let isCleared = queued.ask.attempt.map { commandLog.isComplete(after: $0.since) } ?? true
         guard acceptsCommands(at: now), isCleared else { return reply(to: queued, .noLeader) }
@@ -88,6 +90,8 @@ extension Replica {
         return Decree(ifAny: state, digest: Hash.self)
     }
 
+    /// Returns the decree for the first queued command that needs one. The commands before it are
+    /// answered: they are refused, or already in force.
     mutating func nextCommandDecree(at now: Instant) -> Decree? {
         // A leader calls this at every step, and usually no command waits.
         guard !queue.waiting.isEmpty, let decided = learner.decided, leaseEnd(at: now) != nil

@@ -16,6 +16,7 @@ import Paxos
 //      n3 (old)   down ─────── its place is kept ─────────────┤ removed
 //      n3 (new)        join ─ refused, join ─ refused, … 5 min ┤ takes the place, role and priority
 
+/// A host whose request to join the leader has accepted, but that is not in a decree yet.
 struct Joiner: Hashable, Sendable {
     var member: Member
     let versions: ClosedRange<UInt8>
@@ -37,7 +38,7 @@ struct Joiner: Hashable, Sendable {
         if !state.members[index].wantsVote { state.members[index].asked = nil }
         state.cause = .replaced
         state.initiator = .member(member.id.name)
-        // Only the host itself says whether it stays.
+        // The label for ephemeral members is not inherited, because the new host may be permanent.
         let keys = member.labels.map(\.key) + [ForgetAfter.label]
         var labels = member.labels + old.filter { !keys.contains($0.key) }
         while labels.count >= member.labels.count {
@@ -95,7 +96,7 @@ struct Joining: Hashable, Sendable {
         min(nextAt, max(heard?.until ?? .never, askedAt + interval))
     }
 
-    /// Notes an attempt, and returns the host to ask: first the leader, and then the other voters
+    /// Records an attempt, and returns the host to ask: first the leader, and then the other voters
     /// in turn if no leader replies. A voter cannot admit this host, but sends its decree if that
     /// is newer.
     mutating func ask(by decided: Decree, interval: Span, at now: Instant) -> NodeID {
@@ -126,7 +127,7 @@ struct RepeatedNotice: Hashable, Sendable {
     private(set) var text = ""
     private var reportedAt: Instant?
 
-    /// Returns whether to report the sentence: it is a new one, or the interval has passed.
+    /// Returns whether to report the reason: it is new, or the interval has passed.
     mutating func shouldReport(_ reason: String, at now: Instant) -> Bool {
         if text != reason {
             text = reason
@@ -180,7 +181,7 @@ extension Replica {
 
     func applicants(at now: Instant) -> [String] {
         guard leaseEnd(at: now) != nil else { return heardLeader(at: now)?.applicants ?? [] }
-        // A member that is up again has its place: its host no longer runs with another identity.
+        // If the old member is up again, its host no longer runs with the new identity.
         return maintenance.applicants.filter { applicant in
             let namesake = learner.decided?.state.member(named: applicant.id.name)
             return now - applicant.askedAt <= Maintenance.joinTimeout && !(namesake?.isUp ?? false)
@@ -258,7 +259,7 @@ extension Replica {
             return
                 "the cluster has \(state.members.count) members, and no more fit; remove one first"
         }
-        // A host that asks again takes no second place, and one that waits for its old place none.
+        // The limit counts each new name once, and ignores hosts that replace their old identity.
         let others = maintenance.joiners.count {
             $0.oldIdentity == nil && $0.member.id.name != name
         }

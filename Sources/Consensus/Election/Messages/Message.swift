@@ -136,10 +136,11 @@ public enum Resignation: UInt8, Hashable, Sendable {
     case stop = 1
     /// Its disk has failed or is too slow.
     case unfit = 2
-    /// It must hand over, and its companion cannot end the units.
+    /// It must hand over, and electd-switch cannot end the units.
     case steppedDown = 3
 }
 
+/// The highest write number that the sender knows of a node. It reveals a rolled-back disk.
 public struct HeardNumber: Hashable, Sendable {
     public var node: NodeID
     public var number: UInt64
@@ -164,6 +165,7 @@ public struct Canvass: Hashable, Sendable {
     }
 }
 
+/// The answer to a pre-vote: whether the sender would vote for the candidate, or when.
 public struct CanvassReply: Hashable, Sendable {
     public var durableSlot: Slot
     public var promised: Ballot
@@ -192,8 +194,8 @@ public struct CanvassReply: Hashable, Sendable {
     }
 }
 
-/// A host that has no decree and was prepared to found a cluster (R10, founding; R20, who may
-/// found).
+/// How a founder introduces itself before the first decree: its member entry, and the initial list
+/// that `electctl init` gave it (R10, founding; R20, who may found).
 public struct Blank: Hashable, Sendable {
     public var member: Member
     public var list: Digest
@@ -209,12 +211,14 @@ public struct Blank: Hashable, Sendable {
 // The four messages of Paxos, with the extra fields that the chain of decrees and the lease need
 // (R9, Prepare; R10, founding; R11, Accept; R12, chosen).
 
+/// Asks a voter to promise a ballot (phase 1a).
 public struct PrepareRequest: Hashable, Sendable {
     public var prepare: Prepare
     /// Only in slot 1 (R10, founding).
     public var genesis: Genesis?
     public var isForFutureVoter: Bool
 
+    /// Identifies the initial members, so that hosts with different lists never create a cluster.
     public struct Genesis: Hashable, Sendable {
         /// All founders that answered the canvass.
         public var ids: [NodeID]
@@ -233,6 +237,7 @@ public struct PrepareRequest: Hashable, Sendable {
     }
 }
 
+/// A voter's promise, with the proposal that it has accepted for the slot, if any (phase 1b).
 public struct PromiseReply: Hashable, Sendable {
     public var promise: Promise<Decree>
     public var writeNumber: UInt64
@@ -257,6 +262,7 @@ public struct AcceptRequest: Hashable, Sendable {
     }
 }
 
+/// Confirms that a voter has stored a proposal (phase 2b), and carries its grant, if any.
 public struct AcceptedReply: Hashable, Sendable {
     public var accepted: Accepted
     public var decree: DecreeID
@@ -305,6 +311,8 @@ public struct Heartbeat: Hashable, Sendable {
 
     public static let applicantLimit = 8
 
+    /// What the leader knows about one member. Followers need it because they rarely hear each
+    /// other.
     public struct TableEntry: Hashable, Sendable {
         /// The highest number that the leader knows of the member's writes (R23, copies and old
         /// images).
@@ -423,6 +431,7 @@ public struct Refusal: Hashable, Sendable {
     public var reason: Reason
 
     public enum Reason: UInt8, Hashable, Sendable, CaseIterable {
+        /// The sender has promised a higher ballot.
         case promised = 1
         /// The sender may still be bound by a grant to another node (R7, hold-off after a start;
         /// R8, voter guard).
@@ -468,7 +477,7 @@ public struct Ask: Hashable, Sendable {
     }
 }
 
-/// Keeps a delayed copy of a command from taking effect after the command was refused
+/// Keeps a delayed duplicate of a command from taking effect after the command was refused
 /// (R26, commands).
 ///
 /// The ticket identifies the last heartbeat that the asking host has heard. The leader takes the
@@ -486,7 +495,7 @@ public struct Ticket: Hashable, Comparable, Sendable {
     public static func < (a: Self, b: Self) -> Bool { (a.ballot, a.sentAt) < (b.ballot, b.sentAt) }
 }
 
-/// What the asker knows about the earlier copies of a command (R26, commands).
+/// What the asker knows about the earlier transmissions of a command (R26, commands).
 public struct Attempt: Hashable, Sendable {
     public var ticket: Ticket
     /// No decree up to this slot has carried out the command.
@@ -501,6 +510,7 @@ public struct Attempt: Hashable, Sendable {
     }
 }
 
+/// The leader's reply to a command.
 public struct AskAnswer: Hashable, Sendable {
     public var id: RequestID
     public var outcome: Outcome
@@ -540,7 +550,7 @@ public enum JoinAnswer: Hashable, Sendable {
     /// The host is on probation: it will replace the old identity with its name once it has
     /// answered enough heartbeats in a row.
     case watched
-    /// The sentence says why, and what to do.
+    /// The text says why, and what to do.
     case refused(String)
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+/// Negotiates the protocol version, so that a cluster can be upgraded one host at a time.
 public enum ProtocolVersion {
     public static let supported: ClosedRange<UInt8> = 1...1
 
