@@ -46,7 +46,9 @@ struct Joiner: Hashable, Sendable {
             if labels.count <= Member.labelLimit, fits(state) { return }
             guard labels.popLast() != nil else { break }
         }
-        state.members[index].labels = old.filter { $0.key != ForgetAfter.label || member.isPassing }
+        state.members[index].labels = old.filter {
+            $0.key != ForgetAfter.label || member.isEphemeral
+        }
     }
 }
 
@@ -227,7 +229,7 @@ extension Replica {
     ///   that too.
     private func isReserved(_ old: Member, from new: Member, in state: ClusterState) -> Bool {
         if state.isRecovered, old.asked != nil { return false }
-        return !old.isPassing || (old.asked ?? old.role) != (new.asked ?? new.role)
+        return !old.isEphemeral || (old.asked ?? old.role) != (new.asked ?? new.role)
     }
 
     private func isUnannounced(_ name: String, in state: ClusterState) -> Bool {

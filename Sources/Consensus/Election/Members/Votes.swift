@@ -5,13 +5,13 @@ import Paxos
 // Decides which members get and lose a vote automatically.
 //
 // electd cannot tell a host that is down for a while from one that is gone for good, so each host
-// declares whether it is permanent or ephemeral (*passing* in the code). A permanent member never
+// declares whether it is permanent or ephemeral. A permanent member never
 // loses its vote automatically. An ephemeral member is removed, or *forgotten*, when it stays down.
 // Once there are three voters, it is promoted only if that does not enlarge the quorum. Unless it
 // leads, it also gives up its vote to a permanent member that waits for the same role.
 //
 //      observer ── asks for a vote ──▶ waits ── promoted, or a vote is vacated ──▶ voter
-//          └──────────── passing, and down for its time: forgotten ◀─────────────────┘
+//          └────────── ephemeral, and down for its time: forgotten ◀─────────────────┘
 
 extension Member {
     /// How long it may be down before it is forgotten; nil for a permanent host.
@@ -19,7 +19,7 @@ extension Member {
         labels.first { $0.key == ForgetAfter.label }.flatMap { ForgetAfter.time($0.value) }
     }
 
-    package var isPassing: Bool { forgetAfter != nil }
+    package var isEphemeral: Bool { forgetAfter != nil }
 
     package var wantsVote: Bool { (asked?.votes ?? false) && !role.votes && isUp }
 }
@@ -29,7 +29,7 @@ extension ClusterState {
     /// is left out, because it is about to be shut down and would never be removed automatically.
     var waiting: [Int] {
         let all = members.indices.filter { members[$0].wantsVote && !members[$0].isDrained }
-        return all.filter { !members[$0].isPassing } + all.filter { members[$0].isPassing }
+        return all.filter { !members[$0].isEphemeral } + all.filter { members[$0].isEphemeral }
     }
 
     /// The indices of the one or two members whose promotion gives the next odd number of voters.
@@ -40,7 +40,7 @@ extension ClusterState {
         guard settings.autoPromote, count + size <= Int(settings.maxVoters) else { return [] }
         let allowsEphemeral = count < 3 || size == 1
         let able = waiting.filter {
-            (allowsEphemeral || !members[$0].isPassing) && isFit(members[$0])
+            (allowsEphemeral || !members[$0].isEphemeral) && isFit(members[$0])
         }
         return able.count >= size ? Array(able.prefix(size)) : []
     }
@@ -50,10 +50,10 @@ extension ClusterState {
     /// the exchange is not worth moving the job.
     fileprivate func exchange(where isFit: (Member) -> Bool) -> (taker: Int, giver: Int)? {
         guard settings.autoPromote else { return nil }
-        for taker in waiting where !members[taker].isPassing && isFit(members[taker]) {
+        for taker in waiting where !members[taker].isEphemeral && isFit(members[taker]) {
             let givers = members.indices.filter { index in
                 let member = members[index]
-                return member.isPassing && member.role == members[taker].asked
+                return member.isEphemeral && member.role == members[taker].asked
                     && member.id != leader && (members[taker].priority > 0 || !member.mayLead)
             }
             let giver =
@@ -141,7 +141,7 @@ extension Replica {
         guard !hasAskedToLeave else { return false }
         // A founder may have missed even the first decree.
         let entry = learner.decided.map { $0.state.member(me) } ?? own.member
-        guard decree.state.member(me) == nil, entry?.isPassing ?? false else { return false }
+        guard decree.state.member(me) == nil, entry?.isEphemeral ?? false else { return false }
         let isCommanded = decree.slot == learner.slot + 1 && decree.state.initiator != .proposer
         return !isCommanded || publishing.announced.standing == .unsure
     }

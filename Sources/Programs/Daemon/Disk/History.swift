@@ -211,7 +211,7 @@ struct DecreeChange {
         }
         for member in old.members where new.member(named: member.id.name) == nil {
             let isForgotten =
-                new.cause == .removed && new.initiator == .proposer && member.isPassing
+                new.cause == .removed && new.initiator == .proposer && member.isEphemeral
             parts.append("\(member.id) \(isForgotten ? "forgotten" : "removed")")
         }
         compare(old.settings, new.settings)

@@ -29,7 +29,7 @@ extension World {
     /// No automatic step removes or demotes a permanent host, or leaves fewer than three voters
     /// where there were three.
     private func permanentVotesStay(_ old: Decree, _ new: Decree) {
-        for member in old.state.members where !member.isPassing {
+        for member in old.state.members where !member.isEphemeral {
             let role = new.state.member(named: member.id.name)?.role
             if role == member.role || (role != nil && !member.role.votes) { continue }
             violate("permanentVotesStay", "\(member.id) loses its role in slot \(new.slot)")
@@ -43,7 +43,7 @@ extension World {
     private func passingHostsRaiseNoMajority(_ old: Decree, _ new: Decree) {
         guard old.quorum.voters.count >= 3, new.quorum.needed > old.quorum.needed else { return }
         for member in new.state.members where member.role.votes && !old.quorum.contains(member.id) {
-            guard member.isPassing else { continue }
+            guard member.isEphemeral else { continue }
             violate(
                 "votesReachTheLiving",
                 "with the passing \(member.id), slot \(new.slot) needs \(new.quorum.needed) votes"
@@ -165,7 +165,7 @@ extension World {
         if let host, host.process?.membersUntil ?? .zero <= local(host.index) {
             return Wrong("leaderComesToRest", "the list of \(member.id) is not current")
         }
-        guard !member.isUp, member.isPassing, !member.isDrained else { return nil }
+        guard !member.isUp, member.isEphemeral, !member.isDrained else { return nil }
         if !member.role.votes || state.voters.count > 3 {
             return Wrong("leaderComesToRest", "\(member.id) is not forgotten")
         }

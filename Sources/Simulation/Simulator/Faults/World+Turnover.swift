@@ -57,7 +57,7 @@ extension World {
         if isForGood, isClean { stop(host) } else { crash(host, power: true) }
         let later = now + faultDice.pickLog(plan.lease / 4...plan.lease * 16)
         if !isForGood { return queue.plan(.boot(host: host), at: later) }
-        let isRebuilt = faultDice.one(in: hosts[host].member.isPassing ? 4 : 2)
+        let isRebuilt = faultDice.one(in: hosts[host].member.isEphemeral ? 4 : 2)
         queue.plan(.replacement(host: host, isRebuilt: isRebuilt), at: later)
     }
 
