@@ -219,3 +219,71 @@ import Testing
         #expect(stage.newest?.member(named: "n4") == nil)
     }
 }
+
+@Suite("a command that arrives at an awkward moment (R26)") struct CommandTimingTests {
+    private let stage = Stage("founded n1 n2 n3")
+
+    @Test("a leader confirms a command only when the decree is on its own disk")
+    func slowDisk() {
+        stage.run("disk n1 slow", "ask n2 drain n3", "advance 20ms")
+        #expect(stage.tells("n2 done") && !stage.tells("answer done"))
+        stage.run("disk n1 good", "advance 20ms")
+        #expect(stage.tells("answer done"))
+    }
+
+    @Test("a result that waits for a hung disk does not prevent a stop")
+    func hungDisk() {
+        stage.run("disk n1 slow", "ask n1 drain n3", "advance 20ms", "stop n1", "advance 600ms")
+        #expect(stage.tells("n1 stopped"))
+    }
+
+    @Test("retransmissions of a waiting command do not fill the queue")
+    func retransmissions() {
+        stage.run("held n1", "ask n2 transfer", "advance 200ms")
+        #expect(stage["n1"].replica?.queue.waiting.count == 1)
+    }
+
+    @Test(
+        "a restarted leader waits for its ballot, and then refuses a new command without a decree"
+    )
+    func restartedLeader() {
+        stage.run("leave n1 1s", "advance 20ms", "cut n1>* canvass", "start n1")
+        stage.run("ask n2 drain n9", "advance 20ms")
+        #expect(stage.tells("ask drain n9") && !stage.tells("answer not done"))
+        stage.run("giveup n2", "heal", "advance 200ms", "ask n3 drain n9", "advance 20ms")
+        #expect(stage.tells("n3 refused") && stage["n1"].record.decided?.slot == 1)
+    }
+
+    @Test("a candidate without a lease takes no command")
+    func candidate() {
+        stage.run("crash n1")
+        #expect(stage.run(until: stage["n2"].replica?.phase == .holdingBallot) == true)
+        stage.run("ask n2 drain n3", "giveup n2")
+        #expect(stage.tells("n2 not done"))
+    }
+
+    @Test("a host is not leaving before it has joined")
+    func notJoined() {
+        stage.run("spare n4", "start n4", "ask n4 remove n4")
+        #expect(stage["n4"].replica?.hasAskedToLeave == false)
+    }
+
+    @Test("a new member can give commands before it has stored its admission")
+    func newMember() {
+        stage.run("spare n4", "disk n4 slow", "start n4", "advance 300ms")
+        stage.run("ask n4 drain n3", "advance 20ms")
+        #expect(stage.member("n3")?.isDrained == true)
+    }
+
+    @Test("no command but resume allows an election during a pause")
+    func pause() {
+        stage.run("ask n1 pause 60s", "advance 20ms", "crash n1", "ask n2 drain n3", "advance 1s")
+        #expect(stage.leader == nil)
+    }
+
+    @Test("without a pause, an election is not attributed to a resume")
+    func noPause() {
+        stage.run("crash n1", "ask n2 resume", "advance 1s")
+        #expect(stage.leader == "n2" && stage.decrees[2]?.state.initiator == .proposer)
+    }
+}
