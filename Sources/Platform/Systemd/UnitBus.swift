@@ -83,7 +83,8 @@ package enum UnitEvent: Equatable, Sendable {
         "ExecMainExitTimestampMonotonic",
     ]
 
-    fileprivate init(of unit: UnitName, _ values: [String: BusValue]) {
+    /// Interprets the signal PropertiesChanged, which systemd sends separately for each interface.
+    package init(of unit: UnitName, _ values: [String: BusValue]) {
         let start = values["ExecMainStartTimestampMonotonic"]?.number ?? 0
         let exit = values["ExecMainExitTimestampMonotonic"]?.number ?? 0
         let result = values["Result"].map { UnitResult($0.text) }

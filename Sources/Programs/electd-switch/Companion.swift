@@ -78,7 +78,7 @@ struct Companion: ~Copyable {
             try observe()
             let actions = supervisor.step(seen, at: .now())
             for action in actions { try perform(action) }
-            readiness.update(seen, isSystemdSilent: units.isMissed, at: .now())
+            readiness.update(seen, isSystemdSilent: units.isSystemdUnresponsive, at: .now())
             if seen.isCurrent, actions.isEmpty || actions.contains(.exit) { try publish() }
             if actions.contains(.exit) {
                 // Requests that the service manager has not read are lost with the connection.
@@ -125,7 +125,7 @@ struct Companion: ~Copyable {
 
     /// Looks for what systemd cannot see: work outside the units, and scripts without their daemon.
     private mutating func examineProcesses() throws(SystemError) {
-        let containers = escapes.update(seen, newScopes: units.takeNewScopes(), at: .now())
+        let containers = escapes.update(seen, newScopes: units.drainNewScopes(), at: .now())
         if containers != seen.files.containers {
             try files.write(.containers, containers)
             seen.files.containers = containers

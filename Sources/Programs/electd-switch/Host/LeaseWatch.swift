@@ -44,7 +44,7 @@ struct LeaseWatch: ~Copyable {
         guard clusterID != fields.clusterID || (follows && fields.answer == .follower && isOld),
             var electd = try? Electd(socket: RuntimeFile.socket.path(in: runtime))
         else { return }
-        electd.timeout = Duration(UnitWatch.limit)
+        electd.timeout = Duration(UnitWatch.shortestTimeout)
         if let new = try? electd.status() {
             status = new
             clusterID = fields.clusterID

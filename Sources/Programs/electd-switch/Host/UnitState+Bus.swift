@@ -15,8 +15,24 @@ extension UnitState.Details {
         "ExecMainExitTimestampMonotonic",
     ]
 
-    /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
-    init(_ values: [String: BusValue]) {
+    /// Reads the reply to `PropertyQuery.currentRun`.
+    init(currentRun values: [String: BusValue]) {
+        func value(_ property: PropertyQuery.Property) -> BusValue {
+            values[property.rawValue] ?? .list([])
+        }
+
+        self.init()
+        restarts = value(.restarts).number
+        triedAt = value(.triedAt).number
+        leftAt = value(.leftAt).number
+        listenAddresses = Set(
+            value(.listenAddresses).list.map { $0.texts.flatMap(\.words).joined(separator: ":") }
+        )
+    }
+
+    /// Works out from the `properties` how the unit's last run has ended; see
+    /// org.freedesktop.systemd1(5).
+    init(endedRun values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
         func time(_ name: String) -> UInt64 { value("\(name)TimestampMonotonic").number }
         let code = value("ExecMainCode").number

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import JobRules
+import Systemd
+
+/// A request for properties of a unit that systemd's list of states does not include.
+enum PropertyQuery: Equatable {
+    enum Property: String {
+        case restarts = "NRestarts"
+        case triedAt = "InactiveExitTimestampMonotonic"
+        case leftAt = "ActiveExitTimestampMonotonic"
+        case listenAddresses = "Listen"
+
+        var interface: String {
+            switch self {
+            case .restarts: "Service"
+            case .triedAt, .leftAt: "Unit"
+            case .listenAddresses: "Socket"
+            }
+        }
+    }
+
+    /// `LastStart.properties`, for a promotion.
+    case lastStart
+    /// `UnitState.Details.properties`, which show how a run has ended.
+    case endedRun
+    /// These properties, one by one and in this order. Reading all properties is slow, and must not
+    /// delay the start of the job.
+    case currentRun([Property])
+}
+
+/// Decides which properties of each unit are needed, and keeps them until the unit changes. Each
+/// entry has the state in which it was read, because a new state can be listed before its event arrives.
+struct PropertyCache {
+    private var details: [UnitName: (sub: SubState, job: QueuedJob?, value: UnitState.Details)] =
+        [:]
+    private var lastStarts: [UnitName: (sub: SubState, value: LastStart)] = [:]
+
+    mutating func invalidate(_ unit: UnitName) {
+        details[unit] = nil
+        lastStarts[unit] = nil
+    }
+
+    /// A reload can change the addresses of a socket without any event for that unit.
+    mutating func invalidateSockets() { details = details.filter { !$0.key.isSocket } }
+
+    /// Drops the outdated entries, and returns the queries for all that are missing.
+    mutating func dueQueries(
+        for states: [UnitName: UnitState],
+        detailed: Set<UnitName>,
+        _ definitions: UnitDefinitions
+    ) -> [UnitTracker.Query] {
+        lastStarts = lastStarts.filter { states[$0]?.sub == $1.sub }
+        details = details.filter { states[$0]?.sub == $1.sub && states[$0]?.job == $1.job }
+        let units = states.sorted { $0.key < $1.key }
+        var queries: [UnitTracker.Query] = []
+        for (unit, _) in units where definitions.set[unit].isPromotion && lastStarts[unit] == nil {
+            queries.append(.properties(.lastStart, of: unit))
+        }
+        for (unit, state) in units where detailed.contains(unit) && details[unit] == nil {
+            queries.append(.properties(Self.query(for: unit, in: state, definitions), of: unit))
+        }
+        return queries
+    }
+
+    private static func query(
+        for unit: UnitName,
+        in state: UnitState,
+        _ definitions: UnitDefinitions
+    ) -> PropertyQuery {
+        let set = definitions.set
+        let hasEnded =
+            (state.isDown && state.job != .start) || state.awaitsRestart
+            || state.active == .deactivating
+        if hasEnded || (state.sub == .exited && set[unit].isForking) { return .endedRun }
+        var properties: [PropertyQuery.Property] = unit.isService ? [.restarts] : []
+        if set.facts.values.contains(where: { $0.boundTo.contains(unit) }) {
+            properties += [.triedAt, .leftAt]
+        }
+        if unit.isSocket, state.active == .active, definitions.watched.contains(unit) {
+            // In the other order, a restart between the calls would pair old addresses with the new start.
+            properties += [.triedAt, .listenAddresses]
+        }
+        return .currentRun(properties)
+    }
+
+    mutating func record(
+        _ values: [String: BusValue],
+        for query: PropertyQuery,
+        of unit: UnitName,
+        in state: UnitState
+    ) {
+        switch query {
+        case .lastStart: lastStarts[unit] = (state.sub, LastStart(values))
+        case .endedRun: details[unit] = (state.sub, state.job, .init(endedRun: values))
+        case .currentRun: details[unit] = (state.sub, state.job, .init(currentRun: values))
+        }
+    }
+
+    func add(to states: inout [UnitName: UnitState], detailed: Set<UnitName>, in set: UnitSet) {
+        for (unit, entry) in lastStarts where set[unit].isPromotion {
+            states[unit]?.lastStart = entry.value
+        }
+        for (unit, entry) in details where detailed.contains(unit) {
+            states[unit]?.details = entry.value
+        }
+    }
+}
