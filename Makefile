@@ -187,6 +187,11 @@ power-cut: root deb $(VENV)/ready ## a virtual machine loses power during change
 	@Packaging/need.sh $(GUEST_NEEDS)
 	$(PYTHON) Tests/Systemd/power_cut.py $(CUTS)
 
+bus-recordings: root deb $(VENV)/ready ## record again the traffic of systemd 252 and 257 that `make test` replays; needs root
+	@Packaging/need.sh iproute2 mmdebstrap strace systemd-container
+	@$(PYTHON) -m pip install --quiet jeepney==0.9.0
+	for suite in bookworm trixie; do ELECTD_LAB_SUITE=$$suite $(PYTHON) Tests/Systemd/record_bus.py || exit 1; done
+
 old-release: needs ## the packages of earlier releases into dist/old/, to test upgrades
 	Packaging/old-release.sh
 

@@ -330,7 +330,10 @@ let tests: [Target] = [
     unitTests("JobRulesTests", dependencies: ["Control", "ElectTypes", "JobRules"]),
     unitTests(
         "ElectdSwitchTests",
-        dependencies: ["electd-switch", "Control", "ElectTypes", "FakeElectd", "JobRules", "Linux"]
+        dependencies: [
+            "electd-switch", "Control", "ElectTypes", "FakeElectd", "JobRules", "Linux", "Systemd",
+        ],
+        exclude: ["testdata"]
     ),
     unitTests("VirtualIPTests", dependencies: ["Control", "ElectTypes", "Linux", "VirtualIP"]),
     unitTests("SystemdTests", dependencies: ["Systemd", "Linux", system]),

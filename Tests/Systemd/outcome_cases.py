@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Generated services meet generated events. outcomes.txt has the expected result, and the job's own log decides."""
 
+import contextlib
 import itertools
 import os
 import pathlib
@@ -86,6 +87,11 @@ def outcome(leader, since):
 @pytest.mark.parametrize("case", pairwise(int(os.environ.get("SEED", "1"))))
 def outcome_of(case):
     """the service continues, restarts, moves or stays down as the table says"""
+    check_outcome(case)
+
+
+def check_outcome(case, observer=contextlib.nullcontext):
+    """`observer(leader)` is a context that lasts from the event until its result."""
     event, kind, restart, dependency = case
     rule = "" if restart == "unset" else f"Restart={restart}\n"
     unit = f"[Unit]\n{dependency}=db.service\nAfter=db.service\n[Service]\nType={kind}\n{TYPES[kind]}\n{rule}{INSTALL}"
@@ -95,10 +101,11 @@ def outcome_of(case):
             is_ticking(leader, "app")
             soon("the job runs", lambda: leader.run("electctl", "job").returncode == 0)
             since, epoch = boottime(), page(leader).epoch
-            leader.run("sh", "-ec", EVENTS[event], check=True)
-            if wanted != ["moves"]:
-                time.sleep(MOVE_AFTER + 2)
-            soon(f"the job {wanted}", lambda: outcome(leader, since) in wanted)
+            with observer(leader):
+                leader.run("sh", "-ec", EVENTS[event], check=True)
+                if wanted != ["moves"]:
+                    time.sleep(MOVE_AFTER + 2)
+                soon(f"the job {wanted}", lambda: outcome(leader, since) in wanted)
             expect("moves" in wanted or page(leader).epoch == epoch, "the leader has changed")
         finally:
             leader.run("rm", "-f", "/run/once", "/run/broken")
