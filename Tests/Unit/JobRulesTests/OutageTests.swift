@@ -329,6 +329,24 @@ struct OutageTests {
         )
     }
 
+    @Test(
+        "a reload of a dependency does not undo an administrator's stop",
+        arguments: [ActiveState.reloading, .refreshing, .other("new")]
+    )
+    func reloadingDependency(state: ActiveState) {
+        var host = Leader {
+            $0[job]?.dependsOn = ["db.service"]
+            $0[job]?.boundTo = ["db.service"]
+        }
+        host.seen.units["db.service"] = UnitState(active: state)
+        host.end(as: .inactive, result: .success)
+        host.seen.units[job]?.jobs.wasStopped = true
+        #expect(host.starts() == [])
+        host.seen.units["db.service"]?.active = .active
+        #expect(host.starts() == [])
+        #expect(host.detail == "inactive stopped")
+    }
+
     @Test("reset-failed does not turn a crash into a stop")
     func reset() {
         var host = Leader()

@@ -71,6 +71,8 @@ package struct UnitState: Equatable {
     }
 
     package var isDown: Bool { active.isDown }
+    /// Whether the unit is known not to be serving. A reload does not interrupt its service.
+    var isOutOfService: Bool { isDown || active == .activating || active == .deactivating }
     package var awaitsRestart: Bool { sub == .autoRestart || sub == .autoRestartQueued }
     /// Whether a start is in progress. A stop would interrupt it without running `ExecStop=`.
     package var isStarting: Bool { active == .activating && !awaitsRestart }
@@ -78,7 +80,7 @@ package struct UnitState: Equatable {
     /// stays in this state forever if a dependency has failed during the restart.
     var hasLostRestart: Bool { sub == .autoRestartQueued && job == nil }
     /// Its stop waits until the units that are ordered after it have ended.
-    var awaitsStop: Bool { active == .active && job == .stop }
+    var awaitsStop: Bool { active.isUp && job == .stop }
     package var runs: Bool { !isDown || hasProcesses || hasAddress }
     package var hasEnded: Bool { !runs && job == nil }
 }

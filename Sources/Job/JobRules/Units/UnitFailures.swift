@@ -149,7 +149,7 @@ package struct UnitFailures {
         let isShort = now - (runs.since ?? now) < JobTimeout.steadyRun
         if hasFailed {
             if runs.since != nil { runs = (nil, isShort ? runs.short + 1 : 0) }
-        } else if let unit = series?.unit, seen[unit].active == .active || seen.set[unit].isTask {
+        } else if let unit = series?.unit, seen[unit].active.isUp || seen.set[unit].isTask {
             // A task is `activating` for as long as it runs.
             runs.since = runs.since ?? now
         }

@@ -92,7 +92,7 @@ extension Observation {
         // units, and by then the dependency that caused it may be running again.
         if state.job == .stop { note.cause = note.cause ?? cause(ofStopOf: unit, side) }
         guard state.job == nil else { return note }
-        if state.active == .active { note.hasRun = true }
+        if state.active.isUp { note.hasRun = true }
         if state.sub == .running, set[unit].isForking { note.isDaemon = true }
         note.listeners = listeners(of: unit, after: note.listeners)
 
@@ -189,7 +189,7 @@ extension Observation {
     private func hasCausedOwnStop(_ unit: UnitName, _ side: Side) -> Bool {
         let state = self[unit]
         let target = set[side].target
-        guard state.active != .active, !state.jobs.wasStoppedWhileDown else { return false }
+        guard state.isOutOfService, !state.jobs.wasStoppedWhileDown else { return false }
         let isJobStopped = isTargetStopped(side) && self[target].jobs.earlierStops.isEmpty
         // For the target, the order is proof enough: when an administrator stops it, it goes down first.
         let others =
@@ -222,7 +222,7 @@ extension Observation {
                 state.triedAt < min(state.leftAt, other.leftAt)
                 && state.leftAt < other.leftAt + Self.propagation
             let wasDown = other.leftAt < state.leftAt && state.leftAt < other.triedAt
-            return other.active != .active || isJustBack || wasDown
+            return other.isOutOfService || isJustBack || wasDown
         }
         // Never blame a oneshot task or a skipped unit. Its start job can look like a stop job, and
         // this unit would wait forever for it to become active.
