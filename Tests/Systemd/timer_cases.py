@@ -123,3 +123,12 @@ def timer_without_a_first_run():
     with timers({"idle": "OnUnitActiveSec=1h", "good": "OnUnitActiveSec=1h\nOnActiveSec=1h"}) as leader:
         doctor_says(leader, "unit-timer-idle: idle.timer")
         expect("good.timer counts" not in leader.run("electctl", "doctor").stdout, "a working timer is reported")
+
+
+@pytest.mark.case
+def timer_with_a_random_delay():
+    """doctor warns about a delayed run that a hand-over would drop"""
+    delayed = "OnCalendar=daily\nRandomizedDelaySec=3h"
+    with timers({"lossy": delayed, "kept": f"{delayed}\nPersistent=true"}) as leader:
+        doctor_says(leader, "unit-timer-drops-run: lossy.timer")
+        expect("kept.timer has" not in leader.run("electctl", "doctor").stdout, "a persistent timer is reported")

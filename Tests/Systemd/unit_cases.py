@@ -398,3 +398,17 @@ def upgrade_stops_nothing():
         for machine in fleet.others(leader):
             doctor_says(machine, "(electd-leader.target > db.service > db@main.service), and has run here since")
         expect("0" not in before and processes() == before, f"{before} became {processes()}")
+
+
+@pytest.mark.case
+def daemon_that_a_kill_leaves_down():
+    """doctor warns about Restart=on-failure, and a plain kill shows that it has named the right service"""
+    rules = ("on-failure", "always")
+    units = {f"{rule}.service": ticks.unit(rule, WANTED, service=f"Restart={rule}\n") for rule in rules}
+    with installed(units) as leader:
+        is_ticking(leader, "on-failure", "always")
+        doctor_says(leader, "unit-no-restart: on-failure.service")
+        expect(findings(leader).count("unit-no-restart") == 1, findings(leader))
+        leader.run("sh", "-c", "kill $(systemctl show -P MainPID on-failure always)", check=True)
+        prints(leader, "systemctl show -P NRestarts always", "1")
+        doctor_says(leader, "on-failure.service is inactive: stopped")

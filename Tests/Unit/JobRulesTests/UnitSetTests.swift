@@ -122,4 +122,29 @@ struct UnitSetTests {
                 """
         )
     }
+
+    private func findings(on unit: UnitName, _ facts: UnitFacts) -> [UnitReport.Kind] {
+        UnitSet([target: UnitFacts(needs: [unit]), unit: facts]).limits().map(\.kind)
+    }
+
+    @Test("a daemon gets a warning if only a failure restarts it", arguments: [false, true])
+    func staysDown(isOneshot: Bool) {
+        let warned = ["no", "always", "on-success", "on-failure", "on-abort"].filter { policy in
+            var facts = UnitFacts(isOneshot: isOneshot)
+            facts.restart = RestartPolicy(policy)
+            return findings(on: "a.service", facts).contains(.staysDown)
+        }
+        #expect(warned == (isOneshot ? [] : ["on-failure", "on-abort"]))
+    }
+
+    @Test("a timer with a random delay gets a warning unless it makes up for missed runs")
+    func dropsRun() {
+        var facts = UnitFacts()
+        facts.missedRuns = .skipped
+        #expect(!findings(on: "a.timer", facts).contains(.dropsRun))
+        facts.hasRandomDelay = true
+        #expect(findings(on: "a.timer", facts).contains(.dropsRun))
+        facts.missedRuns = .madeUp
+        #expect(!findings(on: "a.timer", facts).contains(.dropsRun))
+    }
 }

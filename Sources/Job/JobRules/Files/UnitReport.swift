@@ -109,6 +109,10 @@ package struct UnitReport: Equatable, Sendable {
 
         // Known limitations that apply to a unit; see electd-limits(7).
         case outside, repeats, unfenced, mount
+        /// A change of leader drops the run of this timer that is waiting for its random delay.
+        case dropsRun = "drops-run"
+        /// The `Restart=` of this daemon leaves it down after a clean exit.
+        case staysDown = "stays-down"
         /// The main process of this init script is unknown.
         case unwatched
         /// Only a link from `systemctl add-wants` puts it into the target.

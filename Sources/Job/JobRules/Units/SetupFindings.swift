@@ -80,6 +80,15 @@ extension UnitSet {
         {
             lines.append(.init(.neverFires, unit))
         }
+        if leader.expected.contains(unit) {
+            if facts.hasRandomDelay, facts.missedRuns == .skipped {
+                lines.append(.init(.dropsRun, unit))
+            }
+            // Most daemons exit cleanly on SIGTERM, which looks like a deliberate stop.
+            if role(of: unit) == .service, !facts.isOneshot, facts.restartsOnlyAfterFailure {
+                lines.append(.init(.staysDown, unit))
+            }
+        }
         let isUsed = leader.expected.contains(unit) || !facts.triggeredBy.isEmpty
         if facts.isPromotion, isUsed, fence.isEmpty { lines.append(.init(.unfenced, unit)) }
         if unit.isMount { lines.append(.init(.mount, unit)) }

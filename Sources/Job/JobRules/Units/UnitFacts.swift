@@ -69,6 +69,8 @@ package struct UnitFacts: Equatable {
 
     /// Nil unless it is a timer with `OnCalendar=`.
     package var missedRuns: MissedRuns?
+    /// Whether a timer has `RandomizedDelaySec=`.
+    package var hasRandomDelay = false
     /// Whether systemd learns the main process from `PIDFile=`.
     package var hasPIDFile = false
     /// The units named by `Wants=`, `WantedBy=` and similar settings in this unit's own files, as
@@ -81,6 +83,8 @@ package struct UnitFacts: Equatable {
 
     package init() {}
 
+    /// Whether `Restart=` is `on-failure`, or one of its narrower variants such as `on-abort`.
+    var restartsOnlyAfterFailure: Bool { restart == .onFailure || restart == .other }
     var restartsAfterSuccess: Bool { restart == .always || restart == .onSuccess }
 
     /// Whether the unit is a task: a oneshot service that becomes inactive when its work is done.

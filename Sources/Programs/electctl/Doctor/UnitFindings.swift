@@ -40,6 +40,8 @@ struct ReportedUnit: Finding {
         case .trigger: "unit-trigger"
         case .outside: "unit-outside"
         case .repeats: "unit-timer-repeats"
+        case .dropsRun: "unit-timer-drops-run"
+        case .staysDown: "unit-no-restart"
         case .neverFires: "unit-timer-idle"
         case .unfenced: "unit-no-fence"
         case .mount: "unit-mount"
@@ -58,7 +60,7 @@ struct ReportedUnit: Finding {
             .badFence, .idleFence, .unordered, .link, .trigger, .stuck, .failedRun, .neverFires:
             true
         case .target, .member, .failing, .running, .idle, .starting, .stopping, .outside, .repeats,
-            .unfenced, .mount,
+            .unfenced, .mount, .dropsRun, .staysDown,
             .alsoEnabled, .notEnabled, .unwatched, .linkOnly:
             false
         }
@@ -105,6 +107,11 @@ struct ReportedUnit: Finding {
             "\(detail) needs \(unit), which is not a leader unit and can be active on every "
                 + "host"
         case .repeats: "\(unit) has \(detail), so each new leader can repeat its last run"
+        case .dropsRun:
+            "\(unit) has RandomizedDelaySec= without Persistent=, so a run is lost if the leader changes during its delay"
+        case .staysDown:
+            "\(unit) restarts only after a failure, so if a plain 'kill' makes it exit with status 0, "
+                + "it stays down and the job does not move"
         case .neverFires:
             "\(unit) counts from the last run on the same host, so it never fires on a new leader"
         case .unfenced:
@@ -155,6 +162,8 @@ struct ReportedUnit: Finding {
         case .repeats:
             "make the job safe to repeat; see Timers in electd-switch(8) and SCHEDULED JOBS in "
                 + "electd-limits(7)"
+        case .dropsRun: "run 'systemctl edit \(unit)', and add Persistent=true to [Timer]"
+        case .staysDown: "run 'systemctl edit \(unit)', and add Restart=always to [Service]"
         case .neverFires: "run 'systemctl edit \(unit)', and add OnActiveSec= to [Timer]"
         case .unfenced: "if it promotes a service, name that service in Fence= in electd.conf"
         case .mount: "use storage that can lock the old leader out; see DATA in electd-limits(7)"

@@ -19,7 +19,7 @@ extension UnitFacts {
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName",
             "TimersCalendar", "TimersMonotonic", "Environment", "EnvironmentFiles", "Restart",
             "RestartUSec", "Persistent", "PIDFile", "StopWhenUnneeded", "ExecStartPre",
-            "ExecStartPost",
+            "ExecStartPost", "RandomizedDelayUSec",
         ]
     )
 
@@ -85,6 +85,7 @@ extension UnitFacts {
         repetition = intervals.first {
             ["OnBootSec=", "OnStartupSec=", "OnActiveSec="].contains($0)
         }
+        hasRandomDelay = value("RandomizedDelayUSec").number > 0
         awaitsFirstRun =
             !intervals.isEmpty && repetition == nil && value("TimersCalendar").list.isEmpty
         if !value("TimersCalendar").list.isEmpty {
