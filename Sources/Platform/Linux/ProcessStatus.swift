@@ -7,6 +7,7 @@ internal import Glibc
 package struct ProcessStatus: Equatable, Sendable {
     package let process: Int32
     package let parent: Int32
+    package let session: Int32
     package let name: String
     /// Whether it waits in the kernel (state D), usually for a disk. Not even SIGKILL may end that.
     package let isInUninterruptibleSleep: Bool
@@ -27,6 +28,7 @@ package struct ProcessStatus: Equatable, Sendable {
         }
         process = Int32(value("Tgid")) ?? thread
         parent = Int32(value("PPid")) ?? 0
+        session = Int32(value("NSsid").prefix { $0 != "\t" }) ?? 0
         // A process chooses its name, and the kernel does not escape a terminal's control codes.
         name = value("Name").filter { (" "..."~").contains($0) }
         isInUninterruptibleSleep = value("State").hasPrefix("D")

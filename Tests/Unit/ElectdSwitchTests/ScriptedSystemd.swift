@@ -71,9 +71,10 @@ struct ScriptedSystemd {
         case .states(let units): tracker.recordStates(units.compactMap { listed[$0] })
         case .kernelState: tracker.recordKernelState(kernel)
         case .properties(let query, let unit):
-            let names =
+            let names: Set<String> =
                 switch query {
                 case .lastStart: LastStart.properties
+                case .mainProcess: ["MainPID"]
                 case .endedRun: UnitState.Details.properties
                 case .currentRun(let wanted): Set(wanted.map(\.rawValue))
                 }

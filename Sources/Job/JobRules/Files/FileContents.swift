@@ -113,15 +113,29 @@ extension [UnitName: UnitNote]: FileContents {
     }
 }
 
+/// Each line has a scope and a unit, and for `MovedProcesses` also their IDs. Release 0.4.0 skips
+/// such longer lines, so its guard does not kill the whole scope.
 extension Containers: FileContents {
     package init(text: String) {
         self.init()
-        for words in text.split(separator: "\n").map({ String($0).words }) where words.count == 2 {
-            owners[UnitName(words[0])] = UnitName(words[1])
+        for words in text.split(separator: "\n").map({ String($0).words }) where words.count >= 2 {
+            let scope = UnitName(words[0])
+            let unit = UnitName(words[1])
+            if words.count == 2 {
+                owners[scope] = unit
+            } else {
+                let known = Set(words.dropFirst(2).compactMap { Int32($0) })
+                moved.append(MovedProcesses(scope: scope, unit: unit, known: known))
+            }
         }
     }
 
-    package var text: String { owners.map { "\($0) \($1)" }.sorted().text }
+    package var text: String {
+        let processes = moved.filter { !$0.known.isEmpty }.map {
+            "\($0.scope) \($0.unit) " + $0.known.sorted().map(String.init).joined(separator: " ")
+        }
+        return (owners.map { "\($0) \($1)" }.sorted() + processes).text
+    }
 }
 
 extension JobBlock: FileContents {

@@ -15,11 +15,12 @@ package struct OpenGate: Equatable {
     }
 }
 
-/// The containers that are known to have been started by leader units. They run outside the control
-/// groups of those units, but must be ended with them.
+/// The work that leader units are known to have started outside their control groups, and that must
+/// be ended with them.
 package struct Containers: Equatable {
     /// Maps the scope unit of each container to the leader unit that started it.
     package var owners: [UnitName: UnitName] = [:]
+    package var moved: [MovedProcesses] = []
 
     package init() {}
 }

@@ -11,7 +11,8 @@ package enum EscapingCommand {
     ]
 
     package static let advice =
-        "change the user with User= or 'runuser -u', and start a container with "
+        "change the user with User= or 'runuser -u', use a snap's own service instead of /snap/bin, "
+        + "and start a container with "
         + "'podman run --cgroups=split' and no restart policy, as in electd-recipes(7)"
 
     package static func warning(_ unit: UnitName, way: String) -> String {

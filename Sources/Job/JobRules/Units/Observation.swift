@@ -56,6 +56,8 @@ package struct UnitState: Equatable {
     package var reloads = 0
     /// Only read for a unit that should run, and for its dependencies.
     package var details = Details()
+    /// `MainPID`. Only read for a service of the leader that is not down.
+    package var mainProcess: Int32?
     /// Only read for a promotion.
     package var lastStart = LastStart()
 

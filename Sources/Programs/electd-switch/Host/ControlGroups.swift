@@ -13,6 +13,8 @@ struct ControlGroups {
     ]
 
     private var groups: [(unit: UnitName, path: String)] = []
+    /// The scopes in which only some processes belong to the units.
+    private var sharedScopes: [(owner: MovedProcesses, path: String)] = []
 
     /// A template stands for all its instances.
     ///
@@ -20,7 +22,13 @@ struct ControlGroups {
     init(of units: [UnitName], containers: Containers = Containers(), below roots: [String] = roots)
     {
         let names = Set(units)
-        groups = Self.all(below: units.isEmpty ? [] : roots)
+        let all = Self.all(below: units.isEmpty ? [] : roots)
+        for moved in containers.moved
+        where names.contains(moved.unit) || names.contains(moved.unit.template) {
+            sharedScopes += all.filter { $0.unit == moved.scope }.map { (moved, $0.path) }
+        }
+        groups =
+            all
             .map { (unit: containers.owners[$0.unit] ?? $0.unit, path: $0.path) }
             .filter { names.contains($0.unit) || names.contains($0.unit.template) }
     }
@@ -34,8 +42,7 @@ struct ControlGroups {
         var found = [(unit: UnitName, path: String)]()
         while let slice = slices.popLast() {
             for name in entries(of: slice, onlyDirectories: true) {
-                // systemd escapes names that look like files of the kernel: `_memory.service`.
-                let unit = UnitName(name.hasPrefix("_") ? String(name.dropFirst()) : name)
+                let unit = UnitName(controlGroup: name)
                 found.append((unit, "\(slice)/\(name)"))
                 // Search only in slices, because a container may have units with the same names.
                 if unit.kind == .slice { slices.append("\(slice)/\(name)") }
@@ -62,9 +69,19 @@ struct ControlGroups {
     }
 
     /// The units that have processes.
-    var populated: Set<UnitName> { Set(groups.filter { isPopulated($0.path) }.map(\.unit)) }
+    var populated: Set<UnitName> {
+        let moved = sharedScopes.filter { owner, path in
+            // The first test spares reading the status of each process.
+            !owner.known.isDisjoint(with: processes(below: path))
+                || !processes(of: owner, below: path).isEmpty
+        }
+        return Set(groups.filter { isPopulated($0.path) }.map(\.unit) + moved.map(\.owner.unit))
+    }
 
-    var processes: [pid_t] { groups.flatMap { processes(below: $0.path) } }
+    var processes: [pid_t] {
+        groups.flatMap { processes(below: $0.path) }
+            + sharedScopes.flatMap { processes(of: $0, below: $1) }
+    }
 
     /// The threads that wait in the kernel.
     var waiting: [ProcessStatus] {
@@ -95,7 +112,29 @@ struct ControlGroups {
             // Linux before 5.14 has no cgroup.kill. Repeat this, because processes may fork.
             for _ in 0..<20 { send(SIGKILL, to: processes(below: path)) }
         }
+        for (owner, path) in sharedScopes where kill(owner, below: path) {
+            killed.insert(owner.unit)
+        }
         return killed.sorted()
+    }
+
+    /// Returns whether there was a process to kill. It repeats while new ones appear, because a
+    /// process may fork between the selection and the signal.
+    private func kill(_ owner: MovedProcesses, below path: String) -> Bool {
+        var owner = owner
+        var killed: Set<pid_t> = []
+        for _ in 0..<20 {
+            let new = processes(of: owner, below: path).filter { !killed.contains($0) }
+            if new.isEmpty { break }
+            send(SIGKILL, to: new)
+            killed.formUnion(new)
+            owner.known.formUnion(new)
+        }
+        return !killed.isEmpty
+    }
+
+    private func processes(of owner: MovedProcesses, below path: String) -> [pid_t] {
+        owner.select(from: processes(below: path).compactMap { .init(reading: $0) }).map(\.id)
     }
 
     /// Helpers have names such as `umount.nfs`, and systemd's child is `(umount)` before its exec.
@@ -119,6 +158,13 @@ struct ControlGroups {
         let own = (contents(of: "\(path)/cgroup.procs") ?? "").words.compactMap { pid_t($0) }
         return own
             + entries(of: path, onlyDirectories: true).flatMap { processes(below: "\(path)/\($0)") }
+    }
+}
+
+extension UnitName {
+    /// systemd escapes names that look like files of the kernel, as in `_memory.service`.
+    init(controlGroup name: String) {
+        self.init(name.hasPrefix("_") ? String(name.dropFirst()) : name)
     }
 }
 

@@ -5,8 +5,9 @@ import JobRules
 import Linux
 
 /// Finds work that the leader's units have started outside their control groups, where killing the
-/// unit does not reach it. There are three kinds of evidence:
+/// unit does not reach it. There are four kinds of evidence:
 ///
+/// - The unit's main process is in a scope; see `MainProcessWatch`.
 /// - A scope consists of children of the unit's processes, as after `podman run` or `su`. If it is a
 ///   container, it is ended with the unit. Any other scope may be somebody's login session.
 /// - A process of the unit is a client that has asked an engine such as Docker to run a container.
@@ -20,7 +21,7 @@ struct EscapeWatch {
     private(set) var lines: [UnitReport.Line] = []
     /// The scopes that were examined already; nil for those that are harmless.
     private var scopes: [UnitName: Origin?] = [:]
-
+    private var mainProcesses = MainProcessWatch()
     private var pollAt = Instant.zero
 
     private static let pollInterval = Span.seconds(5)
@@ -39,8 +40,9 @@ struct EscapeWatch {
         -> Containers
     {
         var containers = seen.files.containers
-        let isNeeded = seen.files.listed != nil || !lines.isEmpty || !containers.owners.isEmpty
-        guard isNeeded, pollAt <= now || !newScopes.isEmpty else { return containers }
+        let isNeeded = seen.files.listed != nil || !lines.isEmpty || containers != Containers()
+        guard isNeeded, pollAt <= now || !newScopes.isEmpty || mainProcesses.hasNewProcess(seen)
+        else { return containers }
         pollAt = now + Self.pollInterval
         let owners = ControlGroups(of: seen.all(.leader).filter(\.isService)).owners
         let present = ControlGroups.scopes
@@ -48,6 +50,7 @@ struct EscapeWatch {
         containers.owners = containers.owners.filter {
             present.contains($0.key) && newScopes[$0.key] == nil
         }
+        containers.moved = mainProcesses.update(seen, presentScopes: present)
 
         let deadline = Instant.now() + Self.timeForOldScopes
         for scope in present where scopes[scope] == nil {
@@ -69,7 +72,7 @@ struct EscapeWatch {
     }
 
     private func findings(_ owners: [pid_t: UnitName]) -> [UnitName: String] {
-        var findings: [UnitName: String] = [:]
+        var findings = mainProcesses.scopes.mapValues { "its main process has moved to \($0)" }
         for process in owners.keys.sorted().filter(Self.isEngine).prefix(Self.engineClients) {
             if let unit = owners[process], let way = Self.container(startedBy: process) {
                 findings[unit] = way

@@ -23,6 +23,8 @@ enum PropertyQuery: Equatable {
 
     /// `LastStart.properties`, for a promotion.
     case lastStart
+    /// `MainPID`, which shows whether a service has left its control group.
+    case mainProcess
     /// `UnitState.Details.properties`, which show how a run has ended.
     case endedRun
     /// These properties, one by one and in this order. Reading all properties is slow, and must not
@@ -36,10 +38,12 @@ struct PropertyCache {
     private var details: [UnitName: (sub: SubState, job: QueuedJob?, value: UnitState.Details)] =
         [:]
     private var lastStarts: [UnitName: (sub: SubState, value: LastStart)] = [:]
+    private var mainProcesses: [UnitName: (sub: SubState, value: Int32)] = [:]
 
     mutating func invalidate(_ unit: UnitName) {
         details[unit] = nil
         lastStarts[unit] = nil
+        mainProcesses[unit] = nil
     }
 
     /// A reload can change the addresses of a socket without any event for that unit.
@@ -53,6 +57,7 @@ struct PropertyCache {
     ) -> [UnitTracker.Query] {
         lastStarts = lastStarts.filter { states[$0]?.sub == $1.sub }
         details = details.filter { states[$0]?.sub == $1.sub && states[$0]?.job == $1.job }
+        mainProcesses = mainProcesses.filter { states[$0]?.sub == $1.sub }
         let units = states.sorted { $0.key < $1.key }
         var queries: [UnitTracker.Query] = []
         for (unit, _) in units where definitions.set[unit].isPromotion && lastStarts[unit] == nil {
@@ -60,6 +65,12 @@ struct PropertyCache {
         }
         for (unit, state) in units where detailed.contains(unit) && details[unit] == nil {
             queries.append(.properties(Self.query(for: unit, in: state, definitions), of: unit))
+        }
+        let services = Set(definitions.set.leader.units.filter { $0.role == .service })
+        for (unit, state) in units
+        where unit.isService && !state.isDown && mainProcesses[unit] == nil {
+            guard services.contains(unit) || services.contains(unit.template) else { continue }
+            queries.append(.properties(.mainProcess, of: unit))
         }
         return queries
     }
@@ -93,6 +104,8 @@ struct PropertyCache {
     ) {
         switch query {
         case .lastStart: lastStarts[unit] = (state.sub, LastStart(values))
+        case .mainProcess:
+            mainProcesses[unit] = (state.sub, Int32(clamping: values["MainPID"]?.number ?? 0))
         case .endedRun: details[unit] = (state.sub, state.job, .init(endedRun: values))
         case .currentRun: details[unit] = (state.sub, state.job, .init(currentRun: values))
         }
@@ -101,6 +114,9 @@ struct PropertyCache {
     func add(to states: inout [UnitName: UnitState], detailed: Set<UnitName>, in set: UnitSet) {
         for (unit, entry) in lastStarts where set[unit].isPromotion {
             states[unit]?.lastStart = entry.value
+        }
+        for (unit, entry) in mainProcesses where entry.value > 0 {
+            states[unit]?.mainProcess = entry.value
         }
         for (unit, entry) in details where detailed.contains(unit) {
             states[unit]?.details = entry.value

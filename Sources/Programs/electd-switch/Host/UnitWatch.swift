@@ -144,6 +144,8 @@ struct UnitWatch: ~Copyable {
     {
         switch query {
         case .lastStart: return try bus?.values(LastStart.properties, of: unit) ?? [:]
+        case .mainProcess:
+            return ["MainPID": try bus?.value("MainPID", in: "Service", of: unit) ?? .number(0)]
         case .endedRun: return try bus?.values(UnitState.Details.properties, of: unit) ?? [:]
         case .currentRun(let properties):
             var values: [String: BusValue] = [:]

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A job whose main process moves itself into a scope, as that of a snap does."""
+
+import pytest
+from fleet import expect, fleet
+from unit_cases import INSTALL, TICKS, cut_off, doctor_says, installed, is_ticking, prints, transferred
+
+pytestmark = pytest.mark.order(161)
+
+# systemd signals the main process, but neither its child nor the orphan.
+NAMES = ("main", "child", "orphan")
+WORK = f"setsid {TICKS} child & ({TICKS} orphan &); exec {TICKS} main"
+
+
+def job(stop):
+    launcher = "systemd-run --quiet --scope --collect --unit=snap.app"
+    return {"app.service": f"[Service]\nEnvironment=STOP={stop}\nExecStart={launcher} sh -c '{WORK}'\n{INSTALL}"}
+
+
+def is_reported(leader):
+    is_ticking(leader, *NAMES)
+    doctor_says(leader, "processes of app.service leave its control group (its main process has moved to snap.app")
+
+
+def is_known(leader):
+    """A child with its own session outlives its parent unrecognised, unless a poll has seen it."""
+    child = leader.run("pgrep", "-fx", f"{TICKS} child", check=True).stdout.strip()
+    prints(leader, "cat /run/electd-switch/containers", f" {child}")
+
+
+@pytest.mark.case
+def own_scope_ends_in_a_hand_over():
+    """the next leader starts only when the processes in the scope have ended"""
+    with installed(job(stop=0)) as leader:
+        is_reported(leader)
+        is_known(leader)
+        successor = transferred(leader)
+        is_ticking(successor, *NAMES)
+        expect(not leader.is_active("snap.app.scope"), "the scope has outlived the job")
+        successor.run("systemctl", "stop", "--no-block", "app", "snap.app.scope")
+
+
+@pytest.mark.ci
+@pytest.mark.case
+def own_scope_is_killed_without_its_guest():
+    """the guard alone kills the job's processes in time, and spares another process that has joined their scope"""
+    with installed(job(stop=10)) as leader:
+        is_reported(leader)
+        try:
+            guest = "echo 0 >/sys/fs/cgroup/system.slice/snap.app.scope/cgroup.procs && exec sleep 777"
+            leader.run("systemd-run", "--collect", "sh", "-c", guest, check=True)
+            prints(leader, "systemctl status snap.app.scope", "sleep 777")
+            leader.run("systemctl", "kill", "--signal=STOP", "electd-switch", check=True)
+            is_ticking(cut_off(leader), *NAMES)
+            leader.run("pgrep", "-fx", "sleep 777", check=True)
+        finally:
+            for machine in fleet.machines:
+                machine.run("sh", "-c", "systemctl stop --no-block app; systemctl kill --signal=KILL snap.app.scope")
