@@ -106,4 +106,31 @@ import Testing
         log.complete(&states)
         #expect(states["a"]?.jobs.wasStopped == true)
     }
+
+    @Test("a queued stop keeps its history through a new connection and the end of another job")
+    mutating func queuedStop() {
+        log.recordQueued(2, for: "db")
+        log.observeState(of: "app", isDown: true, job: 3)
+        log.recordConnection(stops: [(2, "db"), (3, "app")])
+        log.recordEnd(of: 1, for: "app", result: .canceled)
+        var states: [UnitName: UnitState] = [
+            "app": UnitState(job: .stop), "db": UnitState(job: .stop),
+        ]
+        log.complete(&states)
+        #expect(states["app"]?.jobs.earlierStops == ["db"])
+        finish(3, of: "app")
+        #expect(history(of: "app")?.wasStoppedAgain == true)
+    }
+
+    @Test("only the job under which a reload begins is a reload job", arguments: [false, true])
+    mutating func reloadJob(hasJob: Bool) {
+        log.recordQueued(1, for: "app")
+        log.observeState(of: "app", isDown: false, isReloading: true, job: hasJob ? 1 : 0)
+        var states: [UnitName: UnitState] = [
+            "app": UnitState(active: .reloading, job: hasJob ? .reload : nil)
+        ]
+        log.complete(&states)
+        finish(1, of: "app")
+        #expect(history(of: "app")?.wasStopped == !hasJob)
+    }
 }

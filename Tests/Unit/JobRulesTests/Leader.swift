@@ -85,4 +85,60 @@ struct Leader {
     }
 
     var detail: String? { seen.states.first { $0.unit == Self.job }?.detail }
+
+    var reason: DownReason? { seen.downReason(of: Self.job, .leader) }
+    var isRestarted: Bool { seen.delayBeforeStart(of: Self.job, .leader) != nil }
+
+    subscript(unit: UnitName) -> UnitState {
+        get { seen[unit] }
+        set { seen.units[unit] = newValue }
+    }
+
+    /// A stop job ends the unit. The `earlier` units had got theirs before.
+    mutating func stop(_ unit: UnitName = job, at time: UInt64 = 20, after earlier: [UnitName] = [])
+    {
+        end(unit, as: .inactive, result: .success, at: time)
+        self[unit].jobs.wasStopped = true
+        self[unit].jobs.earlierStops = earlier
+    }
+
+    mutating func saveNotes() { seen.files.notes = seen.dueNotes }
+
+    mutating func step(after delay: Span = .milliseconds(100)) -> [Supervisor.Action] {
+        now = now + delay
+        return supervisor.step(seen, at: now)
+    }
+
+    /// A copy with one change, for comparing variants of a situation.
+    func with(_ change: (inout Leader) -> Void) -> Leader {
+        var copy = self
+        change(&copy)
+        return copy
+    }
+}
+
+extension Leader {
+    static let db: UnitName = "db.service"
+
+    /// The target wants exactly these units.
+    init(members: [UnitName: UnitFacts]) {
+        self.init {
+            $0 = members
+            $0[Self.target] = UnitFacts(needs: members.keys.sorted())
+        }
+    }
+
+    /// The job has `Requires=` or `BindsTo=` on another unit.
+    init(
+        requiring unit: UnitName,
+        isBound: Bool = false,
+        _ change: (inout [UnitName: UnitFacts]) -> Void = { _ in }
+    ) {
+        self.init {
+            $0[unit] = $0[unit] ?? UnitFacts()
+            $0[Self.job] = UnitFacts(dependsOn: [unit], requires: [unit])
+            $0[Self.job]?.boundTo = isBound ? [unit] : []
+            change(&$0)
+        }
+    }
 }
