@@ -10,11 +10,13 @@ import Paxos
 import SystemPackage
 import Systemd
 
-/// The loop around the `Supervisor`: it observes, takes a step, does the actions, and waits.
+/// The main loop of electd-switch. Each turn observes the host, lets the `Supervisor` decide, performs
+/// its actions, and then waits for the next event.
 struct Companion: ~Copyable {
     private let runtime: String
     private let socket: String
-    /// Gates name the standard target's files, so a companion of another target writes none.
+    /// Whether to write missing gate drop-ins. They refer to the standard files, so they would be
+    /// wrong with a custom target or runtime directory.
     private let writesGates: Bool
     private let files: SwitchDirectory
     private let signals: SignalSource
@@ -27,7 +29,7 @@ struct Companion: ~Copyable {
     /// When to claim the hold again after an error.
     private var claimAt = Instant.zero
     private var lastError = ""
-    /// The generation of the set for which gates, fence and limits were written.
+    /// The `UnitWatch.generation` that `adoptSet` has last handled.
     private var generation = 0
     private var limits: [UnitReport.Line] = []
     private var escapes = EscapeWatch()
@@ -39,7 +41,8 @@ struct Companion: ~Copyable {
     private var failedTurns = 0
     private var readiness: HostReadiness
 
-    /// The longest wait: if nothing happens, if a new leader must be noticed, and while waiting.
+    /// How long the loop sleeps at most: normally, on a host whose follower units must notice a new
+    /// leader, and while it waits for something that causes no event.
     private static let pollInterval: (idle: Span, following: Span, polling: Span) = (
         .milliseconds(250), .milliseconds(100), .milliseconds(10)
     )
@@ -66,7 +69,8 @@ struct Companion: ~Copyable {
         lease = LeaseWatch(runtime: runtime, stopGuard: configuration.stopGuard)
     }
 
-    /// SIGTERM stops the units first; SIGUSR1 leaves them running.
+    /// Runs until a signal arrives. After SIGTERM it stops the units first, whereas SIGUSR1, which
+    /// systemd sends for a restart, leaves them running.
     mutating func run() throws(SystemError) {
         try files.write(.pid, CompanionProcess(id: CurrentProcess.id))
         notifier.finishTurn()
@@ -81,7 +85,7 @@ struct Companion: ~Copyable {
             readiness.update(seen, isSystemdSilent: units.isSystemdUnresponsive, at: .now())
             if seen.isCurrent, actions.isEmpty || actions.contains(.exit) { try publish() }
             if actions.contains(.exit) {
-                // Requests that the service manager has not read are lost with the connection.
+                // Wait for one more reply, because systemd drops unread requests when we disconnect.
                 _ = units.update(files.state)
                 return
             }
@@ -91,8 +95,9 @@ struct Companion: ~Copyable {
         }
     }
 
-    /// The order matters. A state proves an end only if the gate was closed before. The lease comes
-    /// after all that may block.
+    /// Gathers the input of the next step. The files are read before the units, because a stopped unit
+    /// stays down only if its gate was already closed. The lease is read last, so that a slow call
+    /// cannot leave it outdated.
     private mutating func observe() throws(SystemError) {
         seen.files = files.state
         seen.isCurrent = units.update(seen.files, timeout: timeout)
@@ -102,7 +107,7 @@ struct Companion: ~Copyable {
         if seen.isCurrent, generation != units.generation { try adoptSet() }
         if seen.isCurrent { try examineProcesses() }
         failedTurns = units.error == nil ? 0 : failedTurns + 1
-        // During a reload the service manager is busy for a moment.
+        // Do not warn at once, because systemd is briefly unresponsive during each reload.
         if failedTurns == 25, let error = units.error {
             log(.warning, "cannot read the state of the units: \(error)")
         }
@@ -115,8 +120,8 @@ struct Companion: ~Copyable {
         seen.environments = lease.environments(seen.lease)
     }
 
-    /// How long a call to systemd may take. A turn has several, and must miss neither the watchdog
-    /// nor the time to stop the units.
+    /// How long a call to systemd may take. A turn makes several calls, and must still finish before
+    /// the watchdog expires or the units have to stop.
     private var timeout: Span {
         let longest = min(.seconds(2), (notifier.watchdogInterval ?? .seconds(4)) / 2)
         guard seen.files.listed != nil else { return longest }
@@ -130,13 +135,15 @@ struct Companion: ~Copyable {
             try files.write(.containers, containers)
             seen.files.containers = containers
         }
-        // Its children may still hold the port. Without them, the script is restarted as after any crash.
+        // A dead daemon's children may still hold its port. Once they are gone, the init script is
+        // restarted as after any other crash.
         for unit in scripts.update(seen, at: .now()) {
             log(.warning, "the main process of \(unit) has died: killing its other processes")
             ControlGroups(of: [unit]).kill()
         }
     }
 
+    /// Updates everything that depends on the definitions of the units, after those have changed.
     private mutating func adoptSet() throws(SystemError) {
         generation = units.generation
         limits = seen.set.limits(runtime: runtime)
@@ -209,7 +216,7 @@ struct Companion: ~Copyable {
         case .inherit(let names):
             try files.write(.inherited, names)
             try files.remove(.upgraded)
-            // The generator has held back the lines for new members.
+            // During the upgrade, the generator has left out the drop-ins of new leader units.
             if seen.files.isUpgraded { units.reload() }
         case .letGo: dropHold()
         case .log(let text): log(.notice, text)
@@ -218,6 +225,7 @@ struct Companion: ~Copyable {
         }
     }
 
+    /// Writes the report for the daemon and electctl, and the line that `systemctl status` shows.
     private mutating func publish() throws(SystemError) {
         stuck.update(seen, at: .now())
         if seen.files.listed == nil {
@@ -280,7 +288,7 @@ struct Companion: ~Copyable {
         if let lease = seen.lease {
             let isOpen = seen.files.gates[.leader] != nil
             let now = Instant.now()
-            // A renewal that comes late causes no event.
+            // Poll for an overdue renewal of the lease, because no event announces it.
             if !isOpen, lease.stopAt <= now { limit = Self.pollInterval.polling }
             limit = min(limit, (isOpen || now < lease.stopAt ? lease.stopAt : lease.killAt) - now)
         }

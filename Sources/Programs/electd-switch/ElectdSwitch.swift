@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The companion is a separate process, so the daemon itself needs no right to start units, and
+// electd-switch is a separate process, so the daemon itself needs no right to start units, and
 // units are stopped in time even if the daemon has died or hangs. With --guard it is a second
 // process, which kills units that outlast the lease.
 
@@ -13,9 +13,10 @@ import JobRules
 import Linux
 import SystemPackage
 
-/// The `main` of the companion, the guard and the generator.
+/// The `main` of electd-switch, the guard and the generator.
 package func runSwitch() { ElectdSwitch.main() }
 
+/// The command line, which selects whether this process is electd-switch, the guard or the generator.
 struct ElectdSwitch: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "electd-switch",
@@ -83,8 +84,8 @@ struct ElectdSwitch: ParsableCommand {
             return runToEnd(try Configuration(readingFrom: config))
         } catch {
             log(.error, error.description)
-            // A guard with default times is better than none. But the default lease belongs to the
-            // cluster of the default file.
+            // A guard with default settings is better than none. However, it must know the runtime
+            // directory, or it could watch the lease of another cluster.
             let isDefault = config == nil || config == Configuration.defaultPath
             let runtime =
                 error.runtimeDirectory ?? (isDefault ? Instance.current.runtimeDirectory : nil)

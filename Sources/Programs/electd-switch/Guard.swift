@@ -8,14 +8,15 @@ import Linux
 import SystemPackage
 import Systemd
 
-/// The loop around `GuardRules`: it kills the units of the leader shortly before the lease ends.
+/// The main loop of electd-guard.service, which kills the leader units shortly before the lease ends.
+/// It only performs what `GuardRules` decides.
 struct Guard: ~Copyable {
     private let files: SwitchDirectory
     private let runtime: String
     private var lease: LeaseWatch
     private var rules = GuardRules()
 
-    /// A new guard is at work after this time. It is shorter than `TimeoutStopSec=`.
+    /// How long systemd may need to restart the guard. This must be shorter than `TimeoutStopSec=`.
     private static let restartTime = Span.milliseconds(1500)
 
     init(runtime: String, stopGuard: Span?) throws(SystemError) {
@@ -24,8 +25,9 @@ struct Guard: ~Copyable {
         lease = LeaseWatch(runtime: runtime, stopGuard: stopGuard)
     }
 
-    /// Returns after SIGTERM, but not while a kill is near: the next guard would come too late. The
-    /// watchdog sends that signal too, and after a pause of the host it expires with the lease.
+    /// Runs until SIGTERM, but first completes a kill for which a restarted guard would be too late.
+    /// That matters after the host has been suspended: systemd's watchdog, which also sends SIGTERM,
+    /// then expires together with the lease.
     mutating func run() throws(SystemError) {
         let signals = try SignalSource([SIGTERM])
         var timer = try BootTimer()
@@ -49,7 +51,7 @@ struct Guard: ~Copyable {
             )
             try perform(actions)
             if isEnding {
-                // A later time than before means that the lease is being renewed.
+                // If the deadline has moved, the lease is being renewed, and it is safe to exit.
                 guard hasListedUnits, let killAt = times?.killAt, killAt <= awaitedKill ?? killAt,
                     killAt < .now() + Self.restartTime
                 else { return }
@@ -108,22 +110,22 @@ struct Guard: ~Copyable {
         )
     }
 
-    /// Returns the states of the units; nil unless systemd has replied.
+    /// Asks systemd to stop the units, and returns their states; nil if systemd has not replied.
     private func stop(_ units: [UnitName], unlessStarting spared: [UnitName] = []) -> [UnitName:
         UnitState]?
     {
         guard let bus = try? UnitBus(limit: .milliseconds(100)) else { return nil }
         if !spared.isEmpty {
-            // Two calls share the time of one.
+            // Halve the timeout, so that the extra call cannot delay a kill.
             bus.setLimit(.milliseconds(50))
             guard let found = states(of: spared, bus) else { return nil }
             if found.values.contains(where: \.isStarting) { return found }
         }
         let reachesVital = files.report?.all(.vital, .link).isEmpty == false
-        // This process may be late, and the gate open again.
+        // If the guard has stalled, electd-switch may have reopened the gate under a new lease.
         guard !files.has(.permitted) else { return nil }
         for unit in units { try? bus.stop(unit, alone: reachesVital) }
-        // Requests that the service manager has not read are lost with the connection.
+        // Waiting for this reply also ensures that systemd has read the requests before we disconnect.
         return states(of: [Instance.current.target(.leader)] + units, bus)
     }
 

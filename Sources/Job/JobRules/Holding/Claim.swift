@@ -40,6 +40,7 @@ package struct HoldNews: Equatable {
 struct Claim {
     enum Method { case hold, keepHold, holdAddress }
 
+    /// The facts of one step that apply to all programs alike.
     struct Terms {
         var lease: JobControl.Lease?
         /// The deadline for a program that is asked to stop now; nil if programs may keep working.

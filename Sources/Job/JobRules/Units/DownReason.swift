@@ -14,6 +14,7 @@
 
 import ElectTypes
 
+/// Why a unit that should run does not.
 enum DownReason: Equatable {
     /// systemd has not tried to start the unit since the gate opened. For example, it was enabled
     /// later, was skipped while the gate was closed, or is waiting for a unit that has failed.

@@ -12,6 +12,7 @@
 
 import ElectTypes
 
+/// Records whether a promotion may be in effect.
 package enum Marker: Equatable {
     /// The start with this invocation ID is not in effect, but the unit can start again at any
     /// time.

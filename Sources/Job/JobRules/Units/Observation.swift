@@ -5,8 +5,10 @@ package import ElectTypes
 /// The state of a unit: what systemd says, and what the kernel says.
 @dynamicMemberLookup
 package struct UnitState: Equatable {
+    /// The kind of check that has prevented a start, such as `ConditionPathExists=`.
     package enum Refusal: String { case condition, assertion }
 
+    /// How the main process of a service has ended.
     package enum MainExit {
         /// The process exited with a status that the unit accepts as success. The stop command may
         /// still have failed afterwards because nothing was left to stop, for example after an
@@ -15,6 +17,7 @@ package struct UnitState: Equatable {
         case failure, signal
     }
 
+    /// The properties that describe the unit's last run. They cost an extra call to systemd.
     package struct Details: Equatable {
         /// When systemd last tried to start the unit, when the unit last left the active state, and
         /// when it finished stopping. All are in microseconds of `CLOCK_MONOTONIC`.

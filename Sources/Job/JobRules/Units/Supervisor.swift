@@ -19,6 +19,7 @@ import Paxos
 // again, and then renames the file. The guard removes `opening` when the lease ends, so a late
 // rename fails.
 
+/// Starts, restarts and stops the units of this host as its leadership changes.
 package struct Supervisor {
     package enum Action: Equatable {
         /// Writes the file `units`, which lists the leader units that may be running. Nil removes

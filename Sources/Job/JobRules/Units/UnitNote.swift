@@ -9,6 +9,7 @@ package import ElectTypes
 /// Facts about a unit that systemd forgets. They are kept in the file `notes`, so that they survive
 /// a restart of electd-switch.
 package struct UnitNote: Equatable {
+    /// electd's conclusion about how one run of the unit has ended.
     package struct End: Equatable {
         /// The raw values are stored in the file. Release 0.3.0 reads every value except `true` as
         /// a failure.

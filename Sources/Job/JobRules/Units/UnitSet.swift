@@ -9,6 +9,7 @@ package import ElectTypes
 ///      electd-leader.target ──▶ postgresql.service ──▶ postgresql@15-main.service
 ///                           ──▶ backup.timer ──▶ backup.service
 package struct UnitSet {
+    /// The units of one `Side`.
     package struct Group {
         package var target: UnitName = ""
         /// All units of the group except the target. A template stands for all its instances.

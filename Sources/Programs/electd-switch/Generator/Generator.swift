@@ -7,7 +7,7 @@ import Linux
 
 /// Gives units their gates before systemd loads them (systemd.generator(7)), so that not even the
 /// first `systemctl enable --now` starts one on the wrong host. It applies the rules of `UnitSet` to
-/// files. The companion applies them to what systemd has loaded, and adds the missing gates.
+/// files. electd-switch applies them to what systemd has loaded, and adds the missing gates.
 struct Generator {
     private(set) var dropIns: [UnitName: [DropIn]] = [:]
     /// The clusters in which a member of the leader's target is enabled.
@@ -26,7 +26,7 @@ struct Generator {
         {
             instancesWithJob.append(instance)
         }
-        // During an upgrade the old companion still runs, and would stop a member that is new to it.
+        // During an upgrade the old electd-switch still runs, and would stop a member that is new to it.
         let oldMembers = contents(of: root + instance.path(of: .upgraded)).map(
             [UnitName].init(text:)
         )
@@ -39,8 +39,8 @@ struct Generator {
             let early = Self.units(before: addresses, files.facts)
             for unit in members where oldMembers?.contains(unit) ?? true {
                 var text = "[Unit]\nPartOf=\(set[side].target)\nStartLimitIntervalSec=0\n"
-                // An address is there before the programs that use it, and goes after them. Other
-                // types of units precede all services, so the same order would be a cycle.
+                // Services start after the virtual IPs that they may bind. Sockets, timers and mounts
+                // precede all services, so the same ordering would create a cycle for them.
                 if unit.isService, !addresses.isEmpty, !early.contains(unit) {
                     text += "After=\(addresses.joined(separator: " "))\n"
                 }
@@ -98,20 +98,20 @@ struct Generator {
         return addresses + search(from: addresses + ["basic.target"]) { earlier[$0] ?? [] }.units
     }
 
-    /// A service without `Restart=` runs again a second after it has ended.
+    /// The lines that restart a service one second after it has ended, unless it has its own `Restart=`.
     ///
     /// - Parameter isGenerated: whether another generator adds its `ExecStart=`.
     private static func restart(_ own: UnitText, isGenerated: Bool) -> String {
         guard own["Restart"] == nil else { return "" }
         // systemd refuses `always` for a oneshot, which is the default type without ExecStart=.
-        // A script needs it: systemd does not know the main process, and takes a crash for a success.
+        // An init script needs `always`, because without a main process its crash looks like a success.
         let isOneshot = own["Type"] == "oneshot" || (own["ExecStart"] == nil && !isGenerated)
         let mode = isOneshot ? "on-failure" : "always"
         return "[Service]\nRestart=\(mode)\n" + (own["RestartSec"] == nil ? "RestartSec=1s\n" : "")
     }
 
     func write(to directory: String) {
-        // So electd misses a companion that has never run.
+        // This file tells the daemon to expect electd-switch, even if that has never started.
         for instance in instancesWithJob {
             _ = try? Directory.open(directory).create(instance.jobMark, mode: 0o644)
         }

@@ -3,7 +3,8 @@
 import JobRules
 import Linux
 
-/// The units of a host as far as files show them. The output of other generators is not known yet.
+/// Reads the unit files of this host for the generator, which runs before systemd can be asked. Other
+/// generators run at the same time, so their units are inferred from fstab, init scripts and quadlets.
 struct UnitFiles {
     /// In the order of systemd.unit(5). `system.control` is left out: it has only resource limits,
     /// which must not make an instance differ from its template.
@@ -19,11 +20,11 @@ struct UnitFiles {
 
     private(set) var texts: [UnitName: UnitText] = [:]
     private(set) var facts: [UnitName: UnitFacts] = [:]
-    /// Their `[Install]` counts without `systemctl enable`.
+    /// The services that Podman generates. Their `[Install]` takes effect without `systemctl enable`.
     private(set) var quadlets: Set<UnitName> = []
     /// The services that systemd makes from SysV scripts.
     private(set) var scripts: Set<UnitName> = []
-    /// The paths of each file or directory name, the one that counts first.
+    /// All paths at which each file or directory name was found, in the order of precedence.
     private var paths: [String: [String]] = [:]
     private var aliases: [UnitName: UnitName] = [:]
 
@@ -141,7 +142,7 @@ struct UnitFiles {
                 guard word.contains(where: { $0 == "%" || $0 == "/" }) else {
                     return aliases[name] ?? name
                 }
-                // Other specifiers are left to the companion.
+                // Other specifiers are left to electd-switch.
                 return name.instance == "%i" ? unit.instance.map(name.with) : nil
             }
         }

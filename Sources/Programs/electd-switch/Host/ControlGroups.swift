@@ -4,10 +4,10 @@ import Glibc
 import JobRules
 import Linux
 
-/// Through its control group the kernel shows and kills all processes of a unit, without the service
-/// manager or a bus.
+/// Lists and kills the processes of units through their control groups. This needs only the kernel, so
+/// it works even if systemd hangs.
 struct ControlGroups {
-    /// cgroup v2 alone, v2 beside v1, and the tree of systemd in v1.
+    /// Where systemd keeps its groups with the unified, the hybrid and the legacy hierarchy.
     private static let roots = [
         "/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd",
     ]
@@ -18,7 +18,7 @@ struct ControlGroups {
 
     /// A template stands for all its instances.
     ///
-    /// - Parameter containers: Their scopes count as groups of the units that have started them.
+    /// - Parameter containers: The work outside these groups that also belongs to the units.
     init(of units: [UnitName], containers: Containers = Containers(), below roots: [String] = roots)
     {
         let names = Set(units)
@@ -143,7 +143,7 @@ struct ControlGroups {
         return name.contains("umount") || name.hasPrefix("fusermount")
     }
 
-    /// The kernel's own answer includes subgroups that cannot be listed. cgroup v1 has none.
+    /// Prefers `cgroup.events`, which also covers subgroups that we may not list. cgroup v1 lacks that file.
     private func isPopulated(_ path: String) -> Bool {
         contents(of: "\(path)/cgroup.events")?.contains("populated 1")
             ?? !processes(below: path).isEmpty

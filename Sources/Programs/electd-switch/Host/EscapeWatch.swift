@@ -13,6 +13,7 @@ import Linux
 /// - A process of the unit is a client that has asked an engine such as Docker to run a container.
 /// - A container appeared while a oneshot was starting, as with `docker compose up -d` in a script.
 struct EscapeWatch {
+    /// The unit that has created a scope. Without proof, only their timing links the two.
     private struct Origin {
         var unit: UnitName
         var isProved: Bool

@@ -4,7 +4,8 @@ import Systemd
 import JobRules
 import Linux
 
-/// The gates that the generator cannot make. They are in /etc, so that they apply at the next boot.
+/// Writes the gate drop-ins for units that the generator has missed, such as those of other generators.
+/// They go into /etc, so that they already apply during the next boot.
 struct GateFiles {
     let instance: Instance
     /// The second directory is used if the first is read-only.
@@ -19,8 +20,8 @@ struct GateFiles {
 
         """
 
-    /// The units that have any gate, without the generator's templates. systemd may not have loaded
-    /// them.
+    /// The units that have a gate drop-in, except the generator's templates. They must be looked up by
+    /// name, because systemd does not show the dependencies of a unit that it has not loaded.
     var units: [UnitName] {
         let names = Side.allCases.map { DropIn.gate($0, of: "", in: instance).name }
         return directories.flatMap { units(with: name, in: $0) }
@@ -55,14 +56,15 @@ struct GateFiles {
         return hasChanged
     }
 
-    /// Makes all gates outlast the package, and names their units.
+    /// Copies all gates to /etc before the package is removed, so that their units do not start on
+    /// every host afterwards, and prints how to unblock each unit.
     func keep(_ set: UnitSet) {
         var gates = set.missingGates.filter { $0.key.virtualIP == nil }
         for unit in units(with: name, in: directories[0]) {
             gates[unit] = contents(of: "\(directories[0])/\(unit).d/\(name)")
         }
         for (unit, text) in gates.sorted(by: { $0.key < $1.key }) {
-            // The other lines name files of the package.
+            // Keep only the condition, because the other lines refer to files of the package.
             let lines = text.split(separator: "\n").filter { $0.hasPrefix("ConditionPathExists=") }
             let lasting = "\(Self.comment)[Unit]\n\(lines.joined(separator: "\n"))\n"
             do {

@@ -10,7 +10,7 @@ import SystemPackage
 struct HostReadiness: ~Copyable {
     private let reporter: ReadyReporter
     private(set) var failures: UnitFailures
-    /// Only open while there are addresses.
+    /// Reports changes of network interfaces; nil unless the job has a virtual IP.
     private var links: InterfaceChanges?
     /// The last known interface of each address unit. A network manager may remove the addresses of
     /// an interface that has lost its carrier.

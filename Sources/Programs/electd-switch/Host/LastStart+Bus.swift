@@ -11,7 +11,8 @@ extension LastStart {
         "ExecStop", "ExecStopPost", "SuccessExitStatus",
     ]
 
-    /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
+    /// Works out from the `properties` how far a promotion and its demotion have got; see
+    /// org.freedesktop.systemd1(5).
     init(_ values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
         func hasSucceeded(_ command: BusValue) -> Bool {

@@ -14,6 +14,7 @@ extension LeaseTimes {
     }
 }
 
+/// Reads this host's lease from the lease page, and builds the environment variables of the units.
 struct LeaseWatch: ~Copyable {
     private let runtime: String
     private let stopGuard: Span?
@@ -52,7 +53,7 @@ struct LeaseWatch: ~Copyable {
         askAt = .now() + .milliseconds(50)
     }
 
-    /// The variables for the units of this host; none while it is unsure.
+    /// The variables for the units of this host; empty while it does not know who leads.
     mutating func environments(_ times: LeaseTimes?) -> [Side: String] {
         guard let status, let fields = page?.read(), fields.clusterID == clusterID else {
             return [:]

@@ -9,7 +9,8 @@ import SystemPackage
 /// systemd calls such a service running, because it does not know the main process.
 ///
 /// `GuessMainPID=` would stop a healthy service after a wrong guess, or after a reload that replaces the
-/// daemon. So the same guess counts here only if a PID file confirms it, and that file names any successor.
+/// daemon. electd therefore trusts its own guess only if a PID file confirms it, and reads that file
+/// again to find a replacement.
 struct ScriptWatch {
     private struct Daemon {
         var process: pid_t
@@ -76,7 +77,7 @@ struct ScriptWatch {
                 )
                 continue
             }
-            // systemd sees an empty unit by itself.
+            // systemd notices by itself when a unit has no process left.
             if processes.isEmpty { continue }
             let since = daemon.missingSince ?? now
             daemons[unit]?.missingSince = since

@@ -3,7 +3,8 @@
 import JobRules
 import Linux
 
-/// Finds the processes that keep a unit from ending, because they wait in the kernel.
+/// Finds the processes that keep a unit from ending, because they are in uninterruptible sleep, for
+/// example on a dead disk. The report names them, since not even SIGKILL helps.
 struct StuckProcesses {
     private(set) var lines: [UnitReport.Line] = []
     private var waiting: [ProcessStatus] = []

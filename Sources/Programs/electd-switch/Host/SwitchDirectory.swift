@@ -6,7 +6,7 @@ import JobRules
 import Linux
 import Systemd
 
-/// Reads and writes the files of `SwitchFile`, for the companion and the guard.
+/// Reads and writes the files of `SwitchFile`, for electd-switch and the guard.
 struct SwitchDirectory: ~Copyable {
     private let directory: Directory
     private let undo: Directory
@@ -115,7 +115,7 @@ struct SwitchDirectory: ~Copyable {
         groups.kill()
         for _ in 0..<50 {
             if killed.isDisjoint(with: groups.processes) {
-                // The guard and the companion may both be here.
+                // The guard and electd-switch may both be here.
                 _ = try? directory.create(SwitchFile.fenced.rawValue, mode: 0o644)
                 return log(
                     .warning,

@@ -31,13 +31,15 @@ struct TimerStamps {
         }
     }
 
-    /// Called before the timers start. One without its own `Persistent=` has nothing to make up.
+    /// Sets the stamps before the timers start. A timer without its own `Persistent=` gets the present
+    /// time, so that it does not make up for a missed run.
     func prepare(_ set: UnitSet) {
         learn(set)
         for timer in timers(of: set, .skipped) { stamp(of: timer).set(to: StampFile.now) }
     }
 
-    /// An administrator who stops such a timer for a while expects its runs to be skipped.
+    /// Keeps the stamp of a stopped timer current unless it has its own `Persistent=`. Otherwise it
+    /// would fire as soon as the administrator starts it again.
     func skipWhileStopped(_ seen: Observation) {
         for timer in timers(of: seen.set, .skipped) where seen[timer].isDown {
             stamp(of: timer).set(to: StampFile.now)

@@ -23,7 +23,7 @@ extension UnitFacts {
         ]
     )
 
-    /// - Parameter values: the `properties`, as in org.freedesktop.systemd1(5).
+    /// Reads a unit's definition from its `properties`; see org.freedesktop.systemd1(5).
     init(of unit: UnitName, _ values: [String: BusValue]) {
         func value(_ name: String) -> BusValue { values[name] ?? .list([]) }
         func names(_ properties: [String]) -> [UnitName] { properties.flatMap { value($0).units } }
@@ -33,7 +33,7 @@ extension UnitFacts {
         load = LoadState(value("LoadState").text)
         dependents = names(Self.stops + ["Triggers"])
         if value("Accept").number == 1 {
-            // Each connection is a new instance.
+            // Such a socket starts a new instance for each connection, so manage the template.
             let template: UnitName = "\(unit.prefix)@.service"
             dependents = dependents.filter { $0.template != template } + [template]
         }

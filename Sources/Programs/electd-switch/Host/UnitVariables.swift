@@ -15,10 +15,10 @@ struct UnitVariables {
         names = "ELECTD_CLUSTER=\(checked(cluster))\nELECTD_LEADER=\(checked(leader))\n"
     }
 
-    /// For the leader.
+    /// The variables for leader units. The epoch is their fencing token.
     func text(epoch: UInt64) -> String { "\(names)ELECTD_EPOCH=\(epoch)\n" }
 
-    /// For a follower, with the address of the leader.
+    /// The variables for follower units, which include the leader's address.
     func text(address: String) -> String {
         let host = (try? Endpoint(address))?.host
         return """
