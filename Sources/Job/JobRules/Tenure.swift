@@ -54,21 +54,21 @@ package struct Tenure {
 
     /// The default grace period when only one watching process is left. It is short, because that
     /// process may be killed too.
-    private static let loneWatch = Span.milliseconds(100)
+    private static let unguardedGrace = Span.milliseconds(100)
     /// The default grace period otherwise. An expiring lease cuts it short, and in a hand-over
     /// `letGoBy` applies instead.
     package static let timeToStop = Span.seconds(10)
 
     /// Records a reading of the lease page.
     ///
-    /// - Parameter leads: The epoch on the page if it says `leader`; otherwise nil.
-    package mutating func see(
-        leads: UInt64?,
+    /// - Parameter leaderEpoch: The epoch on the page if it says `leader`; otherwise nil.
+    package mutating func recordLease(
+        leaderEpoch: UInt64?,
         writtenAt: Instant,
         validUntil: Instant,
         at now: Instant
     ) {
-        guard leads == epoch else { return lose(at: now) }
+        guard leaderEpoch == epoch else { return lose(at: now) }
         self.writtenAt = writtenAt
         self.validUntil = validUntil
     }
@@ -92,7 +92,7 @@ package struct Tenure {
         if letGoBy != nil { end(.handOver, at: now) }
         if now >= endBy { end(.notRenewed, at: now) }
         guard cause != nil else { return .run(until: endBy) }
-        let timeout = cause == .unguarded ? grace ?? Self.loneWatch : grace ?? Self.timeToStop
+        let timeout = cause == .unguarded ? grace ?? Self.unguardedGrace : grace ?? Self.timeToStop
         return .end(killAt: min(killBy, letGoBy.map { $0 - killAhead } ?? endingSince + timeout))
     }
 }

@@ -99,8 +99,8 @@ struct ElectdSwitch: ParsableCommand {
         let stopGuard = configuration.stopGuard
         if isGuard { return runGuard(runtime: runtime, stopGuard) }
         do throws(SystemError) {
-            var companion = try Companion(configuration, target: target.map { UnitName($0) })
-            try companion.run()
+            var loop = try SwitchLoop(configuration, target: target.map { UnitName($0) })
+            try loop.run()
             return .success
         } catch {
             log(.error, "\(error)")

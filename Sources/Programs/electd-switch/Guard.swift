@@ -32,20 +32,21 @@ struct Guard: ~Copyable {
         let signals = try SignalSource([SIGTERM])
         var timer = try BootTimer()
         let notifier = Notifier()
-        let lists = DirectoryChanges(SwitchFile.directory(runtime: runtime))
+        let switchDirectoryChanges = DirectoryChanges(SwitchFile.directory(runtime: runtime))
         // If a lease ends early, electd replaces its status files right after the page.
-        let answers = DirectoryChanges(runtime)
+        let statusChanges = DirectoryChanges(runtime)
         var isEnding = false
         var awaitedKill: Instant?
         while true {
             if try signals.next() != nil { isEnding = true }
-            let isWoken = [lists.clear(), answers.clear()] == [true, true]
+            let getsNotifications =
+                [switchDirectoryChanges.clear(), statusChanges.clear()] == [true, true]
             let hasListedUnits = files.has(.units)
             let times = lease.times()
             let actions = rules.step(
                 hasListedUnits: hasListedUnits,
                 lease: times,
-                isWoken: isWoken,
+                getsNotifications: getsNotifications,
                 isUnattended: hasListedUnits && StopRequest(in: runtime) == .unattended,
                 at: .now()
             )
@@ -61,8 +62,9 @@ struct Guard: ~Copyable {
             timer.acknowledge()
             try timer.arm(at: min(rules.deadline, notifier.due))
             waitForInput(at: [
-                signals.descriptor.rawValue, timer.descriptor.rawValue, lists.descriptor,
-                hasListedUnits ? answers.descriptor : nil,
+                signals.descriptor.rawValue, timer.descriptor.rawValue,
+                switchDirectoryChanges.descriptor,
+                hasListedUnits ? statusChanges.descriptor : nil,
             ])
         }
     }
@@ -74,16 +76,16 @@ struct Guard: ~Copyable {
             case .readFiles: try perform(rules.end(files.state))
             case .kill(let units, let due): kill(units, due: due)
             case .removeAddresses(let units):
-                for (_, address) in floatingAddresses(of: units) { try? address.remove() }
+                for (_, address) in remainingVirtualIPs(of: units) { try? address.remove() }
             case .fence: files.fence()
             case .stop(let units): if stop(units) != nil { rules.recordStop() }
-            case .stopForCompanion(let spares): stopForCompanion(sparesPromotion: spares)
+            case .stopInPlaceOfSwitch(let spares): stopInPlaceOfSwitch(sparesPromotion: spares)
             case .retract: try files.removeVerdict()
             }
         }
     }
 
-    private func stopForCompanion(sparesPromotion: Bool) {
+    private func stopInPlaceOfSwitch(sparesPromotion: Bool) {
         let state = files.state
         let spared = sparesPromotion ? state.promoted : []
         let states = stop(state.listed ?? [], unlessStarting: spared)
@@ -98,7 +100,7 @@ struct Guard: ~Copyable {
     }
 
     private func kill(_ units: [UnitName], due: Instant?) {
-        let killed = ControlGroups(of: units, containers: files.containers).kill()
+        let killed = ControlGroups(of: units, escapedWork: files.escapedWork).kill()
         guard !killed.isEmpty else { return }
         let late = due.map { Instant.now() - $0 } ?? .zero
         let remark =

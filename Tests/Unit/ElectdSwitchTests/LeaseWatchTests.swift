@@ -40,8 +40,13 @@ struct LeaseWatchTests {
     func keepsTheJob() throws {
         let (before, after) = try times { _ in }
         var rules = GuardRules()
-        _ = rules.step(hasListedUnits: true, lease: before, isWoken: true, at: .now())
-        let actions = rules.step(hasListedUnits: true, lease: after, isWoken: true, at: .now())
+        _ = rules.step(hasListedUnits: true, lease: before, getsNotifications: true, at: .now())
+        let actions = rules.step(
+            hasListedUnits: true,
+            lease: after,
+            getsNotifications: true,
+            at: .now()
+        )
         #expect(actions.isEmpty)
         #expect(rules.deadline == before.killAt)
     }

@@ -33,7 +33,7 @@ import Testing
         note.cause = nil
         note.listeners = .init(start: 7, addresses: ["x", "y"])
         check(["b": note], "b 5 true false 6 true listeners 7 x y\n")
-        #expect(CompanionProcess(id: 12).text == "12\n" && CompanionProcess(text: "12\n").id == 12)
+        #expect(SwitchProcess(id: 12).text == "12\n" && SwitchProcess(text: "12\n").id == 12)
         let names = [["handover"], ["handover", "stopping"], ["handover", "unattended"]]
         #expect(StopRequest.allCases.map(\.fileNames) == names)
         #expect(names.map { StopRequest(exists: $0.contains) } == StopRequest.allCases)
@@ -138,7 +138,7 @@ import Testing
         func hasJob(_ text: String, isConnected: Bool = false, generator: Bool?) -> Bool {
             files.recordReport(
                 UnitReport(text: text),
-                isCompanionConnected: isConnected,
+                isSwitchConnected: isConnected,
                 generatorFoundJob: generator
             )
             #expect(files.report == UnitReport(text: text))

@@ -20,7 +20,7 @@ import Testing
                 isUnattended: true,
                 at: .zero + .seconds($0)
             )
-            .contains(.stopForCompanion(sparesPromotion: false))
+            .contains(.stopInPlaceOfSwitch(sparesPromotion: false))
         }
         #expect(first == interruptsAt)
     }

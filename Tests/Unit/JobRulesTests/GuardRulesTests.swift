@@ -15,7 +15,9 @@ struct GuardRulesTests {
     func wakesForKill() {
         var rules = GuardRules()
         #expect(
-            rules.step(hasListedUnits: true, lease: lease, isWoken: true, at: ms(1)) == [.retract]
+            rules.step(hasListedUnits: true, lease: lease, getsNotifications: true, at: ms(1)) == [
+                .retract
+            ]
         )
         #expect(rules.deadline == lease.killAt)
         #expect(rules.step(hasListedUnits: true, lease: lease, at: ms(100)) == [])
@@ -28,7 +30,7 @@ struct GuardRulesTests {
     func killsAgain() {
         var rules = GuardRules()
         func step(hasListedUnits: Bool = true, at now: Instant) -> [GuardRules.Action] {
-            rules.step(hasListedUnits: hasListedUnits, lease: nil, isWoken: true, at: now)
+            rules.step(hasListedUnits: hasListedUnits, lease: nil, getsNotifications: true, at: now)
         }
         #expect(step(at: ms(1000)) == [.close, .readFiles, .retract])
         #expect(step(at: ms(1001)) == [])
@@ -45,7 +47,7 @@ struct GuardRulesTests {
             var rules = GuardRules()
             return rules.step(hasListedUnits: true, lease: lease, isUnattended: true, at: now)
         }
-        #expect(actions(at: ms(799)) == [.close, .stopForCompanion(sparesPromotion: true)])
+        #expect(actions(at: ms(799)) == [.close, .stopInPlaceOfSwitch(sparesPromotion: true)])
         #expect(actions(at: ms(800)) == [])
     }
 

@@ -17,7 +17,7 @@ import Testing
 
     private func beginsWithHold(_ effects: [JobControl.Effect]) -> Bool {
         guard case .ask(.update(let job)) = effects.first else { return false }
-        return job.isHeld && effects.contains(.reply(HoldNews(state: .held, epoch: 1), to: 7))
+        return job.isHeld && effects.contains(.reply(HoldUpdate(state: .held, epoch: 1), to: 7))
     }
 
     @Test("the replica learns of a hold first, also when an overdue program may work again")
@@ -40,7 +40,7 @@ import Testing
     func withdrawal() {
         _ = holdByProgram()
         let effects = host.change { $0.jobs.withdraw() }
-        #expect(effects.first == .reply(HoldNews(state: .lost, epoch: 1), to: 7))
+        #expect(effects.first == .reply(HoldUpdate(state: .lost, epoch: 1), to: 7))
         #expect(host.jobs.connections == [])
     }
 

@@ -75,7 +75,7 @@ final class JobHost {
     }
 
     func report(for time: Span? = nil) {
-        for _ in 0..<2 { state(CompanionWatch.name, for: time) }
+        for _ in 0..<2 { state(SwitchLiveness.name, for: time) }
     }
 
     /// Checks that this host becomes unready after exactly that time.

@@ -79,9 +79,9 @@ struct Leader {
         return starts(within: 0)
     }
 
-    mutating func restartCompanion() {
+    mutating func restartSwitch() {
         supervisor = Supervisor(holdLimit: .seconds(90))
-        for unit in seen.units.keys { seen.units[unit]?.jobs.wasStopped = false }
+        for unit in seen.units.keys { seen.units[unit]?.stops.wasStopped = false }
     }
 
     var detail: String? { seen.states.first { $0.unit == Self.job }?.detail }
@@ -98,8 +98,8 @@ struct Leader {
     mutating func stop(_ unit: UnitName = job, at time: UInt64 = 20, after earlier: [UnitName] = [])
     {
         end(unit, as: .inactive, result: .success, at: time)
-        self[unit].jobs.wasStopped = true
-        self[unit].jobs.earlierStops = earlier
+        self[unit].stops.wasStopped = true
+        self[unit].stops.earlierStops = earlier
     }
 
     mutating func saveNotes() { seen.files.notes = seen.dueNotes }

@@ -38,7 +38,7 @@ import Testing
     @Test("the file tells moved processes from a container, whose whole scope is killed")
     func file() {
         let text = "libpod-1.scope b.service\na.scope a.service 10\n"
-        let read = Containers(text: text)
+        let read = EscapedWork(text: text)
         #expect(read.moved == [moved] && read.owners.count == 1 && read.text == text)
     }
 }

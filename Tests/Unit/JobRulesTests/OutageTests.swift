@@ -62,7 +62,7 @@ struct OutageTests {
         host.seen.units[job] = UnitState(active: .active, sub: .running, job: nil)
         #expect(host.starts() == [])
         host.seen.units[job]?.sub = .exited
-        host.restartCompanion()
+        host.restartSwitch()
         #expect(host.starts() == [.restart(job)])
         #expect(host.seen.failure == .init(.missing, "job.service", "active no-process"))
     }
@@ -98,7 +98,7 @@ struct OutageTests {
         #expect(state(report, crash).unit == job.text)
         #expect(actions(.listening, on: ["b"]) == [], "its service remains after its exit")
         host.seen.units["on.service"] = UnitState()
-        host.restartCompanion()
+        host.restartSwitch()
         #expect(actions(.listening, on: ["a"]) == [.restart(socket)], "a reload has closed it")
         host.seen.units[socket]?.triedAt = 11_000_000
         #expect(actions(.listening, on: ["c"]) == [])
@@ -125,9 +125,9 @@ struct OutageTests {
     func failedStop() {
         var host = Leader()
         host.end(result: .timeout)
-        host.seen.units[job]?.jobs.wasStopped = true
+        host.seen.units[job]?.stops.wasStopped = true
         #expect(host.starts() == [])
-        host.restartCompanion()
+        host.restartSwitch()
         #expect(host.starts() == [])
         #expect(host.detail == "inactive stopped")
         #expect(host.seen.failure == nil)
@@ -146,7 +146,7 @@ struct OutageTests {
                 epoch == 7 ? Supervisor.Action.startAlone : Supervisor.Action.start
             )
             #expect(host.abortHandover(epoch: epoch) == due)
-            host.restartCompanion()
+            host.restartSwitch()
             #expect(host.starts(within: 0) == (epoch == 7 ? [] : [.start(job)]))
         }
     }
@@ -163,7 +163,7 @@ struct OutageTests {
         var host = Leader()
         #expect(host.starts() == [])
         host.end(as: .inactive, result: .success, started: 5)
-        host.restartCompanion()
+        host.restartSwitch()
         #expect(host.starts() == [])
         #expect(host.detail == "inactive stopped")
         host.seen.files.gates[.leader]?.since = 30_000_000
@@ -179,7 +179,7 @@ struct OutageTests {
                 facts["middle.service"]?.boundTo = ["db.service"]
             }
             host.end("db.service", at: 15)
-            host.seen.units["db.service"]?.jobs.wasStopped = !isCrash
+            host.seen.units["db.service"]?.stops.wasStopped = !isCrash
             host.seen.units[job]?.job = .stop
             #expect(host.starts() == [])
             host.end(as: .inactive, result: .success)
@@ -227,14 +227,14 @@ struct OutageTests {
         var host = Leader { $0[job] = UnitFacts(dependsOn: ["db.service"]) }
         for unit in [job, "db.service"] {
             host.end(unit, result: .exitCode)
-            host.seen.units[unit]?.jobs.wasStopped = true
+            host.seen.units[unit]?.stops.wasStopped = true
         }
-        host.seen.units[job]?.jobs.earlierStops = ["unrelated.service", "db.service"]
+        host.seen.units[job]?.stops.earlierStops = ["unrelated.service", "db.service"]
         #expect(host.starts() == [])
-        host.restartCompanion()
+        host.restartSwitch()
         #expect(host.detail == "inactive stopped db.service" && host.seen.failure == nil)
-        host.seen.units[job]?.jobs = JobHistory()
-        host.seen.units[job]?.jobs.wasStoppedAgain = isStoppedAgain
+        host.seen.units[job]?.stops = StopHistory()
+        host.seen.units[job]?.stops.wasStoppedAgain = isStoppedAgain
         host.seen.units["db.service"] = UnitState(active: .active, job: nil)
         #expect(host.starts(within: 0) == (isStoppedAgain ? [] : [.start(job)]))
     }
@@ -244,9 +244,9 @@ struct OutageTests {
         var host = Leader { $0[job] = UnitFacts(dependsOn: ["db.service"]) }
         for unit in [job, "db.service", Leader.target] {
             host.end(unit, at: unit == Leader.target ? time : 20)
-            host.seen.units[unit]?.jobs.wasStopped = true
+            host.seen.units[unit]?.stops.wasStopped = true
         }
-        host.seen.units[job]?.jobs.earlierStops = ["db.service"]
+        host.seen.units[job]?.stops.earlierStops = ["db.service"]
         #expect(host.starts() == [])
         host.seen.units["db.service"] = UnitState(active: .active, job: nil)
         #expect(host.starts(within: 0) == (time < 20 ? [.start(job)] : []))
@@ -260,7 +260,7 @@ struct OutageTests {
         host.end()
         host.end("db.service")
         #expect(host.starts() == [.start(job)])
-        host.seen.units["db.service"]?.jobs.wasStopped = true
+        host.seen.units["db.service"]?.stops.wasStopped = true
         #expect(host.starts() == [] && host.seen.failure == nil)
     }
 
@@ -275,7 +275,7 @@ struct OutageTests {
         }
         host.end()
         host.end("db.service", as: .inactive, result: .success)
-        host.seen.units["db.service"]?.jobs.wasStopped = isUnneeded
+        host.seen.units["db.service"]?.stops.wasStopped = isUnneeded
         host.seen.units["db.service"]?.hasEndedItself = !isUnneeded
         #expect(host.starts() == [.start(job)] && host.seen.failure?.unit == job)
     }
@@ -340,7 +340,7 @@ struct OutageTests {
         }
         host.seen.units["db.service"] = UnitState(active: state)
         host.end(as: .inactive, result: .success)
-        host.seen.units[job]?.jobs.wasStopped = true
+        host.seen.units[job]?.stops.wasStopped = true
         #expect(host.starts() == [])
         host.seen.units["db.service"]?.active = .active
         #expect(host.starts() == [])
@@ -393,7 +393,7 @@ struct OutageTests {
             host.end(as: .inactive, at: isCrash ? 20 : 21)
             host.end(Leader.target, as: .inactive, result: .success)
             host.seen.units[Leader.target]?.leftAt += 1
-            for unit in [job, Leader.target] { host.seen.units[unit]?.jobs.wasStopped = true }
+            for unit in [job, Leader.target] { host.seen.units[unit]?.stops.wasStopped = true }
             #expect(host.starts() == (isCrash ? [.start(job)] : []))
             host.seen.units[job] = UnitState(active: .active, job: nil)
             #expect(host.starts(within: 0) == (isCrash ? [.startAlone(Leader.target)] : []))

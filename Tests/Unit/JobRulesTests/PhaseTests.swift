@@ -66,7 +66,7 @@ import Testing
         runAll()
         seen.units[b] = UnitState(triedAt: 2)
         seen.hold = .letGo
-        seen.units[b]?.jobs.wasStopped = true
+        seen.units[b]?.stops.wasStopped = true
         let why = "this host is about to hand over leadership: stopping \(target) and its units"
         expect(.close(.leader), .stop(target, alone: false), .log(why))
         seen.files.gates = [:]
@@ -124,7 +124,7 @@ import Testing
         )
         expect(
             .warn("the stop command of \(a) has not succeeded, and there is no Fence="),
-            .object([a]),
+            .reportFailedDemotion([a]),
             .letGo
         )
     }

@@ -49,8 +49,8 @@ struct RestartTests {
         var host = Leader()
         host.stop()
         host.saveNotes()
-        host[job].jobs = JobHistory()
-        host[job].jobs.lostDependency = true
+        host[job].stops = StopHistory()
+        host[job].stops.lostDependency = true
         #expect(host.reason == .interrupted && host.isRestarted)
     }
 

@@ -22,7 +22,7 @@ struct StopCauseTests {
         }
         #expect(isByHand { _ in })
         #expect(!isByHand { $0.end() })
-        #expect(!isByHand { $0[job].jobs.earlierStops = [db] })
+        #expect(!isByHand { $0[job].stops.earlierStops = [db] })
     }
 
     @Test("a stop of the target excuses the crash of its units, but not that of a dependency")
@@ -43,7 +43,7 @@ struct StopCauseTests {
         #expect(host.with { $0.end(target, at: 25) }.reason == .awaits(dependency: db))
         host.stop(target, at: 25, after: [db])
         host.saveNotes()
-        host[target].jobs.earlierStops = []
+        host[target].stops.earlierStops = []
         #expect(host.reason == .awaits(dependency: db))
     }
 
@@ -99,7 +99,7 @@ struct StopCauseTests {
             host.seen.listensSince = 18_000_000
             host.stop(db, at: time)
             host.stop(after: [db])
-            host[job].jobs.wasQueuedUnseen = wasQueuedUnseen
+            host[job].stops.wasQueuedUnseen = wasQueuedUnseen
             return host.reason == .awaits(dependency: db)
         }
         #expect(!isBlamed(downAt: 15))
@@ -122,9 +122,9 @@ struct StopCauseTests {
             $0.end()
             $0[job].hasEndedItself = true
             $0.stop(group, at: 21)
-            $0[job].jobs.wasStopped = true
-            $0[job].jobs.wasStoppedAgain = true
-            $0[job].jobs.earlierStops = [group]
+            $0[job].stops.wasStopped = true
+            $0[job].stops.wasStoppedAgain = true
+            $0[job].stops.earlierStops = [group]
         }
     }
 
@@ -140,12 +140,12 @@ struct StopCauseTests {
     @Test("any sign of an administrator's stop keeps a unit in a cycle down")
     func stopInCycle() {
         let signs: [(inout Leader) -> Void] = [
-            { $0[job].jobs.earlierStops = [] },
+            { $0[job].stops.earlierStops = [] },
             { $0[job].hasEndedItself = false },
             { $0.stop(target) },
-            { $0[group].jobs.wasStopped = false },
-            { $0[group].jobs.earlierStops = [job] },
-            { $0[group].jobs.wasStoppedAgain = true },
+            { $0[group].stops.wasStopped = false },
+            { $0[group].stops.earlierStops = [job] },
+            { $0[group].stops.wasStoppedAgain = true },
         ]
         for (index, sign) in signs.enumerated() {
             #expect(!crashInCycle.with(sign).isRestarted, "sign \(index)")

@@ -214,7 +214,7 @@ struct SupervisorTests {
     func stoppedByHand() {
         var seen = leading(["a.service": UnitFacts()])
         seen.units["a.service"]?.active = .inactive
-        seen.units["a.service"]?.jobs.wasStopped = true
+        seen.units["a.service"]?.stops.wasStopped = true
         #expect(step(seen) == [])
         #expect(seen.states == [.init(.missing, "a.service", "inactive stopped")])
         #expect(seen.failure == nil)
@@ -234,7 +234,7 @@ struct SupervisorTests {
         #expect(supervisor.step(leading([:]), at: .zero).withoutNotes == [])
         var seen = leading(["a.service": UnitFacts(), "task.service": UnitFacts(isOneshot: true)])
         for unit in seen.set.leader.units { seen.units[unit]?.active = .inactive }
-        seen.units["a.service"]?.jobs.wasStopped = true
+        seen.units["a.service"]?.stops.wasStopped = true
         #expect(supervisor.step(seen, at: second(1)).withoutNotes == [.start("a.service")])
         #expect(supervisor.step(seen, at: second(9)).withoutNotes == [])
     }

@@ -35,7 +35,10 @@ struct UnfinishedStopTests {
             UnitState(active: .failed, lastStart: start)
         )
         seen.files.markers = ["a.service": .finished("1")]
-        #expect(step(seen).contains(.object(["a.service"])) && !step(seen).contains(.list(nil)))
+        #expect(
+            step(seen).contains(.reportFailedDemotion(["a.service"]))
+                && !step(seen).contains(.list(nil))
+        )
         seen.lease = nil
         #expect(step(seen).contains(.list(nil)))
     }

@@ -76,7 +76,7 @@ import Testing
         for time in 1...2 { #expect(failures.step(seen, at: .zero + .seconds(time)) == nil) }
         let moves = moveAfter == 0 ? "0" : "4000000000"
         #expect(failures.lines == [.init(.failing, "job.service", "1000000000 \(moves)")])
-        seen.units["job.service"]?.jobs.wasStopped = true
+        seen.units["job.service"]?.stops.wasStopped = true
         _ = failures.step(seen, at: .zero + .seconds(3))
         #expect(failures.lines == [])
     }
@@ -142,7 +142,7 @@ import Testing
         let unready = unreadyInPause { time, state in
             if time < 15 {
                 state.active = .failed
-                state.jobs.wasStopped = time > 12
+                state.stops.wasStopped = time > 12
             }
         }
         #expect(unready == Array(10..<16))

@@ -39,7 +39,7 @@ struct UnitSetTests {
         ]
         facts[target] = UnitFacts(needs: facts.keys.sorted())
         #expect(
-            UnitReport(UnitSet(facts).limits()).all(.unordered)
+            UnitReport(UnitSet(facts).setupFindings()).all(.unordered)
                 == [.init(.unordered, "a.mount", "only-after.service only-requires.service")]
         )
     }
@@ -55,7 +55,7 @@ struct UnitSetTests {
             "a.socket": UnitFacts(neededBy: ["sockets.target"]),
             "a.timer": UnitFacts(neededBy: ["timers.target"]),
         ])
-        let lines = UnitReport(set.limits()).all(.trigger, .link, .vital)
+        let lines = UnitReport(set.setupFindings()).all(.trigger, .link, .vital)
         #expect(
             lines.map { "\($0.kind) \($0.unit)" } == ["link openvpn@b.service", "trigger a.socket"]
         )
@@ -74,7 +74,7 @@ struct UnitSetTests {
             needs: ["db.service"],
             dropIns: [DropIn.memberName(.leader, in: .default)]
         )
-        let lines = UnitSet(facts).limits().filter { $0.kind != .ungated }
+        let lines = UnitSet(facts).setupFindings().filter { $0.kind != .ungated }
         #expect(
             lines.map { "\($0.kind) \($0.unit.stem)" } == [
                 "alsoEnabled both", "linkOnly linked", "notEnabled off", "outside db",
@@ -112,7 +112,7 @@ struct UnitSetTests {
         let set = UnitSet(facts, fence: ["ssh.service", "db.service"])
         #expect(set.fence == ["db.service"])
         #expect(
-            UnitReport(set.limits()).text == """
+            UnitReport(set.setupFindings()).text == """
                 bad-fence ssh.service is needed by this host
                 idle-fence db.service
                 ungated a.service
@@ -124,7 +124,7 @@ struct UnitSetTests {
     }
 
     private func findings(on unit: UnitName, _ facts: UnitFacts) -> [UnitReport.Kind] {
-        UnitSet([target: UnitFacts(needs: [unit]), unit: facts]).limits().map(\.kind)
+        UnitSet([target: UnitFacts(needs: [unit]), unit: facts]).setupFindings().map(\.kind)
     }
 
     @Test("a daemon gets a warning if only a failure restarts it", arguments: [false, true])

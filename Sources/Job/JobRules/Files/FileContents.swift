@@ -33,7 +33,7 @@ extension [UnitName]: FileContents {
 }
 
 /// The contents of the file `pid`: the process ID of electd-switch.
-package struct CompanionProcess: FileContents {
+package struct SwitchProcess: FileContents {
     package let id: Int32?
 
     package init(id: Int32) { self.id = id }
@@ -115,7 +115,7 @@ extension [UnitName: UnitNote]: FileContents {
 
 /// Each line has a scope and a unit, and for `MovedProcesses` also their IDs. Release 0.4.0 skips
 /// such longer lines, so its guard does not kill the whole scope.
-extension Containers: FileContents {
+extension EscapedWork: FileContents {
     package init(text: String) {
         self.init()
         for words in text.split(separator: "\n").map({ String($0).words }) where words.count >= 2 {

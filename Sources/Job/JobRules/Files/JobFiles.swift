@@ -74,13 +74,13 @@ package struct JobFiles {
     ///   daemon with a non-default runtime directory, which the generator does not serve.
     package mutating func recordReport(
         _ report: UnitReport,
-        isCompanionConnected: Bool,
+        isSwitchConnected: Bool,
         generatorFoundJob: @autoclosure () -> Bool?
     ) {
         self.report = report
         let target = report.target?.unit
         let mayBeOld = target.map { Instance(target: $0) != nil && units == .none } ?? true
-        hasJob = (mayBeOld && !isCompanionConnected ? generatorFoundJob() : nil) ?? (target != nil)
+        hasJob = (mayBeOld && !isSwitchConnected ? generatorFoundJob() : nil) ?? (target != nil)
     }
 }
 

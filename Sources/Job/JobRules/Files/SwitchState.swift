@@ -17,7 +17,7 @@ package struct OpenGate: Equatable {
 
 /// The work that leader units are known to have started outside their control groups, and that must
 /// be ended with them.
-package struct Containers: Equatable {
+package struct EscapedWork: Equatable {
     /// Maps the scope unit of each container to the leader unit that started it.
     package var owners: [UnitName: UnitName] = [:]
     package var moved: [MovedProcesses] = []
@@ -53,14 +53,14 @@ package struct SwitchState: Equatable {
     package var environments: [Side: String] = [:]
     /// The leader units that may be running, from the file `units`; nil if it does not exist.
     package var listed: [UnitName]?
-    package var containers = Containers()
+    package var escapedWork = EscapedWork()
     package var markers: [UnitName: Marker] = [:]
     /// systemd's current invocation ID for each unit that has a marker.
     package var invocations: [UnitName: String] = [:]
     /// Whether the units of `Fence=` have been killed since the last promotion.
     package var isFenced = false
     /// Whether the file `undemoted` exists, which tells the daemon that a demotion has failed.
-    package var hasObjected = false
+    package var hasReportedFailedDemotion = false
     package var isUpgraded = false
     package var inherited: [UnitName] = []
 

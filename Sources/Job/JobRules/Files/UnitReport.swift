@@ -45,7 +45,7 @@ package struct UnitReport: Equatable, Sendable {
         case notStarted(state: ActiveState)
         case failed(state: String, reason: String)
         /// The unit has to stop, for example for a hand-over, but has not finished stopping.
-        case stopping(Remnant)
+        case stopping(StopObstacle)
         /// The unit's failures are being counted for `MoveAfter=`.
         case failing(since: Instant, movesAt: Instant?)
         /// Any other finding. Its detail is only shown to people.
@@ -60,7 +60,7 @@ package struct UnitReport: Equatable, Sendable {
     }
 
     /// Why a unit that has to stop does not count as stopped yet.
-    package enum Remnant: Equatable, Sendable {
+    package enum StopObstacle: Equatable, Sendable {
         /// The unit still has this `ActiveState`, for example `deactivating`.
         case state(ActiveState)
         /// Its stop waits for the units that are ordered after it.

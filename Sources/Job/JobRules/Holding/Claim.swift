@@ -23,7 +23,7 @@
 package import ElectTypes
 
 /// A reply to Hold or KeepHold.
-package struct HoldNews: Equatable {
+package struct HoldUpdate: Equatable {
     package enum State { case held, letGo, lost }
 
     package var state: State
@@ -77,9 +77,9 @@ struct Claim {
     /// When the pending call of KeepHold was received. This is nil for the first call, whose
     /// durations are measured from the reply instead. That call may wait for days, and if the
     /// machine is suspended meanwhile, the program's clock may fall behind the daemon's.
-    private var askedAt: Instant?
+    private var calledAt: Instant?
     /// The content of the last reply to KeepHold.
-    private var told: (state: HoldNews.State, end: JobEnd)?
+    private var lastReply: (state: HoldUpdate.State, end: JobEnd)?
 
     init(_ connection: UInt64, _ method: Method, address: String? = nil) {
         self.address = address
@@ -96,7 +96,7 @@ struct Claim {
 
     mutating func callAgain(at now: Instant) {
         awaitsReply = true
-        askedAt = now
+        calledAt = now
     }
 
     mutating func lose() { if !isWaiting { phase = .lost } }
@@ -109,18 +109,18 @@ struct Claim {
             epoch = lease.epoch
         }
         guard awaitsReply, !isWaiting else { return }
-        var news = HoldNews(state: phase == .held ? .held : .letGo, epoch: epoch)
+        var reply = HoldUpdate(state: phase == .held ? .held : .letGo, epoch: epoch)
         if phase == .lost {
-            news.state = .lost
+            reply.state = .lost
             isOver = true
         } else if method == .keepHold, let lease = terms.lease {
-            guard addTimes(to: &news, lease, at: now, &effects) else { return }
+            guard addTimes(to: &reply, lease, at: now, &effects) else { return }
             awaitsReply = false
         } else {
             guard phase != old, phase != .overdue else { return }
-            news.letGoBy = until
+            reply.letGoBy = until
         }
-        effects.append(.reply(news, to: connection))
+        effects.append(.reply(reply, to: connection))
     }
 
     private func next(_ terms: Terms, at now: Instant) -> Phase {
@@ -134,28 +134,28 @@ struct Claim {
     /// Fills in the durations of a reply to KeepHold. Returns false if the reply must wait, because
     /// nothing has changed since the last one or the lease is about to expire.
     private mutating func addTimes(
-        to news: inout HoldNews,
+        to reply: inout HoldUpdate,
         _ lease: JobControl.Lease,
         at now: Instant,
         _ effects: inout [JobControl.Effect]
     ) -> Bool {
         let end = JobEnd(writtenAt: lease.writtenAt, validUntil: lease.validUntil)
-        if let told, told == (news.state, end) { return false }
-        let start = askedAt ?? now
+        if let lastReply, lastReply == (reply.state, end) { return false }
+        let start = calledAt ?? now
         if phase == .held {
             // If the lease renewal is overdue, do not let the program start work that it would have
             // to stop at once.
             guard now < end.stopAt else { return false }
-            news.workFor = max(end.stopAt, start) - start
+            reply.workFor = max(end.stopAt, start) - start
         }
         if delays {
             let last = min(end.killAt, until ?? .never)
-            news.endWithin = max(last, start) - start
+            reply.endWithin = max(last, start) - start
             effects.append(.promise(until: last))
         }
         // The program measures from its call, so the time in the first reply may be used up on
-        // arrival. Leaving `told` unset makes sure that the second call is answered at once.
-        if askedAt != nil { told = (news.state, end) }
+        // arrival. Leaving `lastReply` unset makes sure that the second call is answered at once.
+        if calledAt != nil { lastReply = (reply.state, end) }
         return true
     }
 }

@@ -52,7 +52,7 @@ extension JobControl {
         case promise(until: Instant)
         /// Replaces the note in the lease page.
         case noteAddresses(AddressNote)
-        case reply(HoldNews, to: UInt64)
+        case reply(HoldUpdate, to: UInt64)
         case log(String)
         case warn(String)
         /// An input for the replica. It is always the last effect, because it changes the facts.

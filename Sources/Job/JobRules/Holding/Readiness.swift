@@ -58,7 +58,7 @@ package struct Readiness {
     /// shrinks while it is present, so a link that flaps can use up the tolerance too.
     private var carrier = (isLost: false, debt: Span.zero, seenAt: Instant.zero)
     private var carrierCountsAt = Instant.never
-    package private(set) var companion = CompanionWatch()
+    package private(set) var companion = SwitchLiveness()
     /// Why this host is not ready; empty if it is ready.
     package private(set) var reasons: [String] = []
     /// The main one of `reasons`. A check comes last, because it may fail on all hosts alike. While
@@ -80,7 +80,7 @@ package struct Readiness {
     private static let unlistedLimit = (count: 8, bytes: 255)
 
     /// A failure within this time after the last one is a relapse.
-    static let memory = Span.seconds(600)
+    static let relapseWindow = Span.seconds(600)
 
     /// Whether only the wait after a recovery keeps this host unready.
     var isRecovering: Bool { phase != .ready && phase != .failing && failing.isEmpty }
@@ -143,7 +143,7 @@ package struct Readiness {
         from connection: UInt64,
         at now: Instant
     ) {
-        if name == CompanionWatch.name {
+        if name == SwitchLiveness.name {
             return companion.record(failure: failure, moveAfter: time, from: connection, at: now)
         }
         statements.removeAll { $0.name == name && ($0.connection ?? connection) == connection }
@@ -236,7 +236,7 @@ package struct Readiness {
     private mutating func fail(at now: Instant) {
         defer { phase = .failing }
         guard phase == .ready else { return }
-        let isRelapse = failedAt.map { now - $0 < Self.memory } ?? false
+        let isRelapse = failedAt.map { now - $0 < Self.relapseWindow } ?? false
         wait = Backoff.recovery.delay(after: isRelapse ? wait : .zero)
         failedAt = now
     }

@@ -22,7 +22,7 @@ struct RecentFailures {
         // At startup, every check fails until its first result arrives. That must not start the
         // back-off.
         if present != nil, !new.isSubset(of: failures) {
-            let isRelapse = grewAt.map { now - $0 < Readiness.memory } ?? false
+            let isRelapse = grewAt.map { now - $0 < Readiness.relapseWindow } ?? false
             wait = Backoff.recovery.delay(after: isRelapse ? wait : .zero)
             grewAt = now
         }

@@ -76,9 +76,9 @@ struct UnitWait {
 
     /// Why the hand-over is aborted, and what the operator can do.
     func explainAbort(on host: String, holdLimit: Span, report: UnitReport) -> String {
-        // The sentence must fit into a message, even if a damaged file has an endless name.
-        let sentence = reasonForAbort(on: host, holdLimit: holdLimit, report: report)
-        return String(decoding: sentence.utf8.prefix(2000), as: UTF8.self)
+        // The text must fit into a network message, even if a damaged file has an endless name.
+        let message = reasonForAbort(on: host, holdLimit: holdLimit, report: report)
+        return String(decoding: message.utf8.prefix(2000), as: UTF8.self)
     }
 
     private func reasonForAbort(on host: String, holdLimit: Span, report: UnitReport) -> String {

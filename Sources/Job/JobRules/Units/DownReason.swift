@@ -84,7 +84,7 @@ extension Observation {
             if state.refusal != nil || isRestartAbandoned(unit) { return delay }
             if state.isRestartPrevented || facts.restart == .no { return nil }
             // A stop job that followed from the failure has cancelled the restart.
-            if state.jobs.wasStopped { return delay }
+            if state.stops.wasStopped { return delay }
             // Leave the restart to the unit's `Restart=`, unless it has none, or systemd regards
             // the exit as a success, as it does after SIGTERM.
             return facts.restart == nil || state.result == .success ? delay : nil

@@ -15,8 +15,8 @@ package enum EscapingCommand {
         + "and start a container with "
         + "'podman run --cgroups=split' and no restart policy, as in electd-recipes(7)"
 
-    package static func warning(_ unit: UnitName, way: String) -> String {
-        "processes of \(unit) leave its control group (\(way)), so they can run on two hosts at once"
+    package static func warning(_ unit: UnitName, cause: String) -> String {
+        "processes of \(unit) leave its control group (\(cause)), so they can run on two hosts at once"
     }
 
     private static func isEngine(_ word: String) -> Bool {

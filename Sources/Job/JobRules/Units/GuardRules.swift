@@ -23,7 +23,7 @@ package struct GuardRules {
         /// Stops the listed units through systemd in place of electd-switch, and writes the result
         /// of `progress` for the daemon. With `sparesPromotion`, it does nothing while a promotion
         /// is still starting, because interrupting the start would skip the demotion.
-        case stopForCompanion(sparesPromotion: Bool)
+        case stopInPlaceOfSwitch(sparesPromotion: Bool)
         /// Withdraws the guard's verdict by removing the files `ended` and `killable`.
         case retract
     }
@@ -42,14 +42,14 @@ package struct GuardRules {
 
     /// How long a call to an unresponsive systemd can block the guard. No stop is requested this
     /// close to the kill deadline, because it could delay the kill.
-    private static let busLimit = Span.milliseconds(200)
+    private static let busTimeout = Span.milliseconds(200)
 
     private var killAt: Instant?
     private var killAgainAt = Instant.zero
     private var hasStopped = false
-    /// When `stopForCompanion` is due again; nil if there is no verdict to retract. It is not nil
+    /// When `stopInPlaceOfSwitch` is due again; nil if there is no verdict to retract. It is not nil
     /// at startup, because a previous guard may have left one.
-    private var askAt: Instant? = .zero
+    private var nextStopAt: Instant? = .zero
     private var unattendedSince: Instant?
     /// The latest time for the next step.
     package private(set) var deadline = Instant.zero
@@ -67,29 +67,29 @@ package struct GuardRules {
     package mutating func step(
         hasListedUnits: Bool,
         lease: LeaseTimes?,
-        isWoken: Bool = false,
+        getsNotifications: Bool = false,
         isUnattended: Bool = false,
         at now: Instant
     ) -> [Action] {
         defer {
             deadline = lease?.killAt ?? (hasListedUnits ? killAgainAt : .never)
-            if !isWoken || isUnattended {
+            if !getsNotifications || isUnattended {
                 deadline = min(deadline, now + (hasListedUnits ? Self.interval : Self.idleInterval))
             }
         }
         unattendedSince = isUnattended ? unattendedSince ?? now : nil
-        let retraction: [Action] = !isUnattended && askAt.take() != nil ? [.retract] : []
+        let retraction: [Action] = !isUnattended && nextStopAt.take() != nil ? [.retract] : []
         guard hasListedUnits, lease == nil else {
             killAt = lease?.killAt
             killAgainAt = .zero
             hasStopped = false
-            guard hasListedUnits, isUnattended, askAt ?? now <= now,
-                now + Self.busLimit < killAt ?? .zero
+            guard hasListedUnits, isUnattended, nextStopAt ?? now <= now,
+                now + Self.busTimeout < killAt ?? .zero
             else { return retraction }
-            askAt = now + Self.busLimit
+            nextStopAt = now + Self.busTimeout
             let limit = (unattendedSince ?? now) + JobTimeout.promotion
             let mayWait = now < min(limit, lease?.stopAt ?? .zero)
-            return [.close, .stopForCompanion(sparesPromotion: mayWait)]
+            return [.close, .stopInPlaceOfSwitch(sparesPromotion: mayWait)]
         }
         guard killAgainAt <= now else { return retraction }
         killAgainAt = now + JobTimeout.unitRetry

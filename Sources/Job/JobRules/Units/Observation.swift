@@ -54,7 +54,7 @@ package struct UnitState: Equatable {
     package var hasAddress = false
     /// Whether its control group is frozen, as after `systemctl freeze`.
     package var isFrozen = false
-    package var jobs = JobHistory()
+    package var stops = StopHistory()
     /// How many reloads of the unit electd-switch has seen.
     package var reloads = 0
     /// Only read for a unit that should run, and for its dependencies.

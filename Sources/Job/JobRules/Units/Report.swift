@@ -94,7 +94,7 @@ extension Observation {
             if isRestartRoutine(unit), state.job == nil { return .running }
 
             return hasJustFailed(unit)
-                ? .failed(state: "restarting", reason: wordForFailure(of: unit)) : .starting
+                ? .failed(state: "restarting", reason: failureReason(of: unit)) : .starting
         }
         if state.isFrozen, !state.isDown { return .frozen }
         func failed(_ reason: String) -> UnitReport.Statement {
@@ -116,7 +116,7 @@ extension Observation {
         case .noProcess: failed("no-process")
         case .notListening: .notListening
         case .interrupted: failed(UnitReport.dependencyFailure)
-        case .failed: failed(wordForFailure(of: unit))
+        case .failed: failed(failureReason(of: unit))
         case .awaits(let dependency): statement(on: unit, awaiting: dependency, side)
         case _ where facts.isTask: .idle
         case .skipped: isHelper(unit, side) ? .skippedHelper : .skipped
@@ -150,7 +150,7 @@ extension Observation {
             && self[unit].triedAt >= files.gates[side]?.since ?? .max
     }
 
-    private func wordForFailure(of unit: UnitName) -> String {
+    private func failureReason(of unit: UnitName) -> String {
         let state = self[unit]
         if let refusal = state.refusal { return refusal.rawValue }
         guard unit.isService else { return state.active == .failed ? "start-failed" : "gone" }
@@ -164,7 +164,7 @@ extension Observation {
             side == .leader
             ? files.listed != nil && lease != nil && !state.hasEnded
             : files.gates[.leader] == nil && state.runs
-        if isAwaited { return .stopping(remnant(of: unit)) }
+        if isAwaited { return .stopping(stopObstacle(of: unit)) }
         if state.runs {
             let kind: UnitReport.Kind = files.inherited.contains(unit) ? .inherited : .stray
             return .finding(kind, detail: set[side].chain(to: unit))
@@ -173,7 +173,7 @@ extension Observation {
             ? .idle : .finding(.undemoted, detail: "")
     }
 
-    private func remnant(of unit: UnitName) -> UnitReport.Remnant {
+    private func stopObstacle(of unit: UnitName) -> UnitReport.StopObstacle {
         let state = self[unit]
         if state.awaitsStop { return .awaitsOtherUnit }
         if !state.isDown { return unit.isMount ? .mount : .state(state.active) }

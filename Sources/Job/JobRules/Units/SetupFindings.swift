@@ -11,7 +11,7 @@ extension UnitSet {
 
     /// Finds mistakes in the setup of the units, and the known limitations that apply to them; see
     /// electd-limits(7).
-    package func limits(runtime: String? = nil) -> [UnitReport.Line] {
+    package func setupFindings(runtime: String? = nil) -> [UnitReport.Line] {
         let runtime = runtime ?? instance.runtimeDirectory
         var lines = fenceFaults + conflicts
         if !leader.units.contains(where: { self[$0].isPromotion }) {
@@ -50,7 +50,7 @@ extension UnitSet {
                 }
             }
         }
-        return lines + leader.units.flatMap(limits(of:))
+        return lines + leader.units.flatMap(findings(onLeaderUnit:))
     }
 
     /// Checks how the unit was added to the target. A `Wants=` in the target's own files is best,
@@ -67,7 +67,7 @@ extension UnitSet {
         return facts.bootTarget.map { [.init(.alsoEnabled, unit, "\($0) \(target)")] } ?? []
     }
 
-    private func limits(of unit: UnitName) -> [UnitReport.Line] {
+    private func findings(onLeaderUnit unit: UnitName) -> [UnitReport.Line] {
         let facts = self[unit]
         var lines = facts.needs.sorted().filter(isOutside).map {
             UnitReport.Line(.outside, $0, unit.text)

@@ -51,7 +51,7 @@ package struct Supervisor {
         /// Writes the marker of a promotion, or removes it for nil.
         case mark(UnitName, Marker?)
         /// Tells electd that the demotion of these units has failed.
-        case object([UnitName])
+        case reportFailedDemotion([UnitName])
         /// Removes the file `undemoted` and the guard's verdict. If the units of `Fence=` were
         /// killed, it also removes the markers and the file `fenced`.
         case clearDemotion
@@ -75,7 +75,7 @@ package struct Supervisor {
     private var attempts: [Attempt: Instant] = [:]
     private var terminatedAt: [UnitName: Instant] = [:]
     /// Since when each unit has been waiting for electd-switch to restart it.
-    private var deadSince: [UnitName: Instant] = [:]
+    private var downSince: [UnitName: Instant] = [:]
     private var stoppingSince: Instant?
     private var endingSince: Instant?
     private var leadingSince: Instant?
@@ -182,13 +182,13 @@ package struct Supervisor {
             // administrator had stopped. So start it without dependencies, and the other units by
             // name.
             let groups = due.filter { $0.isTarget || seen.set[$0].isPlaceholder }
-            actions = [.note(stopped.mapValues { $0.carried(to: gate) }), .open(.leader)]
+            actions = [.note(stopped.mapValues { $0.renewed(for: gate) }), .open(.leader)]
             actions += due.filter { !groups.contains($0) }.map { .start($0) }
             actions += groups.map { .startAlone($0) }
         }
         actions.append(.log("this host leads under epoch \(gate.epoch): starting \(target)"))
         attempts = [.start(.leader): now]
-        deadSince = [:]
+        downSince = [:]
         stoppingSince = nil
         ranBefore = []
         stoppedBefore = nil
@@ -250,24 +250,24 @@ package struct Supervisor {
         let isLate = holdLimit == .zero || (seen.stopRequest == .final && now - since >= holdLimit)
         // Another host may lead now, or will do so without waiting any longer.
         let isLost = seen.hold == .lost || (seen.handsOver && seen.hold == .none && isLate)
-        let isOver = seen.lease == nil || isLost || seen.hasNewEpoch || overdue > .zero
+        let mustKill = seen.lease == nil || isLost || seen.hasNewEpoch || overdue > .zero
 
         if seen.isCurrent, seen.hold == .held, seen.reasonToStop(at: now) == nil {
             // The job may run again. Under a new epoch or after fencing, all units must first stop
             // so that they start afresh. Mounts are exempt, because a busy one may never stop.
-            let isUnbroken = !isOver && !seen.files.isFenced
-            if isUnbroken || (left.allSatisfy(\.isMount) && !mustFence) {
+            let isContinuous = !mustKill && !seen.files.isFenced
+            if isContinuous || (left.allSatisfy(\.isMount) && !mustFence) {
                 return open(seen, at: now)
             }
         }
-        if isOver {
+        if mustKill {
             if isDue(.kill(.leader), at: now) { actions.append(.kill(seen.files.unitsToKill)) }
         } else if let lease = seen.lease, now < lease.stopAt, now < since + JobTimeout.promotion,
             seen.mayBePromoting
         {
             return
         }
-        if mustFence, isOver || (seen.isCurrent && left.isEmpty) { actions.append(.fence) }
+        if mustFence, mustKill || (seen.isCurrent && left.isEmpty) { actions.append(.fence) }
         stop(seen.isCurrent ? left : [seen.set.leader.target], .leader, seen, at: now)
 
         if overdue > JobTimeout.killedUnits {
@@ -278,23 +278,25 @@ package struct Supervisor {
         let listed = left + promoted.filter { !left.contains($0) }
         if !listed.isEmpty, listed != seen.files.listed { return actions.append(.list(listed)) }
         if left.isEmpty, !mustFence {
-            finishStop(seen, mayObject: !isOver && !seen.isEnding && !seen.isShuttingDown)
+            finishStop(seen, mayAbortHandover: !mustKill && !seen.isEnding && !seen.isShuttingDown)
         }
     }
 
-    private mutating func finishStop(_ seen: Observation, mayObject: Bool) {
+    private mutating func finishStop(_ seen: Observation, mayAbortHandover: Bool) {
         let undemoted = seen.files.isFenced ? [] : seen.files.promoted
         // Only a promotion that had succeeded can block the hand-over. Otherwise a host that is
         // unable to promote would keep the leadership.
         let failed = undemoted.filter { seen.files.markers[$0]?.isFinished == true }
-        if !undemoted.isEmpty, !seen.files.hasObjected {
+        if !undemoted.isEmpty, !seen.files.hasReportedFailedDemotion {
             let names = undemoted.joined(separator: " ")
             actions.append(
                 .warn("the stop command of \(names) has not succeeded, and there is no Fence=")
             )
         }
-        if mayObject, !failed.isEmpty {
-            if !seen.files.hasObjected { actions.append(.object(failed)) }
+        if mayAbortHandover, !failed.isEmpty {
+            if !seen.files.hasReportedFailedDemotion {
+                actions.append(.reportFailedDemotion(failed))
+            }
         } else {
             actions += [.list(nil), .clearDemotion]
             stoppingSince = nil
@@ -368,7 +370,7 @@ package struct Supervisor {
                 .log("this host follows: starting \(target)"),
             ]
             attempts = [.start(.follower): now]
-            deadSince = [:]
+            downSince = [:]
         }
     }
 
@@ -388,14 +390,14 @@ package struct Supervisor {
         var waiting = [UnitName: Instant]()
         for unit in seen.all(side) {
             guard let delay = seen.delayBeforeStart(of: unit, side) else { continue }
-            let since = deadSince[unit] ?? now
+            let since = downSince[unit] ?? now
             waiting[unit] = since
             if since + delay <= now { due.append(unit) }
         }
-        deadSince = waiting
+        downSince = waiting
         guard !due.isEmpty, !seen.isShuttingDown, isDue(.start(side), at: now) else { return }
         for unit in due {
-            deadSince[unit] = nil
+            downSince[unit] = nil
             guard seen[unit].active == .active else {
                 // If a dependency took the target down, start only the target. The units that
                 // stopped with it are restarted individually, and those stopped by hand must stay
@@ -462,9 +464,9 @@ extension Observation {
     /// Like `reasonToStop(at:)`, but the units must also stop if the epoch has changed, or the
     /// units of `Fence=` were killed, since this gate was opened.
     fileprivate func reasonToStop(_ gate: OpenGate, at now: Instant) -> String? {
-        let isUnbroken = lease?.epoch == gate.epoch && !files.isFenced
+        let isContinuous = lease?.epoch == gate.epoch && !files.isFenced
         return reasonToStop(at: now)
-            ?? (isUnbroken ? nil : "the lease of this host was interrupted")
+            ?? (isContinuous ? nil : "the lease of this host was interrupted")
     }
 
     fileprivate var mayBePromoting: Bool {

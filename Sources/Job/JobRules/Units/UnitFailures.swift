@@ -31,7 +31,7 @@ package struct UnitFailures {
     /// Since when all units have been running without a failure.
     private var healthySince: Instant?
     /// The failed start or run from which the verdict counts, while the unit has not got past it.
-    private var judged: Attempt?
+    private var blamedAttempt: Attempt?
     /// Whether the units have run on this leader since their last failure.
     private var runsAgain = false
 
@@ -48,7 +48,7 @@ package struct UnitFailures {
 
     /// How long the units must run without a failure to count as repaired. Seeing them active once
     /// is not enough, because a service in a crash loop is active between its crashes.
-    private var memory: Span { max(moveAfter, .seconds(60)) }
+    private var repairWindow: Span { max(moveAfter, .seconds(60)) }
 
     /// The lines of the report, while failures are counted.
     package var lines: [UnitReport.Line] {
@@ -67,13 +67,13 @@ package struct UnitFailures {
             series = nil
             healthySince = nil
             runsAgain = false
-            if gate != nil { judged = nil }
+            if gate != nil { blamedAttempt = nil }
         }
         // Becoming ready while the units stop would abort the hand-over.
-        if gate == nil, seen.files.listed == nil { judged = nil }
+        if gate == nil, seen.files.listed == nil { blamedAttempt = nil }
         if gate != nil, seen.isCurrent { count(seen, at: now) }
         guard let verdict, !runsAgain else { return nil }
-        return judged != nil || now < verdict.until ? verdict.reason : nil
+        return blamedAttempt != nil || now < verdict.until ? verdict.reason : nil
     }
 
     private mutating func count(_ seen: Observation, at now: Instant) {
@@ -93,12 +93,12 @@ package struct UnitFailures {
         }
         countRuns(seen, hasFailed: failure != nil, at: now)
         recordHealth(seen, hasFailed: failure != nil, at: now)
-        if failure == nil { judged = nil }
+        if failure == nil { blamedAttempt = nil }
         if let failure {
             let since = series?.since ?? now
             // Every unit is briefly "not started" after the gate opens, so that state does not
             // extend the series.
-            let until = failure.isNotStarted ? series?.until ?? now : now + memory
+            let until = failure.isNotStarted ? series?.until ?? now : now + repairWindow
             let unit = failure.unit
             series = (unit, since, until)
             guard moveAfter > .zero, now - since >= moveAfter else { return }
@@ -107,8 +107,8 @@ package struct UnitFailures {
                 triedAt: seen[unit].triedAt,
                 restarts: seen[unit].restarts
             )
-            guard attempt != judged else { return }
-            judged = attempt
+            guard attempt != blamedAttempt else { return }
+            blamedAttempt = attempt
             let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"
             let length = lengthOfVerdict(failingSince: since, at: now)
             verdict = (reason, length, now + length)
@@ -118,7 +118,7 @@ package struct UnitFailures {
                 series = nil
             } else if seen[unit].isStarting || seen[unit].job == .start {
                 // Keep the series open, because this start may still time out.
-                let later = now + memory
+                let later = now + repairWindow
                 series?.until = later
             }
         }
@@ -136,7 +136,7 @@ package struct UnitFailures {
         healthySince = isHealthy ? healthySince ?? now : nil
         // The short delay gives a hand-over time to begin if a unit restarts at once after a crash.
         if now - (healthySince ?? now) >= JobTimeout.unitRetry, !isLooping { runsAgain = true }
-        if now - (healthySince ?? now) >= memory {
+        if now - (healthySince ?? now) >= repairWindow {
             verdict = nil
             healthySince = nil
         }

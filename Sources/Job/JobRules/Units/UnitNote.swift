@@ -57,7 +57,7 @@ package struct UnitNote: Equatable {
     package init(gate: UInt64) { self.gate = gate }
 
     /// The same note for a gate that has opened again.
-    func carried(to new: OpenGate) -> UnitNote {
+    func renewed(for new: OpenGate) -> UnitNote {
         var note = self
         note.gate = new.since
         note.hasRun = true
@@ -106,12 +106,12 @@ extension Observation {
         } else if !state.isDown {
             note.end = nil
             note.cause = nil
-        } else if note.end?.kind != .stopped || state.jobs.lostDependency {
+        } else if note.end?.kind != .stopped || state.stops.lostDependency {
             let kind = kindOfEnd(of: unit, side, note)
             let hasCause = kind == .stopped || (kind == .unobserved && note.end == nil)
             note.cause = hasCause ? note.cause ?? cause(ofStopOf: unit, side) : nil
             note.end = .init(start: state.triedAt, kind: note.cause == nil ? kind : .stopped)
-        } else if state.jobs.wasStoppedWhileDown
+        } else if state.stops.wasStoppedWhileDown
             || isStoppedWithTarget(unit, side)
         {
             note.cause = nil
@@ -155,8 +155,8 @@ extension Observation {
             let hasCrashed = note.hasRun && ![.success, .execCondition].contains(state.result)
             return refusal == .condition && !hasCrashed ? .stopped : .failed
         }
-        if state.jobs.wasStopped { return .stopped }
-        if state.jobs.lostDependency { return .interrupted }
+        if state.stops.wasStopped { return .stopped }
+        if state.stops.lostDependency { return .interrupted }
         // Keep an earlier conclusion, because `systemctl reset-failed` erases the evidence for it.
         if let known = note.end?.kind, known != .exited { return known }
         let isProved = state.hasEndedItself && !isRestartAbandoned(unit)
@@ -174,7 +174,7 @@ extension Observation {
     }
 
     private func isTargetStopped(_ side: Side) -> Bool {
-        self[set[side].target].job == .stop || self[set[side].target].jobs.wasStopped
+        self[set[side].target].job == .stop || self[set[side].target].stops.wasStopped
     }
 
     /// Whether an administrator has stopped the target while the unit was waiting for its dependency.
@@ -190,8 +190,8 @@ extension Observation {
     private func hasCausedOwnStop(_ unit: UnitName, _ side: Side) -> Bool {
         let state = self[unit]
         let target = set[side].target
-        guard state.isOutOfService, !state.jobs.wasStoppedWhileDown else { return false }
-        let isJobStopped = isTargetStopped(side) && self[target].jobs.earlierStops.isEmpty
+        guard state.isOutOfService, !state.stops.wasStoppedWhileDown else { return false }
+        let isJobStopped = isTargetStopped(side) && self[target].stops.earlierStops.isEmpty
         // For the target, the order is proof enough: when an administrator stops it, it goes down first.
         let others =
             state.hasEndedItself && !isJobStopped
@@ -199,9 +199,9 @@ extension Observation {
         return ([target] + others).contains { name in
             let other = self[name]
             let hasFollowed =
-                other.job == .stop || (other.jobs.wasStopped && state.leftAt < other.leftAt)
+                other.job == .stop || (other.stops.wasStopped && state.leftAt < other.leftAt)
             return set[name].boundTo.contains(unit) && hasFollowed
-                && !other.jobs.earlierStops.contains(unit) && !other.jobs.wasStoppedWhileDown
+                && !other.stops.earlierStops.contains(unit) && !other.stops.wasStoppedWhileDown
         }
     }
 
@@ -217,7 +217,7 @@ extension Observation {
             let other = self[name]
             if hasCausedOwnStop(name, side) { return true }
             guard name != unit, set[side].observed.contains(name), other.job != .stop,
-                !other.jobs.wasStopped, state.job == .stop || state.triedAt < state.leftAt
+                !other.stops.wasStopped, state.job == .stop || state.triedAt < state.leftAt
             else { return false }
             let isJustBack =
                 state.triedAt < min(state.leftAt, other.leftAt)
@@ -232,8 +232,8 @@ extension Observation {
         let hasMissedStop = lasting.contains {
             state.triedAt < self[$0].downAt && self[$0].downAt < listensSince
         }
-        if state.jobs.wasQueuedUnseen, hasMissedStop { return ended }
-        let stopped = state.jobs.earlierStops.first(where: lasting.contains)
+        if state.stops.wasQueuedUnseen, hasMissedStop { return ended }
+        let stopped = state.stops.earlierStops.first(where: lasting.contains)
         return ended ?? (stopped == set[side].target ? nil : stopped)
     }
 }

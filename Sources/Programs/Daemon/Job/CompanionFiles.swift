@@ -59,7 +59,7 @@ struct CompanionFiles: ~Copyable {
         }
         let hasNewConnections = connections != self.connections
         if hasNewConnections {
-            let companion = text(of: .pid).flatMap { CompanionProcess(text: $0).id }
+            let companion = text(of: .pid).flatMap { SwitchProcess(text: $0).id }
             self.connections = connections
             connection = connections.first { companion != nil && process($0) == companion }
         }
@@ -90,7 +90,7 @@ struct CompanionFiles: ~Copyable {
         reportText = text
         files.recordReport(
             report,
-            isCompanionConnected: connection != nil,
+            isSwitchConnected: connection != nil,
             generatorFoundJob: hasGenerator
                 ? FileSystem.exists("/run/systemd/generator/\(instance.jobMark)") : nil
         )

@@ -43,7 +43,7 @@ extension ControlServer {
         }
     }
 
-    func reply(_ update: HoldNews, to token: UInt64) {
+    func reply(_ update: HoldUpdate, to token: UInt64) {
         guard let connection = connection(token) else { return }
         let state: HoldReply.State =
             switch update.state {

@@ -92,7 +92,7 @@ struct ReportedUnit: Finding {
             "\(unit) lacks the start condition that electd adds to leader units, so it can "
                 + "start on any host"
         case .escapes:
-            EscapingCommand.warning(unit, way: detail)
+            EscapingCommand.warning(unit, cause: detail)
         case .bothTargets: "\(unit) belongs to the leader and to the followers, so it never starts"
         case .twoClusters:
             "\(unit) belongs to two clusters, so it runs only while both choose the same host: \(detail)"
@@ -201,7 +201,7 @@ extension UnitReport {
     /// file may then be outdated.
     init(runtime: String) {
         let companion = HostProbe.file(SwitchFile.pid.path(runtime: runtime)).flatMap {
-            CompanionProcess(text: $0).id
+            SwitchProcess(text: $0).id
         }
         let isAlive = companion.map(ProcessStatus.exists) ?? false
         let bytes = try? File.contents(SwitchFile.report.path(runtime: runtime), limit: 1 << 20)

@@ -346,8 +346,8 @@ struct JobWatch: ~Copyable {
 
 extension Tenure {
     mutating func see(_ page: LeaseFields, at now: Instant) {
-        see(
-            leads: page.answer == .leader ? page.epoch : nil,
+        recordLease(
+            leaderEpoch: page.answer == .leader ? page.epoch : nil,
             writtenAt: Instant(page.writtenAt),
             validUntil: Instant(page.validUntil),
             at: now

@@ -18,18 +18,21 @@ struct ControlGroups {
 
     /// A template stands for all its instances.
     ///
-    /// - Parameter containers: The work outside these groups that also belongs to the units.
-    init(of units: [UnitName], containers: Containers = Containers(), below roots: [String] = roots)
-    {
+    /// - Parameter escapedWork: The work outside these groups that also belongs to the units.
+    init(
+        of units: [UnitName],
+        escapedWork: EscapedWork = EscapedWork(),
+        below roots: [String] = roots
+    ) {
         let names = Set(units)
         let all = Self.all(below: units.isEmpty ? [] : roots)
-        for moved in containers.moved
+        for moved in escapedWork.moved
         where names.contains(moved.unit) || names.contains(moved.unit.template) {
             sharedScopes += all.filter { $0.unit == moved.scope }.map { (moved, $0.path) }
         }
         groups =
             all
-            .map { (unit: containers.owners[$0.unit] ?? $0.unit, path: $0.path) }
+            .map { (unit: escapedWork.owners[$0.unit] ?? $0.unit, path: $0.path) }
             .filter { names.contains($0.unit) || names.contains($0.unit.template) }
     }
 
@@ -169,7 +172,7 @@ extension UnitName {
 }
 
 /// The addresses that these units have added and that are still on an interface.
-func floatingAddresses(of units: [UnitName]) -> [(unit: UnitName, entry: InterfaceAddress)] {
+func remainingVirtualIPs(of units: [UnitName]) -> [(unit: UnitName, entry: InterfaceAddress)] {
     units.flatMap { unit -> [(unit: UnitName, entry: InterfaceAddress)] in
         guard let text = unit.virtualIP,
             let address = SocketAddress(numericHost: text, port: 0)

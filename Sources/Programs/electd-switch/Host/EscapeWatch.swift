@@ -34,24 +34,24 @@ struct EscapeWatch {
     private static let engineClients = 32
     private static let commandLineBytes = 16384
 
-    /// Returns the containers that must end with their units.
+    /// Returns the containers and processes that must end with their units.
     ///
     /// - Parameter newScopes: each with the units that were starting when it appeared.
     mutating func update(_ seen: Observation, newScopes: [UnitName: Set<UnitName>], at now: Instant)
-        -> Containers
+        -> EscapedWork
     {
-        var containers = seen.files.containers
-        let isNeeded = seen.files.listed != nil || !lines.isEmpty || containers != Containers()
+        var escapedWork = seen.files.escapedWork
+        let isNeeded = seen.files.listed != nil || !lines.isEmpty || escapedWork != EscapedWork()
         guard isNeeded, pollAt <= now || !newScopes.isEmpty || mainProcesses.hasNewProcess(seen)
-        else { return containers }
+        else { return escapedWork }
         pollAt = now + Self.pollInterval
         let owners = ControlGroups(of: seen.all(.leader).filter(\.isService)).owners
         let present = ControlGroups.scopes
         scopes = scopes.filter { present.contains($0.key) && newScopes[$0.key] == nil }
-        containers.owners = containers.owners.filter {
+        escapedWork.owners = escapedWork.owners.filter {
             present.contains($0.key) && newScopes[$0.key] == nil
         }
-        containers.moved = mainProcesses.update(seen, presentScopes: present)
+        escapedWork.moved = mainProcesses.update(seen, presentScopes: present)
 
         let deadline = Instant.now() + Self.timeForOldScopes
         for scope in present where scopes[scope] == nil {
@@ -63,20 +63,20 @@ struct EscapeWatch {
             let origin = Self.origin(of: scope, owners: owners, suspect: suspect)
             scopes.updateValue(origin, forKey: scope)
             if let origin, origin.isProved, scope.isContainerScope {
-                containers.owners[scope] = origin.unit
+                escapedWork.owners[scope] = origin.unit
             }
         }
 
         lines = findings(owners).filter { seen.set[$0.key].escape == nil }
             .sorted { $0.key < $1.key }.map { .init(.escapes, $0, $1) }
-        return containers
+        return escapedWork
     }
 
     private func findings(_ owners: [pid_t: UnitName]) -> [UnitName: String] {
         var findings = mainProcesses.scopes.mapValues { "its main process has moved to \($0)" }
         for process in owners.keys.sorted().filter(Self.isEngine).prefix(Self.engineClients) {
-            if let unit = owners[process], let way = Self.container(startedBy: process) {
-                findings[unit] = way
+            if let unit = owners[process], let cause = Self.container(startedBy: process) {
+                findings[unit] = cause
             }
         }
         for case (let scope, let origin?) in scopes.sorted(by: { $0.key < $1.key }) {

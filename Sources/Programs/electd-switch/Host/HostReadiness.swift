@@ -37,7 +37,7 @@ struct HostReadiness: ~Copyable {
         let unit = failures.step(seen, at: now)
         let own = systemd.failure(isSilent: isSystemdSilent, at: now)
         let parts = [
-            (CompanionWatch.name, own), (Readiness.addressName, link),
+            (SwitchLiveness.name, own), (Readiness.addressName, link),
             (ReadySettings.ownPrefix + "switch", unit),
             (ReadySettings.ownPrefix + "start", obstacles.step(seen, at: now)),
         ]

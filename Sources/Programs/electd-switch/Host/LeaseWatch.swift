@@ -21,7 +21,7 @@ struct LeaseWatch: ~Copyable {
     private var page: LeasePageReader?
     private var status: Status?
     private var clusterID: [UInt8]?
-    private var askAt = Instant.zero
+    private var nextQueryAt = Instant.zero
 
     init(runtime: String, stopGuard: Span?) {
         self.runtime = runtime
@@ -36,13 +36,15 @@ struct LeaseWatch: ~Copyable {
     }
 
     /// Asks electd for the names that the page does not have: once for the cluster, and after each
-    /// decree for the address of the leader if `follows` is set.
-    mutating func learnNames(follows: Bool) {
-        guard let fields = page?.read(), askAt <= .now(),
+    /// decree for the address of the leader if this host has follower units.
+    mutating func fetchNames(hasFollowerUnits: Bool) {
+        guard let fields = page?.read(), nextQueryAt <= .now(),
             Instant.now() < Instant(fields.validUntil)
         else { return }
         let isOld = status?.answer.decree != fields.decree || status?.answer.leader != fields.leader
-        guard clusterID != fields.clusterID || (follows && fields.answer == .follower && isOld),
+        guard
+            clusterID != fields.clusterID
+                || (hasFollowerUnits && fields.answer == .follower && isOld),
             var electd = try? Electd(socket: RuntimeFile.socket.path(in: runtime))
         else { return }
         electd.timeout = Duration(UnitWatch.shortestTimeout)
@@ -50,7 +52,7 @@ struct LeaseWatch: ~Copyable {
             status = new
             clusterID = fields.clusterID
         }
-        askAt = .now() + .milliseconds(50)
+        nextQueryAt = .now() + .milliseconds(50)
     }
 
     /// The variables for the units of this host; empty while it does not know who leads.

@@ -18,7 +18,7 @@ struct MainProcessWatch {
 
     /// Returns the processes that must end with their units.
     mutating func update(_ seen: Observation, presentScopes: Set<UnitName>) -> [MovedProcesses] {
-        var moved = seen.files.containers.moved
+        var moved = seen.files.escapedWork.moved
         for entry in moved { scopes[entry.unit] = entry.scope }
         scopes = scopes.filter { presentScopes.contains($0.value) }
         examined = seen.units.compactMapValues(\.mainProcess)

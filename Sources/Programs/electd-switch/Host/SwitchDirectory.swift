@@ -23,15 +23,15 @@ struct SwitchDirectory: ~Copyable {
     var report: UnitReport? { read(.report) }
     var fenceUnits: [UnitName] { read(.fence) ?? [] }
 
-    var containers: Containers { read(.containers) ?? Containers() }
+    var escapedWork: EscapedWork { read(.containers) ?? EscapedWork() }
 
     var state: SwitchState {
         var state = SwitchState()
         state.listed = read(.units)
         state.markers = markers
-        state.containers = containers
+        state.escapedWork = escapedWork
         state.isFenced = has(.fenced)
-        state.hasObjected = has(.undemoted)
+        state.hasReportedFailedDemotion = has(.undemoted)
         state.isUpgraded = has(.upgraded)
         state.inherited = read(.inherited) ?? []
         for unit in state.markers.keys {

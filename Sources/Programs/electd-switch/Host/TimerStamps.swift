@@ -15,7 +15,7 @@ struct TimerStamps {
     }
 
     /// Records the runs on other hosts. The stamps are on disk, so they outlast a reboot of all hosts.
-    func learn(_ set: UnitSet) {
+    func importRuns(_ set: UnitSet) {
         let timers = timers(of: set, .madeUp)
         guard !timers.isEmpty, let text = untrustedContents(of: "\(runtime)/\(TimerRuns.fileName)")
         else { return }
@@ -34,7 +34,7 @@ struct TimerStamps {
     /// Sets the stamps before the timers start. A timer without its own `Persistent=` gets the present
     /// time, so that it does not make up for a missed run.
     func prepare(_ set: UnitSet) {
-        learn(set)
+        importRuns(set)
         for timer in timers(of: set, .skipped) { stamp(of: timer).set(to: StampFile.now) }
     }
 

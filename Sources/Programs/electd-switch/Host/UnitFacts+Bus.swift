@@ -5,7 +5,7 @@ import JobRules
 import Systemd
 
 extension UnitFacts {
-    private static let stops = [
+    private static let stopsOthers = [
         "ConsistsOf", "BoundBy", "RequiredBy", "RequisiteOf", "PropagatesStopTo",
     ]
     static let stopsWith = ["PartOf", "BindsTo", "Requires", "Requisite", "StopPropagatedFrom"]
@@ -13,7 +13,7 @@ extension UnitFacts {
     static let startedBy = ["WantedBy", "RequiredBy", "BoundBy", "UpheldBy"]
 
     static let properties = Set(
-        stops + stopsWith + starts + startedBy + [
+        stopsOthers + stopsWith + starts + startedBy + [
             "Id", "LoadState", "Triggers", "TriggeredBy", "Accept", "Before", "After",
             "DropInPaths", "Conditions", "FragmentPath", "SourcePath", "Transient", "Type",
             "RemainAfterExit", "ExecStart", "ExecStop", "ExecStopPost", "PAMName",
@@ -31,7 +31,7 @@ extension UnitFacts {
 
         self.init()
         load = LoadState(value("LoadState").text)
-        dependents = names(Self.stops + ["Triggers"])
+        dependents = names(Self.stopsOthers + ["Triggers"])
         if value("Accept").number == 1 {
             // Such a socket starts a new instance for each connection, so manage the template.
             let template: UnitName = "\(unit.prefix)@.service"

@@ -62,7 +62,7 @@ struct UnitTracker {
     private(set) var states: [UnitName: UnitState] = [:]
     var scopes: NewScopes
     private var properties = PropertyCache()
-    private var jobLog = JobLog()
+    private var stopTracker = StopTracker()
     private var reloads: [UnitName: Int] = [:]
     /// See `UnitState.hasCompletedRun`. The next start erases the result, so events count too.
     private var completed: Set<UnitName> = []
@@ -95,7 +95,7 @@ struct UnitTracker {
             properties = PropertyCache()
             areStatesStale = true
             completed = []
-            jobLog.keepOnly([])
+            stopTracker.keepOnly([])
         }
         self.files = files
         stage = .firstEvents
@@ -228,8 +228,8 @@ struct UnitTracker {
 
     /// Adds to the states what only the events have shown.
     private mutating func addHistories() {
-        jobLog.keepOnly(set.leader.observed.union(set.follower.observed))
-        jobLog.complete(&states)
+        stopTracker.keepOnly(set.leader.observed.union(set.follower.observed))
+        stopTracker.addHistories(to: &states)
         for (unit, state) in states where state.hasCompletedRun { completed.insert(unit) }
         for (unit, count) in reloads { states[unit]?.reloads = count }
         for unit in completed { states[unit]?.hasCompletedRun = true }
@@ -239,7 +239,7 @@ struct UnitTracker {
 
     /// Events were missed before a new connection, and may have included a reload.
     mutating func recordConnection(stops: [(id: UInt64, unit: UnitName)]) {
-        jobLog.recordConnection(stops: stops)
+        stopTracker.recordConnection(stops: stops)
         record(.reload)
     }
 
@@ -260,17 +260,22 @@ struct UnitTracker {
             guard invalidate(unit), let state else { return }
             let isReloading = state == .reloading
             if isReloading { reloads[unit, default: 0] += 1 }
-            jobLog.observeState(of: unit, isDown: state.isDown, isReloading: isReloading, job: job)
+            stopTracker.observeState(
+                of: unit,
+                isDown: state.isDown,
+                isReloading: isReloading,
+                job: job
+            )
         case .exited(let unit, let isClean, let runTime):
             guard invalidate(unit) else { return }
             let isComplete = isClean && .microseconds(runTime) >= JobTimeout.steadyRun
             if isComplete { completed.insert(unit) } else { completed.remove(unit) }
         case .jobEnded(let job, let unit, let result):
             invalidate(unit)
-            jobLog.recordEnd(of: job, for: unit, result: result)
+            stopTracker.recordEnd(of: job, for: unit, result: result)
         case .jobQueued(let job, let unit):
             if invalidate(unit) {
-                jobLog.recordQueued(job, for: unit)
+                stopTracker.recordQueued(job, for: unit)
             } else {
                 definitions.addNewcomer(unit)
             }

@@ -101,10 +101,10 @@ struct UnitWatch: ~Copyable {
         case .definition(let unit): try readDefinition(of: unit)
         case .states(let units): tracker.recordStates(try bus?.list(units) ?? [])
         case .kernelState(let units, let idle):
-            let groups = ControlGroups(of: units, containers: files.containers)
+            let groups = ControlGroups(of: units, escapedWork: files.escapedWork)
             let kernel = UnitTracker.KernelState(
                 withProcesses: groups.populated,
-                withAddress: Set(floatingAddresses(of: idle).map(\.unit)),
+                withAddress: Set(remainingVirtualIPs(of: idle).map(\.unit)),
                 frozen: Set(groups.frozen)
             )
             tracker.recordKernelState(kernel)

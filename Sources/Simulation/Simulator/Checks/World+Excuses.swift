@@ -50,7 +50,9 @@ extension World {
             return .noDemotion
         }
         // Another leader would be a second primary, and this one may not run the job again.
-        if isPromoted, machine.files.hasObjected, setup.ready.isStrict, machine.isCheckFailing {
+        if isPromoted, machine.files.hasReportedFailedDemotion, setup.ready.isStrict,
+            machine.isCheckFailing
+        {
             return .strictDemotion
         }
         guard machine.files.gates[.leader] != nil else { return nil }

@@ -55,7 +55,7 @@ final class Machine {
 
     // The holder's connection to the daemon.
     var isConnected = false
-    var news: [HoldNews] = []
+    var news: [HoldUpdate] = []
 
     // `electctl run`.
     var tenure: Tenure?
@@ -73,7 +73,7 @@ final class Machine {
     var supervisor: Supervisor?
     var failures = UnitFailures(moveAfter: .zero)
     var obstacles = StartObstacles()
-    var jobLog = JobLog()
+    var stopTracker = StopTracker()
     var systemdWatch = SystemdWatch()
     /// The companion's last report to the daemon, and when it is repeated.
     var report: (failures: [String?], due: Instant) = ([], .zero)

@@ -88,7 +88,7 @@ extension World {
         process.jobFiles.updateUnits(
             listed: machine.files.listed,
             isGateOpen: machine.files.gates[.leader] != nil,
-            undemoted: machine.files.hasObjected ? [JobSetup.promotion] : nil,
+            undemoted: machine.files.hasReportedFailedDemotion ? [JobSetup.promotion] : nil,
             version: { machine.verdicts[$0] },
             at: clock
         )
@@ -150,7 +150,7 @@ extension World {
     }
 
     /// Calls Hold unless a call is open. Returns the replies that have arrived.
-    mutating func readHold(_ host: Int) -> [HoldNews] {
+    mutating func readHold(_ host: Int) -> [HoldUpdate] {
         let machine = hosts[host].machine
         let news = machine.news
         machine.news = []
@@ -185,8 +185,8 @@ extension World {
             }
         }
         let lease = leaseOnPage(host)
-        machine.tenure?.see(
-            leads: lease?.epoch,
+        machine.tenure?.recordLease(
+            leaderEpoch: lease?.epoch,
             writtenAt: machine.writtenAt,
             validUntil: hosts[host].page.validUntil,
             at: clock

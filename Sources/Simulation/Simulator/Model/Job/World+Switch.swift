@@ -30,7 +30,7 @@ extension World {
             machine.systemdWatch = SystemdWatch()
             machine.report = ([], .zero)
             machine.obstacles = StartObstacles()
-            machine.beginJobLog()
+            machine.resetStopTracker()
             machine.seen.listensSince = UInt64(now)
         }
         for _ in 0..<20 {
@@ -51,7 +51,7 @@ extension World {
         machine.seen.files = readFiles(machine)
         machine.seen.isCurrent = systemdAnswers(host)
         if machine.seen.isCurrent {
-            machine.jobLog.complete(&machine.units)
+            machine.stopTracker.addHistories(to: &machine.units)
             machine.seen.set = unitSet(of: host)
             machine.seen.units = machine.units
         }
@@ -81,7 +81,7 @@ extension World {
         guard failures != machine.report.failures || machine.report.due <= clock else { return }
         machine.report = (failures, clock + .seconds(1))
         let names =
-            [CompanionWatch.name] + ["switch", "start"].map { ReadySettings.ownPrefix + $0 }
+            [SwitchLiveness.name] + ["switch", "start"].map { ReadySettings.ownPrefix + $0 }
         for (name, failure) in zip(names, failures) {
             hosts[host].process?.jobs.readiness
                 .record(name, failure: failure, from: Self.reportConnection, at: clock)
@@ -123,7 +123,7 @@ extension World {
             else { return }
             if side == .leader { gateOpensWithinLease(host, hasLease: leaseTimes(host) != nil) }
             machine.files.gates[side] = gate
-            machine.jobLog.keepOnly([])
+            machine.stopTracker.keepOnly([])
             schedule(.guardian, on: host)
         case .close(.leader): closeGate(host)
         case .close(.follower): machine.files.gates[.follower] = nil
@@ -141,11 +141,11 @@ extension World {
         case .kill(let units): kill(units, on: host)
         case .fence: fence(machine)
         case .mark(let unit, let marker): machine.files.markers[unit] = marker
-        case .object: machine.files.hasObjected = true
+        case .reportFailedDemotion: machine.files.hasReportedFailedDemotion = true
         case .clearDemotion:
             if machine.files.isFenced { machine.files.markers = [:] }
             machine.files.isFenced = false
-            machine.files.hasObjected = false
+            machine.files.hasReportedFailedDemotion = false
             machine.verdicts = [:]
         case .letGo:
             machine.seen.hold = .none
@@ -174,7 +174,7 @@ extension World {
             machine.guardRest = machine.guardRules.step(
                 hasListedUnits: machine.files.listed != nil,
                 lease: leaseTimes(host),
-                isWoken: true,
+                getsNotifications: true,
                 isUnattended: machine.files.listed != nil && machine.stopRequest == .unattended,
                 at: local(host)
             )
@@ -204,16 +204,16 @@ extension World {
             guard machine.files.gates[.leader] != nil, jobDice.one(in: 2) else { return }
             for unit in units { request(.stop, of: unit, on: host) }
             while !machine.guardRest.isEmpty { perform(machine.guardRest.removeFirst(), on: host) }
-        case .stopForCompanion(let sparesPromotion):
+        case .stopInPlaceOfSwitch(let sparesPromotion):
             if sparesPromotion, systemdAnswers(host), machine[JobSetup.promotion].isStarting {
                 return
             }
-            stopForCompanion(host)
+            stopInPlaceOfSwitch(host)
         case .retract: machine.verdicts = [:]
         }
     }
 
-    private mutating func stopForCompanion(_ host: Int) {
+    private mutating func stopInPlaceOfSwitch(_ host: Int) {
         let machine = hosts[host].machine
         let units = machine.files.listed ?? []
         var states: [UnitName: UnitState]?
@@ -230,7 +230,8 @@ extension World {
             report: machine.unitReport,
             states: states
         ) {
-        case .undemoted: if machine.fullUntil <= now { machine.files.hasObjected = true }
+        case .undemoted:
+            if machine.fullUntil <= now { machine.files.hasReportedFailedDemotion = true }
         case .verdict(let verdict): machine.verdicts[verdict] = Int(now)
         case nil: break
         }
@@ -248,7 +249,8 @@ extension World {
 extension Supervisor.Action {
     fileprivate var needsSpace: Bool {
         switch self {
-        case .list(.some), .setEnvironment, .prepare, .open(.follower), .note, .object,
+        case .list(.some), .setEnvironment, .prepare, .open(.follower), .note,
+            .reportFailedDemotion,
             .mark(_, .undone), .mark(_, .finished):
             true
         default: false

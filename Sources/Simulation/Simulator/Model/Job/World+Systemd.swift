@@ -26,19 +26,19 @@ extension Machine {
 
     func endJob(of unit: UnitName, result: QueuedJobResult) {
         guard let job = jobs.removeValue(forKey: unit) else { return }
-        jobLog.recordEnd(of: job, for: unit, result: result)
+        stopTracker.recordEnd(of: job, for: unit, result: result)
     }
 
     /// Gives a new electd-switch what systemd can still tell it about earlier jobs.
-    func beginJobLog() {
+    func resetStopTracker() {
         let stops = jobs.filter { self[$0.key].job == .stop }.map { (id: $1, unit: $0) }
-        jobLog = JobLog()
-        jobLog.recordConnection(stops: stops.sorted { $0.id < $1.id })
+        stopTracker = StopTracker()
+        stopTracker.recordConnection(stops: stops.sorted { $0.id < $1.id })
         if self[JobSetup.dependency].job == .stop { runWithMissedStop = nil }
     }
 
     fileprivate func announce(_ unit: UnitName) {
-        jobLog.observeState(of: unit, isDown: self[unit].isDown, job: jobs[unit] ?? 0)
+        stopTracker.observeState(of: unit, isDown: self[unit].isDown, job: jobs[unit] ?? 0)
     }
 }
 

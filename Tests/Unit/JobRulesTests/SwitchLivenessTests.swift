@@ -6,7 +6,7 @@ import Testing
 @testable import JobRules
 
 /// Readiness by the companion's reports, the leader's tolerance, and hand-overs without a companion.
-@Suite struct CompanionWatchTests {
+@Suite struct SwitchLivenessTests {
     @Test("a host with units needs a report every four seconds", arguments: [false, true])
     func reports(leads: Bool) {
         let host = JobHost(leads: leads)
@@ -24,7 +24,7 @@ import Testing
     func crashes() {
         let host = JobHost()
         for connection in 1...UInt64(4) {
-            host.state(CompanionWatch.name, from: connection)
+            host.state(SwitchLiveness.name, from: connection)
             host.jobs.close(connection)
             host.pass(1000)
         }
@@ -114,7 +114,7 @@ import Testing
         let host = JobHost(leads: true, runsUnits: true)
         host.facts.election.handsOver = true
         host.facts.files.units = .stopping(["a.service"], verdict: canKill ? .killable : nil)
-        host.state(CompanionWatch.name, "cannot reach systemd")
+        host.state(SwitchLiveness.name, "cannot reach systemd")
         host.pass(19_999)
         #expect(host.facts.election.handsOver)
         host.pass(1)

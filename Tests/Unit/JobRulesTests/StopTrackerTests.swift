@@ -5,8 +5,8 @@ import Testing
 
 @testable import JobRules
 
-@Suite struct JobLogTests {
-    private var log = JobLog()
+@Suite struct StopTrackerTests {
+    private var log = StopTracker()
 
     private mutating func finish(
         _ job: UInt64,
@@ -18,11 +18,11 @@ import Testing
         log.recordEnd(of: job, for: unit, result: result)
     }
 
-    private func history(of unit: UnitName) -> JobHistory? {
+    private func history(of unit: UnitName) -> StopHistory? {
         var log = log
         var states: [UnitName: UnitState] = ["app": UnitState(), "db": UnitState()]
-        log.complete(&states)
-        return states[unit]?.jobs
+        log.addHistories(to: &states)
+        return states[unit]?.stops
     }
 
     @Test(
@@ -35,7 +35,7 @@ import Testing
         finish(1, of: "db")
         #expect(history(of: "db")?.earlierStops == [])
         finish(3, of: "db", isDown: false)
-        #expect(history(of: "db") == JobHistory())
+        #expect(history(of: "db") == StopHistory())
         #expect(history(of: "app")?.earlierStops == ["db"])
     }
 
@@ -65,7 +65,7 @@ import Testing
     mutating func task() {
         for isDown in [true, false] { log.observeState(of: "app", isDown: isDown, job: 1) }
         finish(1, of: "app")
-        #expect(history(of: "app") == JobHistory())
+        #expect(history(of: "app") == StopHistory())
     }
 
     @Test(
@@ -83,28 +83,28 @@ import Testing
         arguments: [1, 2] as [UInt64]
     )
     func fatalReload(lastJob: UInt64) {
-        var log = JobLog()
+        var log = StopTracker()
         var states: [UnitName: UnitState] = ["a": UnitState(active: .inactive)]
         log.observeState(of: "a", isDown: false, isReloading: true, job: 1)
         log.observeState(of: "a", isDown: false, isReloading: true, job: lastJob)
         log.observeState(of: "a", isDown: true, job: lastJob)
         log.recordEnd(of: lastJob, for: "a", result: .done)
-        log.complete(&states)
-        #expect(states["a"]?.jobs.wasStopped == (lastJob == 2))
+        log.addHistories(to: &states)
+        #expect(states["a"]?.stops.wasStopped == (lastJob == 2))
     }
 
     @Test("a stop job stays a stop although the service reloads while it waits")
     func reloadBeforeStop() {
-        var log = JobLog()
+        var log = StopTracker()
         var states: [UnitName: UnitState] = [
             "a": UnitState(active: .active, sub: .running, job: .stop)
         ]
         log.observeState(of: "a", isDown: false, isReloading: true, job: 1)
-        log.complete(&states)
+        log.addHistories(to: &states)
         log.observeState(of: "a", isDown: true, job: 1)
         log.recordEnd(of: 1, for: "a", result: .done)
-        log.complete(&states)
-        #expect(states["a"]?.jobs.wasStopped == true)
+        log.addHistories(to: &states)
+        #expect(states["a"]?.stops.wasStopped == true)
     }
 
     @Test("a queued stop keeps its history through a new connection and the end of another job")
@@ -116,8 +116,8 @@ import Testing
         var states: [UnitName: UnitState] = [
             "app": UnitState(job: .stop), "db": UnitState(job: .stop),
         ]
-        log.complete(&states)
-        #expect(states["app"]?.jobs.earlierStops == ["db"])
+        log.addHistories(to: &states)
+        #expect(states["app"]?.stops.earlierStops == ["db"])
         finish(3, of: "app")
         #expect(history(of: "app")?.wasStoppedAgain == true)
     }
@@ -129,7 +129,7 @@ import Testing
         var states: [UnitName: UnitState] = [
             "app": UnitState(active: .reloading, job: hasJob ? .reload : nil)
         ]
-        log.complete(&states)
+        log.addHistories(to: &states)
         finish(1, of: "app")
         #expect(history(of: "app")?.wasStopped == !hasJob)
     }

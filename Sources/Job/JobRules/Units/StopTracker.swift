@@ -4,7 +4,7 @@ package import ElectTypes
 
 /// What systemd's start and stop jobs have done to a unit since it last ran. No property of the
 /// unit shows this. In this file, "job" means a job in systemd's queue, not the leader's workload.
-package struct JobHistory: Equatable {
+package struct StopHistory: Equatable {
     /// Whether a stop job has stopped the unit, even if the unit failed while stopping.
     package var wasStopped = false
     /// Whether the unit was already down when that stop job ran.
@@ -23,23 +23,23 @@ package struct JobHistory: Equatable {
     package init() {}
 }
 
-/// Derives each `JobHistory` from the events of systemd.
+/// Derives each `StopHistory` from the events of systemd.
 ///
 /// The events do not give the type of a job, so a job counts as a stop if it succeeds, leaves its unit
 /// down, and has not started or reloaded it in between. Nor do they say who has asked for it. However, systemd
 /// numbers the requested job before those that follow from it, so the oldest of several overlapping
 /// stops is the cause of the others.
-package struct JobLog {
+package struct StopTracker {
     private struct Job {
         let id: UInt64
         /// The older jobs that were queued at the same time.
         var earlier: Set<UInt64> = []
-        var course = Course.unknown
+        var progress = Progress.unknown
         var wasQueuedUnseen = false
     }
 
     /// The states through which a job has taken its unit.
-    private enum Course {
+    private enum Progress {
         case unknown, up, wentDown, stayedDown, started
         /// systemd calls a reload job done even if the service has died of it.
         case reloaded
@@ -58,7 +58,7 @@ package struct JobLog {
     /// The last completed stop job of each unit. It is kept after the unit has started again,
     /// because it may explain why other units have stopped.
     private var lastStops: [UnitName: Job] = [:]
-    private var histories: [UnitName: JobHistory] = [:]
+    private var histories: [UnitName: StopHistory] = [:]
     private var reloading: Set<UnitName> = []
 
     package init() {}
@@ -89,26 +89,26 @@ package struct JobLog {
     ) {
         if job != 0 {
             recordQueued(job, for: unit)
-            queued[unit]?.course.add(isDown: isDown)
+            queued[unit]?.progress.add(isDown: isDown)
         }
         if !isDown { histories[unit] = nil }
         // Only the job under which a reload begins is a reload job, because a stop can replace it.
         if !isReloading {
             reloading.remove(unit)
         } else if reloading.insert(unit).inserted, job != 0 {
-            queued[unit]?.course = .reloaded
+            queued[unit]?.progress = .reloaded
         }
     }
 
     package mutating func recordEnd(of id: UInt64, for unit: UnitName, result: QueuedJobResult) {
         guard let job = queued[unit], job.id == id else { return }
         queued[unit] = nil
-        var history = JobHistory()
+        var history = StopHistory()
         if result == .dependency {
             history.lostDependency = true
-        } else if result == .done, job.course == .wentDown || job.course == .stayedDown {
+        } else if result == .done, job.progress == .wentDown || job.progress == .stayedDown {
             history.wasStopped = true
-            history.wasStoppedAgain = job.course == .stayedDown
+            history.wasStoppedAgain = job.progress == .stayedDown
             lastStops[unit] = job
         } else {
             return
@@ -122,20 +122,22 @@ package struct JobLog {
         histories = histories.filter { units.contains($0.key) }
     }
 
-    package mutating func complete(_ states: inout [UnitName: UnitState]) {
+    /// Fills in `UnitState.stops`. The states also show which of the queued jobs are stops.
+    package mutating func addHistories(to states: inout [UnitName: UnitState]) {
         // A service can reload by itself while its stop job waits for other units.
-        for (unit, state) in states where state.job == .stop && queued[unit]?.course == .reloaded {
-            queued[unit]?.course = .up
+        for (unit, state) in states where state.job == .stop && queued[unit]?.progress == .reloaded
+        {
+            queued[unit]?.progress = .up
         }
         let stops = lastStops.merging(queued.filter { states[$0.key]?.job == .stop }) { $1 }
         for (unit, state) in states {
-            var history = histories[unit] ?? JobHistory()
+            var history = histories[unit] ?? StopHistory()
             if history.wasStopped || state.job == .stop, let own = stops[unit] {
                 history.wasQueuedUnseen = own.wasQueuedUnseen
                 history.earlierStops = stops.filter { own.earlier.contains($1.id) }
                     .sorted { $0.value.id < $1.value.id }.map(\.key)
             }
-            states[unit]?.jobs = history
+            states[unit]?.stops = history
         }
     }
 }

@@ -11,7 +11,7 @@
 package import ElectTypes
 
 /// The daemon's liveness check of electd-switch: decides whether it can still start and stop units.
-package struct CompanionWatch {
+package struct SwitchLiveness {
     /// The name under which electd-switch calls SetReady. In these calls, the duration carries
     /// `MoveAfter=`, if that is set, rather than the validity of the report.
     package static let name = ReadySettings.ownPrefix + "companion"

@@ -12,7 +12,7 @@ import Systemd
 
 /// The main loop of electd-switch. Each turn observes the host, lets the `Supervisor` decide, performs
 /// its actions, and then waits for the next event.
-struct Companion: ~Copyable {
+struct SwitchLoop: ~Copyable {
     private let runtime: String
     private let socket: String
     /// Whether to write missing gate drop-ins. They refer to the standard files, so they would be
@@ -27,11 +27,11 @@ struct Companion: ~Copyable {
     private var seen = Observation()
     private var hold: Hold?
     /// When to claim the hold again after an error.
-    private var claimAt = Instant.zero
+    private var holdRetryAt = Instant.zero
     private var lastError = ""
     /// The `UnitWatch.generation` that `adoptSet` has last handled.
     private var generation = 0
-    private var limits: [UnitReport.Line] = []
+    private var setupFindings: [UnitReport.Line] = []
     private var escapes = EscapeWatch()
     private var scripts = ScriptWatch()
     private let timers: TimerStamps
@@ -72,7 +72,7 @@ struct Companion: ~Copyable {
     /// Runs until a signal arrives. After SIGTERM it stops the units first, whereas SIGUSR1, which
     /// systemd sends for a restart, leaves them running.
     mutating func run() throws(SystemError) {
-        try files.write(.pid, CompanionProcess(id: CurrentProcess.id))
+        try files.write(.pid, SwitchProcess(id: CurrentProcess.id))
         notifier.finishTurn()
         while true {
             while let signal = try signals.next() {
@@ -115,7 +115,7 @@ struct Companion: ~Copyable {
         invariant(hold != nil || seen.hold == .none, "\(seen.hold) without a connection")
         seen.stopRequest = StopRequest(in: runtime)
         seen.isJobAllowed = !FileSystem.exists("\(runtime)/\(JobBlock.fileName)")
-        lease.learnNames(follows: !seen.set.follower.units.isEmpty)
+        lease.fetchNames(hasFollowerUnits: !seen.set.follower.units.isEmpty)
         seen.lease = lease.times()
         seen.environments = lease.environments(seen.lease)
     }
@@ -130,10 +130,10 @@ struct Companion: ~Copyable {
 
     /// Looks for what systemd cannot see: work outside the units, and scripts without their daemon.
     private mutating func examineProcesses() throws(SystemError) {
-        let containers = escapes.update(seen, newScopes: units.drainNewScopes(), at: .now())
-        if containers != seen.files.containers {
-            try files.write(.containers, containers)
-            seen.files.containers = containers
+        let escapedWork = escapes.update(seen, newScopes: units.drainNewScopes(), at: .now())
+        if escapedWork != seen.files.escapedWork {
+            try files.write(.containers, escapedWork)
+            seen.files.escapedWork = escapedWork
         }
         // A dead daemon's children may still hold its port. Once they are gone, the init script is
         // restarted as after any other crash.
@@ -146,7 +146,7 @@ struct Companion: ~Copyable {
     /// Updates everything that depends on the definitions of the units, after those have changed.
     private mutating func adoptSet() throws(SystemError) {
         generation = units.generation
-        limits = seen.set.limits(runtime: runtime)
+        setupFindings = seen.set.setupFindings(runtime: runtime)
         try files.write(.fence, seen.set.fence)
         guard writesGates, !seen.isShuttingDown else { return }
         if GateFiles(instance: seen.set.instance).update(to: seen.set.missingGates) {
@@ -155,7 +155,7 @@ struct Companion: ~Copyable {
     }
 
     private mutating func readHold() {
-        if hold == nil, claimAt <= .now() {
+        if hold == nil, holdRetryAt <= .now() {
             hold = try? Hold(
                 socket: socket,
                 timeout: Duration(Self.pollInterval.polling),
@@ -176,7 +176,7 @@ struct Companion: ~Copyable {
         } catch {
             if "\(error)" != lastError { log(.warning, "\(error)") }
             lastError = "\(error)"
-            if case .answered = error { claimAt = .now() + .milliseconds(500) }
+            if case .answered = error { holdRetryAt = .now() + .milliseconds(500) }
             dropHold()
         }
     }
@@ -203,15 +203,15 @@ struct Companion: ~Copyable {
         case .stop(let unit, let alone): units.stop(unit, alone: alone)
         case .thaw(let unit): units.thaw(unit)
         case .terminate(let unit):
-            ControlGroups(of: [unit], containers: files.containers).terminate()
+            ControlGroups(of: [unit], escapedWork: files.escapedWork).terminate()
         case .kill(let names):
-            let killed = ControlGroups(of: names, containers: files.containers).kill().joined(
+            let killed = ControlGroups(of: names, escapedWork: files.escapedWork).kill().joined(
                 separator: " "
             )
             if !killed.isEmpty { log(.warning, "killed the remaining processes of \(killed)") }
         case .fence: files.fence()
         case .mark(let unit, let marker): try files.mark(unit, marker)
-        case .object(let names): try files.write(.undemoted, names)
+        case .reportFailedDemotion(let names): try files.write(.undemoted, names)
         case .clearDemotion: try files.clearDemotion()
         case .inherit(let names):
             try files.write(.inherited, names)
@@ -229,14 +229,14 @@ struct Companion: ~Copyable {
     private mutating func publish() throws(SystemError) {
         stuck.update(seen, at: .now())
         if seen.files.listed == nil {
-            timers.learn(seen.set)
+            timers.importRuns(seen.set)
         } else {
             timers.skipWhileStopped(seen)
         }
         let states =
             seen.targetLine + seen.states + seen.memberLines(lastRuns: timers.lastRuns(seen.set))
         let findings = [
-            stuck.lines, readiness.failures.lines, limits, escapes.lines, scripts.lines,
+            stuck.lines, readiness.failures.lines, setupFindings, escapes.lines, scripts.lines,
         ]
         let new = UnitReport(states + findings.joined())
         if new != report {
@@ -259,7 +259,7 @@ struct Companion: ~Copyable {
         if line.kind == .escapes {
             log(
                 .warning,
-                "\(EscapingCommand.warning(line.unit, way: line.detail)); \(EscapingCommand.advice)"
+                "\(EscapingCommand.warning(line.unit, cause: line.detail)); \(EscapingCommand.advice)"
             )
         } else if line.kind == .twoClusters {
             log(
