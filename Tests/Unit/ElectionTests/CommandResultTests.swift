@@ -286,4 +286,25 @@ import Testing
         stage.run("crash n1", "ask n2 resume", "advance 1s")
         #expect(stage.leader == "n2" && stage.decrees[2]?.state.initiator == .proposer)
     }
+
+    @Test("the leader waits four heartbeats for a successor that lags")
+    func laggingSuccessor() {
+        stage.run("disk n3 slow", "ask n1 set n2 priority=7", "advance 10ms")
+        stage.run("ask n2 transfer n3", "advance 390ms")
+        #expect(!stage.tells("n2 refused"))
+        stage.run("advance 200ms")
+        #expect(stage.tells("n2 refused: n3 is not heard or lags"))
+    }
+
+    @Test("a leader that stops does not pass a transfer on to its successor")
+    func transferWhileStopping() {
+        stage.run("stop n1", "ask n1 transfer", "advance 300ms")
+        #expect(stage.leader == "n2" && !stage.tells("ask transfer"))
+    }
+
+    @Test("a list of members is neither forwarded nor kept for a leader", arguments: ["0s", "1s"])
+    func memberList(outage: String) {
+        stage.run("cut *>n2", "advance \(outage)", "ask n2 members n1 n2")
+        #expect(stage.tells("n2 not done"))
+    }
 }
