@@ -41,7 +41,5 @@ func memberCompletion(or keys: [String] = []) -> CompletionKind {
 private func memberNames(_ words: [String]) -> [String] {
     let named = words.firstIndex(of: "--socket").map { $0 + 1 }
     let socket = named.flatMap { words.indices.contains($0) ? words[$0] : nil }
-    guard var electd = try? Electd(socket: socket) else { return [] }
-    electd.timeout = .milliseconds(500)
-    return (try? electd.status())?.members.map(\.name) ?? []
+    return (try? quickStatus(at: socket ?? Electd.socket))?.members.map(\.name) ?? []
 }

@@ -120,8 +120,7 @@ struct DrainCommand: ParsableCommand {
         do throws(Failure) {
             try options.make(.drain(name: name), force: risk.force, done: "\(member) is drained")
         } catch {
-            // The leader sends its refusal only as text, which is the same for other commands.
-            guard error.message.contains(" could lead then") else { throw error }
+            guard error.status == .refused, isOneOfTwoCandidates else { throw error }
             throw Failure(
                 error.status,
                 "\(error.message). For maintenance without a drain, run 'electctl ok-to-stop && "
@@ -132,6 +131,13 @@ struct DrainCommand: ParsableCommand {
         if !options.quiet, let reason = reasonNotToStop() {
             standardError("electctl: warning: do not stop \(member) yet: \(reason)")
         }
+    }
+
+    /// Whether only one other member may lead, as with two servers and a witness.
+    private var isOneOfTwoCandidates: Bool {
+        guard let status = try? quickStatus(at: options.socket.path) else { return false }
+        let candidates = status.members.filter(\.mayLead).map(\.name)
+        return candidates.count == 2 && candidates.contains(name ?? status.selfName)
     }
 
     private func reasonNotToStop() -> String? {

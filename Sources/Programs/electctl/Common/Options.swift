@@ -213,15 +213,20 @@ extension Electd {
     }
 }
 
+/// For callers that can do without the status, and must not hang together with the daemon.
+func quickStatus(at socket: String) throws(ClientError) -> Status {
+    var electd = try Electd(socket: socket)
+    electd.timeout = .milliseconds(500)
+    return try electd.status()
+}
+
 func reportWait(for wanted: String, at socket: String, host: String? = nil) {
     standardError("electctl: waiting for \(wanted): \(state(at: socket, host))")
 }
 
 private func state(at socket: String, _ host: String?) -> String {
     do throws(ClientError) {
-        var electd = try Electd(socket: socket)
-        electd.timeout = .milliseconds(500)
-        let status = try electd.status()
+        let status = try quickStatus(at: socket)
         let names = status.members.map(\.name)
         if let host, !names.isEmpty, !names.contains(host) {
             return "there is no member \(host); the members are \(names.joined(separator: ", "))"

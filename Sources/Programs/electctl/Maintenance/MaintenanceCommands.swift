@@ -48,11 +48,17 @@ struct OkToStopCommand: ParsableCommand {
     }
 
     private func verdict() throws(Failure) -> Verdict {
-        let question = { (survey: Survey) in survey.mayStop(survey.status.selfName) }
         if wait {
-            return try waitUntil("this host may be stopped", socket, timeout: timeout, question)
+            return try waitUntil("this host may be stopped", timeout: timeout) {
+                _ throws(ClientError) in try ask()
+            }
         }
-        do { return question(try Survey(socket: socket.path)) } catch { throw Failure(error) }
+        do { return try ask() } catch { throw Failure(error) }
+    }
+
+    private func ask() throws(ClientError) -> Verdict {
+        let survey = try Survey(socket: socket.path)
+        return survey.mayStop(survey.status.selfName)
     }
 
     private func report(_ answer: String) {
@@ -81,36 +87,9 @@ struct WaitReadyCommand: ParsableCommand {
 
     func run() throws {
         let goal = "this host is ready and the job runs"
-        let verdict = try waitUntil(goal, socket, timeout: timeout) { $0.isBack() }
+        let verdict = try waitUntil(goal, timeout: timeout) { _ throws(ClientError) in
+            try Survey(socket: socket.path).isBack()
+        }
         if !quiet { standardOutput(verdict.reason) }
-    }
-}
-
-/// Repeats a question until the answer is yes. electd may not run yet, or restart meanwhile.
-private func waitUntil(
-    _ goal: String,
-    _ socket: SocketOption,
-    timeout: Span?,
-    _ question: (Survey) -> Verdict
-) throws(Failure) -> Verdict {
-    let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
-    var noticeAt = Instant.now() + progressDelay
-    while true {
-        let verdict: Verdict
-        do throws(ClientError) {
-            verdict = question(try Survey(socket: socket.path))
-        } catch {
-            guard error.exitCode == .unreachable else { throw Failure(error) }
-            verdict = .unknown(error.description)
-        }
-        if case .yes = verdict { return verdict }
-        if deadline <= .now() {
-            throw Failure(.timedOut, "timed out waiting until \(goal): \(verdict.reason)")
-        }
-        if noticeAt <= .now() {
-            standardError("electctl: waiting until \(goal): \(verdict.reason)")
-            noticeAt = .never
-        }
-        sleep(for: .milliseconds(250))
     }
 }

@@ -6,19 +6,6 @@ import ElectClient
 import ElectTypes
 import JobRules
 
-/// The answer to a question about maintenance, with its reason.
-enum Verdict: Equatable {
-    case yes(String)
-    case no(String)
-    case unknown(String)
-
-    var reason: String {
-        switch self {
-        case .yes(let reason), .no(let reason), .unknown(let reason): reason.printable
-        }
-    }
-}
-
 /// What decides whether a host may be stopped, and whether it is back: the status, and a fresh probe
 /// of all members. The status alone would not do, because it shows a dead host as reachable for two
 /// more leases, and does not say whether the followers can reach each other.

@@ -35,52 +35,39 @@ struct JobCommand: ParsableCommand {
     }
 
     func run() throws {
-        let job: JobStatus
-        do { job = try wait ? awaitJob() : ask() } catch let error as ClientError {
-            throw Failure(error)
+        var job: JobStatus?
+        func ask(within timeLeft: Span) throws(ClientError) -> Verdict {
+            var electd = try Electd(socket: socket.path)
+            electd.timeout = Duration(min(.seconds(5), max(timeLeft, .seconds(1))))
+            let status = try acrossRestart { () throws(ClientError) in try electd.status() }
+            job = status.job
+            guard let kind = job?.kind else {
+                throw .answered(.unsure("this electd is too old to know the job; restart it"))
+            }
+            let line = job?.message(at: .now()) ?? ""
+            return kind == .running ? .yes(line) : kind == .unknown ? .unknown(line) : .no(line)
         }
-        if json {
+
+        let verdict: Verdict
+        if wait {
+            verdict = try waitUntil(
+                "the job runs",
+                timeout: timeout,
+                interval: Self.pollInterval,
+                ask
+            )
+        } else {
+            do { verdict = try ask(within: .seconds(5)) } catch { throw Failure(error) }
+        }
+        if json, let job {
             standardOutput(job.json)
         } else if !quiet {
-            standardOutput(job.message(at: .now()).printable)
+            standardOutput(verdict.reason)
         }
-        if job.kind != .running { throw Failure(job.kind == .unknown ? .unknown : .no) }
-    }
-
-    private func ask(within limit: Span = .seconds(5)) throws(ClientError) -> JobStatus {
-        var electd = try Electd(socket: socket.path)
-        electd.timeout = Duration(limit)
-        guard let job = try acrossRestart({ () throws(ClientError) in try electd.status() }).job
-        else {
-            throw .answered(.unsure("this electd is too old to know the job; restart it"))
-        }
-        return job
-    }
-
-    /// electd may not run yet, or restart meanwhile.
-    private func awaitJob() throws -> JobStatus {
-        let end = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
-        var noticeAt = Instant.now() + progressDelay
-        while true {
-            let obstacle: String
-            do throws(ClientError) {
-                let job = try ask(within: min(.seconds(5), max(end - .now(), .seconds(1))))
-                if job.kind == .running { return job }
-                obstacle = job.message(at: .now()).printable
-            } catch .answered(.busy(let text)) {
-                obstacle = text
-            } catch {
-                guard error.exitCode == .unreachable else { throw error }
-                obstacle = error.description
-            }
-            if end <= .now() {
-                throw Failure(.timedOut, "the job did not run in time: \(obstacle)")
-            }
-            if noticeAt <= .now() {
-                standardError("electctl: waiting for the job: \(obstacle)")
-                noticeAt = .never
-            }
-            sleep(for: Self.pollInterval)
+        switch verdict {
+        case .yes: break
+        case .no: throw Failure(.no)
+        case .unknown: throw Failure(.unknown)
         }
     }
 }

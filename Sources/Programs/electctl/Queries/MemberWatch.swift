@@ -51,7 +51,7 @@ func watchMembers(at socket: String) throws(Failure) {
             case .snapshot(let status): update(status)
             case .event(let reply): if reply.sequence > sequence ?? 0 { update(reply.status) }
             case .gap: until = .zero
-            case nil: if let status = try? status(at: socket) { update(status) }
+            case nil: if let status = try? quickStatus(at: socket) { update(status) }
             }
             let now = Instant.now()
             standardOutput(lines: members.changes(isCurrent: now < until))
@@ -70,12 +70,6 @@ func watchMembers(at socket: String) throws(Failure) {
         }
         sequence = status.sequence
     }
-}
-
-private func status(at socket: String) throws(ClientError) -> Status {
-    var electd = try Electd(socket: socket)
-    electd.timeout = .milliseconds(500)
-    return try electd.status()
 }
 
 extension Status {

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Control
+import ElectClient
+import ElectTypes
+import Linux
+
+/// The answer to a question about the cluster, with its reason.
+enum Verdict: Equatable {
+    case yes(String)
+    case no(String)
+    case unknown(String)
+
+    var reason: String {
+        switch self {
+        case .yes(let reason), .no(let reason), .unknown(let reason): reason.printable
+        }
+    }
+}
+
+/// Repeats a question until the answer is yes. electd may not run yet, or restart meanwhile.
+///
+/// - Parameter question: gets the time that is left.
+func waitUntil(
+    _ goal: String,
+    timeout: Span?,
+    interval: Span = .milliseconds(250),
+    _ question: (Span) throws(ClientError) -> Verdict
+) throws(Failure) -> Verdict {
+    let deadline = timeout.flatMap { $0 == .zero ? nil : Instant.now() + $0 } ?? .never
+    var noticeAt = Instant.now() + progressDelay
+    while true {
+        let verdict: Verdict
+        do throws(ClientError) {
+            verdict = try question(deadline - .now())
+        } catch {
+            guard error.exitCode == .unreachable else { throw Failure(error) }
+            verdict = .unknown(error.description)
+        }
+        if case .yes = verdict { return verdict }
+        if deadline <= .now() {
+            throw Failure(.timedOut, "timed out waiting until \(goal): \(verdict.reason)")
+        }
+        if noticeAt <= .now() {
+            standardError("electctl: waiting until \(goal): \(verdict.reason)")
+            noticeAt = .never
+        }
+        sleep(for: interval)
+    }
+}
