@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
 import ElectTypes
 import JobRules
 import Testing
-
-@testable import electctl
 
 /// When `electctl run` ends its command, decided from the lease page and the clock alone.
 @Suite("how long electctl run lets its command run")
@@ -14,29 +11,14 @@ struct TenureTests {
     /// milliseconds.
     private func tenure(grace: Int64? = nil) -> Tenure {
         var tenure = Tenure(epoch: 7, grace: grace.map(Span.milliseconds))
-        tenure.see(page(renewedAt: 1000), at: ms(1000))
+        renew(&tenure, at: 1000)
         return tenure
     }
 
     private func ms(_ count: Int64) -> Instant { .zero + .milliseconds(count) }
 
-    private func page(
-        renewedAt now: Int64,
-        epoch: UInt64 = 7,
-        _ answer: LeaseAnswer = .leader
-    ) -> LeaseFields {
-        LeaseFields(
-            answer: answer,
-            bootID: [UInt8](repeating: 1, count: 16),
-            epoch: epoch,
-            decree: 9,
-            validUntil: UInt64(ms(now + 240)),
-            writtenAt: UInt64(ms(now)),
-            leader: "db1",
-            selfName: "db1",
-            clusterID: [UInt8](repeating: 2, count: 16),
-            timeNamespace: 1
-        )
+    private func renew(_ tenure: inout Tenure, at time: Int64, epoch: UInt64? = 7) {
+        tenure.see(leads: epoch, writtenAt: ms(time), validUntil: ms(time + 240), at: ms(time))
     }
 
     @Test(
@@ -54,7 +36,7 @@ struct TenureTests {
     @Test("while the lease is renewed the command keeps running")
     func renewed() {
         var tenure = tenure()
-        tenure.see(page(renewedAt: 1100), at: ms(1100))
+        renew(&tenure, at: 1100)
         #expect(tenure.decide(at: ms(1200)) == .run(until: ms(1260)))
     }
 
@@ -62,9 +44,9 @@ struct TenureTests {
     func renewedTooLate() {
         var tenure = tenure()
         #expect(tenure.decide(at: ms(1170)) == .end(killAt: ms(1210)))
-        tenure.see(page(renewedAt: 1180), at: ms(1180))
+        renew(&tenure, at: 1180)
         #expect(tenure.decide(at: ms(1180)) == .end(killAt: ms(1390)))
-        tenure.see(page(renewedAt: 11100), at: ms(11100))
+        renew(&tenure, at: 11100)
         #expect(tenure.decide(at: ms(11100)) == .end(killAt: ms(11170)))
     }
 
@@ -79,15 +61,15 @@ struct TenureTests {
 
     @Test(
         "a lost lease means SIGKILL at once",
-        arguments: [(LeaseAnswer.unsure, 7 as UInt64), (.follower, 7), (.closed, 7), (.leader, 8)]
+        arguments: [nil, 8] as [UInt64?]
     )
-    func lost(answer: LeaseAnswer, epoch: UInt64) {
+    func lost(epoch: UInt64?) {
         var tenure = tenure()
-        tenure.see(page(renewedAt: 1100, epoch: epoch, answer), at: ms(1100))
+        renew(&tenure, at: 1100, epoch: epoch)
         #expect(tenure.decide(at: ms(1101)) == .end(killAt: ms(1100)))
         #expect(tenure.cause == .lost)
         // The lease stays lost, even if this host leads again.
-        tenure.see(page(renewedAt: 1120), at: ms(1120))
+        renew(&tenure, at: 1120)
         #expect(tenure.decide(at: ms(1120)) == .end(killAt: ms(1100)))
     }
 
@@ -97,7 +79,7 @@ struct TenureTests {
         tenure.letGoBy = ms(9000)
         #expect(tenure.decide(at: ms(1001)) == .end(killAt: ms(1210)))
         #expect(tenure.cause == .handOver)
-        tenure.see(page(renewedAt: 8900), at: ms(8900))
+        renew(&tenure, at: 8900)
         #expect(tenure.decide(at: ms(8901)) == .end(killAt: ms(8970)))
     }
 
