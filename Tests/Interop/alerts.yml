@@ -230,6 +230,27 @@ tests:
         exp_samples:
           - { labels: '{alertname="ElectdJobNotRunning",instance="b"}', value: 1 }
 
+  - name: the end of a permanent job is an outage, but not that of a one-off run
+    interval: 1m
+    input_series:
+      - { series: 'up{job="db",instance="cron"}', values: 1x20 }
+      - { series: 'electd_build_info{job="db",instance="cron",cluster="cron"}', values: 1x20 }
+      - { series: 'electd_has_leader{job="db",instance="cron"}', values: 1x20 }
+      - { series: 'electd_is_leader{job="db",instance="cron"}', values: 1x20 }
+      - { series: 'electd_job_running{job="db",instance="cron"}', values: 1x2 0x18 }
+      - { series: 'electd_job_permanent{job="db",instance="cron"}', values: 0x20 }
+      - { series: 'up{job="db",instance="app"}', values: 1x20 }
+      - { series: 'electd_build_info{job="db",instance="app",cluster="app"}', values: 1x20 }
+      - { series: 'electd_has_leader{job="db",instance="app"}', values: 1x20 }
+      - { series: 'electd_is_leader{job="db",instance="app"}', values: 1x20 }
+      - { series: 'electd_job_running{job="db",instance="app"}', values: 1x2 0x18 }
+      - { series: 'electd_job_permanent{job="db",instance="app"}', values: 1x2 0x18 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="ElectdJobNotRunning",instance="app"}', value: 1 }
+
   - name: a job that never ran has failed, one is off, and one is not installed on the leader
     interval: 1m
     input_series:

@@ -27,6 +27,8 @@ public struct JobStatus: Hashable, Sendable, Decodable, JSONWritable {
     /// Whether the job should move to another host, but the last attempt was aborted.
     package var cannotMove: Bool { reason?.hasPrefix(JobState.abortedHandover) ?? false }
 
+    var missingPart: MissingPart? { MissingPart(unit: unit, reason: reason) }
+
     private enum CodingKeys: String, CodingKey {
         case state, host, unit, reason, next, text
         case since = "since_boottime_ns"
@@ -58,11 +60,11 @@ extension JobStatus {
         if let job {
             unit = job.unit.isEmpty ? nil : job.unit
             reason = job.reason.isEmpty ? nil : job.reason
-            next = Self.next(after: job, in: status)
+            next = missingPart?.remedy ?? Self.next(after: job, in: status)
             if next == Self.moves { movesAt = job.movesAt?.nanoseconds }
         } else if host == nil {
             reason = "this host knows no leader"
-            next = "the next leader starts it"
+            next = "ask another host, which may know one"
         } else {
             reason = "the leader has an older release"
         }
@@ -102,12 +104,17 @@ extension JobStatus {
 
     /// The state in one line, with its times if there is a `now`.
     package func message(at now: Instant?) -> String {
+        [summary(at: now), nextStep(at: now)].compactMap(\.self).joined(separator: "; ")
+    }
+
+    func summary(at now: Instant?) -> String {
+        if let missingPart, let host { return missingPart.message(on: host) }
         let place = host.map { " on \($0)" } ?? ""
         let subject = unit ?? "the job"
         let age = now.map { ($0 - Instant(nanoseconds: since)).roundedText }
         let (lasts, length) = age.map { ("has been", " for \($0)") } ?? ("is", "")
         let ago = age.map { " \($0) ago" } ?? ""
-        var line =
+        let line =
             switch kind {
             case .none: "there is no job\(place): no unit runs, and no program holds the leadership"
             case .running: "the job runs\(place)"
@@ -119,12 +126,32 @@ extension JobStatus {
             case .off: "the job is off on all hosts"
             case .unknown: "the state of the job\(place) is unknown"
             }
-        if let reason { line += " (\(reason))" }
-        if let next { line += "; \(next)" }
-        if let now, let due = movesAt.map(Instant.init(nanoseconds:)), now < due {
-            line += " in \((due - now).roundedText)"
+        return reason.map { "\(line) (\($0))" } ?? line
+    }
+
+    func nextStep(at now: Instant?) -> String? {
+        guard let next, let now, let due = movesAt.map(Instant.init(nanoseconds:)), now < due
+        else { return next }
+        return "\(next) in \((due - now).roundedText)"
+    }
+}
+
+extension MissingPart {
+    fileprivate func message(on leader: String) -> String {
+        switch self {
+        case .programs(let names):
+            "the job needs the \(names.count == 1 ? "program" : "programs") "
+                + "\(names.joined(separator: ", ")), which the leader \(leader) is not running"
+        case .virtualIP:
+            "the virtual IP is on no host, because it is not enabled on the leader \(leader)"
         }
-        return line
+    }
+
+    fileprivate var remedy: String {
+        switch self {
+        case .programs: "start every program of Program= on each host that may lead"
+        case .virtualIP(let unit): "run 'systemctl enable --now \(unit)' there"
+        }
     }
 }
 

@@ -5,6 +5,11 @@
 package struct SetReady: Hashable, Sendable {
     package static let method = "io.electd.SetReady"
 
+    /// Declares that the hold on the same connection ends by itself, so that its end is no outage.
+    /// It is not a parameter of Hold, because older daemons refuse unknown parameters, but ignore
+    /// unknown names.
+    package static let oneOffHold = SetReady(name: "Hold=one-off", isReady: true)
+
     package var name: String
     package var isReady: Bool
     package var reason: String?
@@ -19,8 +24,8 @@ package struct SetReady: Hashable, Sendable {
     }
 
     /// The whole Varlink call, including its NUL.
-    package func bytes() -> [UInt8] {
-        Call.bytes(of: Self.method) { writer in
+    package func bytes(oneway: Bool = false) -> [UInt8] {
+        Call.bytes(of: Self.method, oneway: oneway) { writer in
             writer.object { writer in
                 writer.field("name", name)
                 writer.field("ready", isReady)

@@ -124,14 +124,18 @@ struct Subscription: ~Copyable {
     var descriptor: FileDescriptor? { mutating get { connection?.descriptor } }
 
     /// Leaves connecting to `next`, which waits for electd.
-    init(_ request: Request, socket: String?) {
+    ///
+    /// - Parameter preamble: Calls without a reply, which are sent first on each connection.
+    init(_ request: Request, socket: String?, preamble: [UInt8] = []) {
         self.socket = socket ?? Electd.socket
-        call = Call(request, more: true).bytes()
+        call = preamble + Call(request, more: true).bytes()
     }
 
     /// Connects and sends the call. Fails if electd is not running.
-    init(_ request: Request, socket: String?, timeout: Duration) throws(ClientError) {
-        self.init(request, socket: socket)
+    init(_ request: Request, socket: String?, timeout: Duration, preamble: [UInt8] = [])
+        throws(ClientError)
+    {
+        self.init(request, socket: socket, preamble: preamble)
         let end = deadline(after: timeout)
         connection = try called(try Connection(socket: self.socket, deadline: end), until: end)
     }

@@ -90,8 +90,16 @@ public struct Hold: ~Copyable {
         try self.init(socket: socket, timeout: timeout, loss: .early)
     }
 
-    package init(socket: String?, timeout: Duration = .seconds(5), loss: Loss) throws(ClientError) {
-        words = HoldSubscription(try Subscription(.hold, socket: socket, timeout: timeout))
+    package init(
+        socket: String?,
+        timeout: Duration = .seconds(5),
+        loss: Loss,
+        isOneOff: Bool = false
+    ) throws(ClientError) {
+        let preamble = isOneOff ? SetReady.oneOffHold.bytes(oneway: true) : []
+        words = HoldSubscription(
+            try Subscription(.hold, socket: socket, timeout: timeout, preamble: preamble)
+        )
         self.loss = loss
     }
 

@@ -16,6 +16,9 @@ public struct JobState: Hashable, Sendable {
     /// The reason if a socket unit has not opened an address that it got in a reload.
     package static let notListening = "not-listening"
 
+    /// The reason while nothing but `electctl run --no-wait` runs, whose end is no outage.
+    package static let oneOffRun = "a one-off run"
+
     /// What to do about a process that waits in the kernel.
     package static let stuckAdvice =
         "no signal ends it: if its disk does not return, power the host off"

@@ -73,6 +73,7 @@ package struct Downtime {
             jobless = nil
             wasRunning = false
         case .unknown?: break
+        case .running? where leader.job?.reason == JobState.oneOffRun: break
         case .running?:
             wasRunning = true
             guard let (since, host, cause) = jobless.take() else { break }
@@ -80,6 +81,11 @@ package struct Downtime {
         case let kind?:
             if jobless == nil, wasRunning || [.failed, .stopped, .absent].contains(kind) {
                 jobless = (end, leader.host, leader.job)
+            } else if kind == .failed, jobless?.cause?.kind == .starting,
+                jobless?.host == leader.host
+            {
+                // A crash first shows as a restart, but only the failure names the unit and the reason.
+                jobless?.cause = leader.job
             }
             wasRunning = false
         }

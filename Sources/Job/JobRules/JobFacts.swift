@@ -20,6 +20,9 @@ package struct JobFacts: Equatable {
     package var silence: String?
     /// Whether a program other than electd-switch holds the leadership.
     package var hasHolder = false
+    /// Whether all those programs are expected to end by themselves, as a cron job does.
+    package var areHoldersOneOff = false
+    package var missingPart: MissingPart?
     /// Whether the daemon has just restarted, and still waits for programs to reconnect.
     package var awaitsHolders = false
     package var handsOver = false
@@ -47,7 +50,12 @@ package struct JobFacts: Equatable {
 
 extension JobState {
     package init(_ facts: JobFacts, at now: Instant) {
-        let job = JobState(ofJobAlone: facts, at: now)
+        var job = JobState(ofJobAlone: facts, at: now)
+        if let part = facts.missingPart, job.kind == .running || job.kind == .none {
+            job = part.state
+        } else if job.kind == .running, facts.areHoldersOneOff, facts.report.all(.running).isEmpty {
+            job = JobState(.running, reason: Self.oneOffRun)
+        }
         let kind = job.kind
         let reason = job.reason
         var parts = [reason]

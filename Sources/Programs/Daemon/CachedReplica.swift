@@ -35,6 +35,7 @@ struct CachedReplica: ~Copyable {
     var unreadyMembers: [NodeID] { replica.unreadyMembers }
     var membersWithoutJob: [NodeID] { replica.membersWithoutJob }
     var unitDifferences: [UnitDifference] { replica.unitDifferences }
+    var missingVirtualIP: String? { replica.missingVirtualIP }
     var heardTimerRuns: [Inventory.Item] { replica.heardItems(of: .timers) }
     var jobMemory: JobMemory? { replica.jobMemory }
     var outlived: [NodeID] { replica.outlived }

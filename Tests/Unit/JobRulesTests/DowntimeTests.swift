@@ -51,6 +51,14 @@ import Testing
         #expect(host.ended == ["leader 12-13 a lost", "job 3-13 a failed"])
     }
 
+    @Test("a restart that ends in a failure is recorded as that failure")
+    func failedRestart() {
+        for (time, kind) in [JobState.Kind.running, .starting, .failed, .running].enumerated() {
+            host.hears("a", kind, since: time, at: time)
+        }
+        #expect(host.ended == ["job 1-3 a failed"])
+    }
+
     @Test("a host that was cut off or stalled reports only what the cluster has lacked")
     func cutOff() {
         host.hears("a", .running, at: 10)

@@ -98,6 +98,8 @@ extension Replica {
 
     public var unitDifferences: [UnitDifference] { jobExists ? placement().unitDifferences : [] }
 
+    package var missingVirtualIP: String? { jobExists ? placement().missingVirtualIP : nil }
+
     package func electionFacts(at now: Instant) -> ElectionFacts {
         var facts = ElectionFacts()
         facts.handsOver = handsOver

@@ -39,6 +39,8 @@ package struct JobControl {
     private let host: String
     private var shutdown: Shutdown?
     private var claims: [Claim] = []
+    /// The connections whose holds are expected to end by themselves.
+    private var oneOff: Set<UInt64> = []
     /// Whether a program has ever held the leadership in this run of the daemon.
     private var hasSeenHolder = false
     private var former = FormerPrograms()
@@ -67,6 +69,16 @@ package struct JobControl {
     package var connections: [UInt64] { claims.map(\.connection) }
 
     package var isStopping: Bool { shutdown != nil }
+
+    /// The part of the job that this host would lack as the leader.
+    ///
+    /// - Parameter virtualIP: The unit of another candidate's virtual IP, if this host has no such unit.
+    package func missingPart(virtualIP: String?, at now: Instant) -> MissingPart? {
+        let programs = readiness.missingPrograms(at: now)
+        if !programs.isEmpty { return .programs(programs) }
+        if claims.contains(where: { $0.method == .holdAddress }) { return nil }
+        return virtualIP.map { .virtualIP(unit: $0) }
+    }
 
     // Inputs. Each takes effect in the next step.
 
@@ -101,6 +113,8 @@ package struct JobControl {
         claims.append(Claim(connection, .hold))
     }
 
+    package mutating func markOneOff(_ connection: UInt64) { oneOff.insert(connection) }
+
     /// A call of KeepHold.
     package mutating func keepHold(_ connection: UInt64, at now: Instant) {
         guard let index = index(of: connection, .keepHold) else {
@@ -122,6 +136,7 @@ package struct JobControl {
         if let index = index(of: connection, .holdAddress) { claims[index].isAbandoned = true }
         claims.removeAll { $0.connection == connection && !$0.isAbandoned }
         readiness.close(connection)
+        oneOff.remove(connection)
     }
 
     private func index(of connection: UInt64, _ method: Claim.Method) -> Int? {
@@ -314,15 +329,23 @@ package struct JobControl {
         job.handsOver = wantsHandover(facts)
         job.slowHolders = slowHolders.names
         job.abortedHandover = abortedHandover
-        job.hasHolder = claims.contains { $0.delays && $0.connection != facts.companion }
+        let holders = claims.filter { $0.delays && $0.connection != facts.companion }
+        job.hasHolder = !holders.isEmpty
+        job.areHoldersOneOff =
+            job.hasHolder && holders.allSatisfy { oneOff.contains($0.connection) }
         job.awaitsHolders = former.reconnectBy != nil
         job.silence = readiness.companion.trouble
         job.block = readiness.isBlocked ? readiness.reasons.first : nil
         hasSeenHolder = hasSeenHolder || job.hasHolder
         job.mayWorkUnseen = readiness.mayProgramsWork ?? !(hasSeenHolder || job.jobExists)
-        let state = JobState(job, at: now)
+        var state = JobState(job, at: now)
         // A hand-over stops the job itself, which must not change the reasons for that hand-over.
         let isIdle = job.handsOver ? local.isIdle : job.isIdle(in: state)
+        // This comes after `isIdle`, which can move the job.
+        if let part = facts.missingPart {
+            job.missingPart = part
+            state = JobState(job, at: now)
+        }
         return update {
             $0.state = state
             $0.isIdle = isIdle

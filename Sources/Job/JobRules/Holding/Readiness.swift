@@ -51,6 +51,8 @@ package struct Readiness {
     private var failing: [ReadySettings.Condition] = []
     /// The programs that have exited while they had no work to do, and are not ready again yet.
     private var restarting: [ReadySettings.Condition] = []
+    /// Since when at least one program of `Program=` has made no statement.
+    private var programSilentSince: Instant?
     private var phase = Phase.failing
     private var wait = Span.zero
     private var failedAt: Instant?
@@ -94,6 +96,17 @@ package struct Readiness {
             !statements.contains { $0.name == program.name }
         }
         return haveLeft && !programs.isEmpty ? false : nil
+    }
+
+    /// The programs of `Program=` that have been gone for longer than a restart takes.
+    func missingPrograms(at now: Instant) -> [String] {
+        now - (programSilentSince ?? now) >= ReadySettings.grace ? silentPrograms : []
+    }
+
+    private var silentPrograms: [String] {
+        failing.filter { $0.kind == .program }.map(\.name).filter { name in
+            !statements.contains { $0.name == name }
+        }
     }
 
     /// When `update` must be called even if nothing happens.
@@ -174,6 +187,7 @@ package struct Readiness {
     mutating func update(_ facts: JobControl.Facts, staysLeader: Bool, at now: Instant) {
         expire(tolerance: staysLeader ? facts.survivableOutage : nil, at: now)
         updateFailing(hasWork: staysLeader && !isBlocked && !facts.election.isOff)
+        programSilentSince = silentPrograms.isEmpty ? nil : programSilentSince ?? now
         reasons = failing.compactMap(failure)
         isBlocked = settings.isStrict && !reasons.isEmpty
         let tolerance = staysLeader ? min(facts.survivableOutage, Self.carrierLimit) : .zero

@@ -13,6 +13,7 @@ extension ControlServer {
 
     func setReady(_ call: SetReady, of connection: Connection) {
         guard host.jobs.readiness.isOpen(call.name) || allows(connection) else { return }
+        if call == .oneOffHold { host.jobs.markOneOff(connection.token) }
         let reason = (call.reason ?? "not ready").utf8.prefix(Self.reasonLimit)
         host.jobs.readiness.record(
             call.name,

@@ -69,6 +69,7 @@ extension Node {
         let margin = JobMargin(lease: lease, heartbeat: clusterSettings.heartbeat, warning)
         facts.survivableOutage = margin.silence
         facts.moveAfter = settings.moveAfter
+        facts.missingPart = jobs.missingPart(virtualIP: replica.missingVirtualIP, at: now)
         facts.program = describeProgram
         return facts
     }

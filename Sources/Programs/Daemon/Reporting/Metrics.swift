@@ -287,11 +287,18 @@ extension Node {
     }
 
     private func addJob(_ status: Status, to page: inout Exposition) {
+        let runsHere = status.answer.role == .leader && status.job?.kind == .running
         page.add(
             "electd_job_running",
             .gauge,
             "Whether the leader's job runs here.",
-            .init(status.answer.role == .leader && status.job?.kind == .running)
+            .init(runsHere)
+        )
+        page.add(
+            "electd_job_permanent",
+            .gauge,
+            "Whether a job runs here that is not a one-off run, so that its end would be an outage.",
+            .init(runsHere && status.job?.reason != JobState.oneOffRun)
         )
         page.add(
             "electd_job_state",

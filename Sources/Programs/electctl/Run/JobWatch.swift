@@ -65,6 +65,8 @@ struct JobWatch: ~Copyable {
     private var page: LeasePageReader
     private var hold: Hold?
     var readiness: ReadyReporter?
+    /// Whether the command is expected to end by itself, as with `--no-wait`.
+    var isOneOff = false
     /// Signals that are not only forwarded, but also end electctl once the command has ended.
     var exitSignals: [Int32] = []
     /// When to claim leadership again after electd refused it.
@@ -312,7 +314,7 @@ struct JobWatch: ~Copyable {
         let now = Instant.now()
         if hold == nil, now >= claimAt {
             claimAt = now + .seconds(1)
-            hold = try? Hold(socket: socket, timeout: .zero, loss: .atExpiry)
+            hold = try? Hold(socket: socket, timeout: .zero, loss: .atExpiry, isOneOff: isOneOff)
         }
         do throws(ClientError) {
             while let notice = try hold?.next(timeout: .zero) {

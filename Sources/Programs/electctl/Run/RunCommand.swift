@@ -119,7 +119,7 @@ struct RunCommand: ParsableCommand {
             var hold: Hold?
             var epoch: UInt64?
             do {
-                hold = try Hold(socket: socket.path, loss: .atExpiry)
+                hold = try Hold(socket: socket.path, loss: .atExpiry, isOneOff: noWait)
                 // electd does not reply during a hand-over.
                 if case .held(let reply)? = try hold?.next(timeout: .seconds(1)) {
                     epoch = reply.epoch
@@ -219,6 +219,7 @@ struct RunCommand: ParsableCommand {
             throw Failure(.failure, error.description)
         }
         watch.readiness = readiness
+        watch.isOneOff = noWait
         if forever { watch.exitSignals = [SIGINT, SIGTERM].filter { !isIgnored(signal: $0) } }
         return try watch.run()
     }

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// A part of the job that the leader lacks, although the rest may run. The job then counts as failed.
+package enum MissingPart: Equatable, Sendable {
+    /// Programs that `Program=` lists, and that do not report to electd.
+    case programs([String])
+    /// The leader has no virtual IP, although another candidate has this unit for one.
+    case virtualIP(unit: String)
+
+    // Heartbeats carry only a state, a unit and a reason, which older releases print as they are.
+    private static let programPrefix = "missing program: "
+    private static let virtualIPReason = "missing virtual IP"
+
+    package var state: JobState {
+        switch self {
+        case .programs(let names):
+            JobState(.failed, reason: Self.programPrefix + names.joined(separator: " "))
+        case .virtualIP(let unit): JobState(.failed, unit: unit, reason: Self.virtualIPReason)
+        }
+    }
+
+    /// The inverse of `state`. Returns nil for any other failure, or if further reasons follow.
+    package init?(unit: String?, reason: String?) {
+        guard let reason, !reason.contains(";") else { return nil }
+        if reason.hasPrefix(Self.programPrefix) {
+            let names = reason.dropFirst(Self.programPrefix.count).split(separator: " ")
+            self = .programs(names.map(String.init))
+        } else if reason == Self.virtualIPReason, let unit {
+            self = .virtualIP(unit: unit)
+        } else {
+            return nil
+        }
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ElectTypes
+import Testing
+
+@testable import JobRules
+
+@Suite("the job runs only if all of it does")
+struct WholeJobTests {
+    private let host = JobHost(leads: true)
+
+    init() { host.change { $0.facts.files.hasJob = false } }
+
+    @Test("a listed program is missing after a grace, but not while it reports that it is unready")
+    func missingProgram() {
+        var ready = ReadySettings()
+        ready.conditions = ["web", "mail"].map { .init(kind: .program, value: $0) }
+        host.jobs.configure(ready, leads: false, at: host.now)
+        host.state("web")
+        host.pass(2999)
+        #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == nil)
+        host.pass(1)
+        #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == .programs(["mail"]))
+        host.state("mail", "warming up")
+        #expect(host.jobs.missingPart(virtualIP: nil, at: host.now) == nil)
+    }
+
+    @Test(
+        "a missing part changes the state, and nothing else that the election knows",
+        arguments: [MissingPart.programs(["a", "b"]), .virtualIP(unit: "c")],
+        [false, true]
+    )
+    func onlyReported(part: MissingPart, hasHolder: Bool) {
+        if hasHolder { host.change { $0.jobs.hold(1) } }
+        var expected = host.jobs.local
+        expected.state = part.state
+        host.change { $0.facts.missingPart = part }
+        #expect(host.jobs.local == expected)
+        #expect(MissingPart(unit: part.state.unit, reason: part.state.reason) == part)
+    }
+
+    @Test("a one-off run beside a permanent program leaves the job permanent")
+    func oneOffRun() {
+        host.jobs.markOneOff(1)
+        host.change { $0.jobs.hold(1) }
+        #expect(host.jobs.local.state == JobState(.running, reason: JobState.oneOffRun))
+        host.change { $0.jobs.hold(2) }
+        #expect(host.jobs.local.state == JobState(.running))
+    }
+}
