@@ -157,13 +157,13 @@ def the_page_shows_each_outage():
             return one.run("return getComputedStyle(document.querySelector('#top')).backgroundColor")
 
         one.open(address)
-        colours = {shows("healthy", f"{host.name} leads", "can lose 1", ["leads", "up", "up"], "Every link")}
+        colours = {shows("healthy", f"{host.name} leads", "all 3 voters", ["leads", "up", "up"], "Every link")}
         expect("does not run" not in one.text("#hosts"), "a cluster without a job has a warning")
         third.kill()
         eventually("since when", lambda: "Down for" in one.text("#hosts"))
-        colours.add(shows("down", f"{host.name} leads", "next failure stops", ["down", "leads", "up"], "Dotted"))
+        colours.add(shows("down", f"{host.name} leads", "no other host may", ["down", "leads", "up"], "Dotted"))
         second.kill()
-        colours.add(shows("no-quorum", "No leader", "1 of 3", ["down", "silent", "up"], "Dotted"))
+        colours.add(shows("no-quorum", "No leader known here", "may still have", ["down", "silent", "up"], "Dotted"))
         expect(len(colours) == 3, f"the head has the colours {colours}")
         second.start()
         third.start()
@@ -186,7 +186,7 @@ def the_page_shows_readiness():
         expect(not electd.set_ready("other", socket=host.socket), "any name counts")
         asyncio.run(electd.aio.set_ready("app", False, reason="the cache is cold", duration=600, socket=host.socket))
         one.open(f"http://127.0.0.1:{site.port(host)}/")
-        eventually("the verdict", lambda: one.text("#verdict") == f"Not ready: {host.name}.")
+        eventually("the verdict", lambda: f"but {host.name} is not ready" in one.text("#verdict"))
         eventually("the reason", lambda: "the cache is cold" in one.text("#hosts"))
         expect("\nelectd_ready 0\n" in site.ask(host, "/metrics")[2], "no metric")
         pictures(one, "unready")

@@ -60,6 +60,10 @@ public struct Status: Hashable, Sendable, Decodable {
     public var missingUnits: [MissingUnit] = []
     /// The last outage since the daemon's start.
     public var lastOutage: Outage?
+    /// The hosts that wait for an operator to admit them.
+    package var applicants: [String] = []
+    /// What the daemon concludes from all this; nil up to release 0.4.0.
+    package var diagnosis: Diagnosis?
     /// A fixed word for the reason of this answer, such as `expired`.
     public var cause: String
     /// The same as a sentence.
@@ -121,6 +125,9 @@ public struct Status: Hashable, Sendable, Decodable {
         withoutJob = try object.decodeIfPresent([String].self, forKey: .withoutJob) ?? []
         missingUnits = try object.decodeIfPresent([MissingUnit].self, forKey: .missingUnits) ?? []
         lastOutage = try object.decodeIfPresent(Outage.self, forKey: .lastOutage)
+        applicants = try object.decodeIfPresent([String].self, forKey: .applicants) ?? []
+        // A later release may report kinds of problems that this one does not know.
+        diagnosis = try? object.decode(Diagnosis.self, forKey: .diagnosis)
         cause = try object.decode(String.self, forKey: .cause)
         text = try object.decode(String.self, forKey: .text)
     }
@@ -138,7 +145,7 @@ public struct Status: Hashable, Sendable, Decodable {
         case prerequisite
         case withoutNewKey = "without_new_key"
         case unreadyReasons = "unready_reasons"
-        case job
+        case job, applicants, diagnosis
         case withoutJob = "without_job"
         case missingUnits = "missing_units"
         case lastOutage = "last_outage"
@@ -186,6 +193,8 @@ extension Status: JSONWritable {
             if !withoutJob.isEmpty { writer.field("without_job", withoutJob) }
             if !missingUnits.isEmpty { writer.field("missing_units", missingUnits) }
             if let lastOutage { writer.field("last_outage", lastOutage.write) }
+            if !applicants.isEmpty { writer.field("applicants", applicants) }
+            if let diagnosis { writer.field("diagnosis", diagnosis.write) }
             writer.field("cause", cause)
             writer.field("text", text)
         }

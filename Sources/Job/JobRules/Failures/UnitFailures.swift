@@ -109,7 +109,7 @@ package struct UnitFailures {
             )
             guard attempt != blamedAttempt else { return }
             blamedAttempt = attempt
-            let reason = "\(unit) kept failing (MoveAfter=); after a repair, restart electd-switch"
+            let reason = "\(unit) kept failing (MoveAfter=)"
             let length = lengthOfVerdict(failingSince: since, at: now)
             verdict = (reason, length, now + length)
         } else if let (unit, _, until) = series {

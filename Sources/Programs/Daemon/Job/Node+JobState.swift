@@ -18,7 +18,6 @@ struct JobReporter {
     fileprivate var shown: (state: JobState?, leader: NodeID?, withoutJob: [NodeID]) = (
         nil, nil, []
     )
-    fileprivate var missingUnits: [MissingUnit] = []
     fileprivate var downtime = Downtime()
     fileprivate(set) var lastOutage: Outage?
 }
@@ -26,16 +25,6 @@ struct JobReporter {
 extension Node {
     var missingUnits: [MissingUnit] {
         replica.unitDifferences.map { MissingUnit(unit: $0.unit, hosts: $0.missingOn.map(\.name)) }
-    }
-
-    /// Logs each new difference between the units of the hosts.
-    func reportMissingUnits() {
-        let old = jobReporter.missingUnits
-        let new = missingUnits
-        guard new != old else { return }
-        jobReporter.missingUnits = new
-        writeFiles(at: .now())
-        for missing in new where !old.contains(missing) { log(.notice, missing.message) }
     }
 
     /// Publishes a change of the state, and logs each outage that has ended.
@@ -64,7 +53,6 @@ extension Node {
         guard let state, state != old.state, state.isNews || old.state?.isNews == true,
             let text = status(at: now).job?.text
         else { return }
-        if let priority = state.priority { log(priority, text) }
         emit(kind: "job", cause: nil, text: text)
     }
 
@@ -86,16 +74,6 @@ extension Node {
 
 extension JobState {
     fileprivate var isNews: Bool { kind != .none && (kind != .unknown || !unit.isEmpty) }
-
-    /// Nil for the usual course of a hand-over.
-    fileprivate var priority: Priority? {
-        switch kind {
-        case .failed, .stopped: .warning
-        case .unknown: unit.isEmpty ? nil : .warning
-        case .absent, .off: .notice
-        case .none, .starting, .running, .stopping: nil
-        }
-    }
 
     /// As it continues "the job did not run, after …".
     fileprivate func beginning(on host: String) -> String {

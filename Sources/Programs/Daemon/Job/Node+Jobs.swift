@@ -31,7 +31,6 @@ extension Node {
         if let memory = replica.jobMemory { reporter.publisher.save(memory) }
         reportReadiness()
         reportJobState()
-        reportMissingUnits()
     }
 
     /// Takes steps of `JobControl` until it has no effect left.

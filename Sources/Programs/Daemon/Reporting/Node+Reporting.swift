@@ -14,6 +14,7 @@ struct Reporter: ~Copyable {
     var journal: JournalLines
     var history: History
     var counters = Counters()
+    var problems = ProblemLog()
     var readiness = ReportedReadiness()
     var lateness = Measurements()
     var renewals = RenewalDelays()
@@ -119,6 +120,9 @@ extension Node {
         manager?.update(status)
         if let error = reporter.publisher.write(status, at: now) {
             warn("cannot write the status files: \(error)")
+        }
+        for problem in reporter.problems.update(status, at: now) {
+            log(problem.isFault ? .warning : .notice, problem.text)
         }
     }
 

@@ -63,7 +63,8 @@ extension Status {
             "leader=\(leader) epoch=\(answer.epoch) role=\(answer.role.rawValue) "
             + "voters=\(voters) quorum=\(hasQuorum ? "ok" : "no")"
             + (unreadyReasons.isEmpty ? "" : " ready=no")
-        // Before there is a cluster, only the reason is useful.
-        return answer.epoch == 0 ? "\(line): \(text)" : line
+        // The fields above already show what a mere warning is about.
+        guard let diagnosis, diagnosis.severity == .fault else { return line }
+        return "\(line): \(diagnosis.text.printable)"
     }
 }

@@ -69,10 +69,11 @@ struct StatusReport {
     ) -> Status {
         let cached = cachedAnswer(answer, at: now)
         let known = answer.decree.map { facts(of: $0) }
-        let reason = cached.reason ?? explanation(view, obstacle, at: now)
+        let noLeader = cached.reason == nil ? NoLeader(on: name, view, obstacle) : nil
+        let reason = noLeader.map { (code: $0.cause.rawValue, sentence: $0.text) } ?? cached.reason
         var reply = cached.reply
         reply.validUntil = UInt64(answer.validUntil)
-        return Status(
+        var status = Status(
             version: version,
             cluster: known?.decree.state.name ?? clusterName,
             clusterID: known?.clusterID ?? "",
@@ -88,9 +89,12 @@ struct StatusReport {
             ),
             members: known.map { members($0, view) } ?? [],
             pausedUntil: view.pauseLeft.map { UInt64(now + $0) } ?? 0,
-            cause: reason.code,
-            text: Instance.current.qualify(reason.sentence + Self.waiting(view))
+            cause: reason?.code ?? "",
+            text: Instance.current.qualify((reason?.sentence ?? "") + Self.waiting(view))
         )
+        status.applicants = view.applicants
+        status.diagnosis = noLeader.map { Diagnosis($0.problem) }
+        return status
     }
 
     private mutating func cachedAnswer(_ answer: Answer, at now: Instant) -> CachedAnswer {
@@ -168,86 +172,6 @@ struct StatusReport {
             "\(verb) under epoch \(decree.epoch); decree \(decree.slot): \(why)"
         )
     }
-
-    private func explanation(
-        _ view: View,
-        _ obstacle: Obstacle?,
-        at now: Instant
-    ) -> (code: String, sentence: String) {
-        let cause = obstacle.map { ": \($0.message)" } ?? ""
-        if !view.missing.isEmpty {
-            let names = view.missing.joined(separator: ", ")
-            let step =
-                obstacle?.remedy
-                ?? "start electd there, with the same list and the same key, and let UDP through "
-                + "between all hosts, or see 'electctl doctor'"
-            return (
-                "genesis",
-                "waiting for \(names), to found the cluster together\(cause); next: \(step)"
-            )
-        }
-        guard view.decree != nil else {
-            let step = obstacle?.remedy ?? "see 'electctl doctor'"
-            return ("no_decree", "no cluster yet: \(view.activity)\(cause); next: \(step)")
-        }
-        let elsewhere = Self.recovered(without: view.members.filter(\.isOfOtherCluster))
-        if let refusal = view.refusal {
-            if refusal.isEmpty, let elsewhere {
-                return ("other_cluster", "this host is not a member yet: \(elsewhere)")
-            }
-            let answer =
-                refusal.isEmpty
-                ? "no leader has answered; next: see 'electctl status' on a member" : refusal
-            return ("not_member", "this host is not a member, and asks to join: \(answer)")
-        }
-        if view.abstains, let elsewhere { return ("other_cluster", "not voting: \(elsewhere)") }
-        // The last leader may lead in spite of a pause, so the other voters do not matter.
-        if let left = view.pauseLeft, let leader = view.decree?.leader, leader.name != name {
-            return (
-                "paused",
-                "paused for another \(left.roundedText): only \(leader), which led last, may lead; "
-                    + "next: start it, or run 'electctl resume'"
-            )
-        }
-        if view.reachable < view.needed {
-            if let elsewhere { return ("other_cluster", "no quorum: \(elsewhere)") }
-            // The others may have given up the old key while this host was away.
-            let places = view.decree?.state.members.flatMap(\.allAddresses) ?? []
-            if let obstacle, obstacle.kind == .otherKey, places.contains("\(obstacle.source)") {
-                return (
-                    "no_quorum",
-                    "no quorum: \(obstacle.message); next: copy the key file from there, and run "
-                        + "'electctl key rotate' here"
-                )
-            }
-            return ("no_quorum", view.missingQuorum(at: now))
-        }
-        return ("electing", Self.withheld(view) ?? view.activity)
-    }
-
-    private static func recovered(without members: [View.Seen]) -> String? {
-        if members.isEmpty { return nil }
-        let names = members.map(\.id.name).joined(separator: ", ")
-        return """
-            \(names) now in another cluster; next: to follow that recovery, run 'electctl token' \
-            there, and 'electctl join' here
-            """
-    }
-
-    /// The reachable voters, if none of them may lead.
-    private static func withheld(_ view: View) -> String? {
-        let members = view.decree?.state.members ?? []
-        let heard = members.filter { member in
-            view.members.contains { $0.id == member.id && $0.isReachable }
-        }
-        let voters = heard.filter { $0.role == .voter }
-        guard !voters.isEmpty, !voters.contains(where: \.mayLead) else { return nil }
-        let names = voters.map(\.id.name).joined(separator: ", ")
-        let others = members.filter(\.mayLead).map(\.id.name).joined(separator: " or ")
-        return
-            "no reachable host may lead, because each is drained or has priority 0: \(names); next: "
-            + "start \(others)"
-    }
 }
 
 extension UInt8 {
@@ -293,36 +217,6 @@ extension Election.Role {
         case .observer: .observer
         case .witness: .witness
         }
-    }
-}
-
-extension View {
-    /// As in `no quorum: needed 2, reachable 1: db2, db3 silent for 41s; next: …`.
-    func missingQuorum(at now: Instant) -> String {
-        let voters = decree?.state.voters ?? []
-        let silent = members.filter { voters.contains($0.id) && !$0.isReachable }
-        let deaf = silent.filter(\.isDeaf)
-        let heard = silent.filter { $0.heardAt != nil && !$0.isDeaf }
-        let never = silent.filter { $0.heardAt == nil }
-        var parts: [String] = []
-        // The shortest silence, which is true for all of them.
-        if let last = heard.compactMap(\.heardAt).max() {
-            parts.append("\(names(heard)) silent for \((now - last).roundedText)")
-        }
-        if !deaf.isEmpty {
-            parts.append(
-                "\(names(deaf)) heard but not answering: what this host sends is lost on the way"
-            )
-        }
-        if !never.isEmpty { parts.append("\(names(never)) not heard since electd started here") }
-        return
-            "no quorum: needed \(needed), reachable \(reachable): \(parts.joined(separator: ", ")); next: "
-            + "start them, or repair the network to them; if they stay down, see 'electctl "
-            + "recover --help'"
-    }
-
-    private func names(_ members: [Seen]) -> String {
-        members.map(\.id.name).joined(separator: ", ")
     }
 }
 

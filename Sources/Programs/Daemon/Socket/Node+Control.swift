@@ -37,6 +37,7 @@ extension Node: ControlHost {
         status.missingUnits = missingUnits
         status.job = JobStatus(replica.jobState(at: now), in: status)
         status.lastOutage = jobReporter.lastOutage
+        status.diagnosis = Diagnosis(of: status, at: now, showsTimes: false)
         return status
     }
 

@@ -93,25 +93,35 @@ enum Prerequisite: Equatable {
         }
     }
 
-    var message: String {
+    var message: String { explanation.text }
+
+    var explanation: NoLeader { NoLeader(.noDecree, "waiting for \(subject)", remedy: remedy) }
+
+    private var subject: String {
         switch self {
-        case .clusterKey(let path):
-            "waiting for the cluster key \(path), which is missing or too short; next: run "
-                + "'electctl create' on the first host and 'electctl join' on the others, or copy "
+        case .clusterKey(let path): "the cluster key \(path), which is missing or too short"
+        case .credential(let path):
+            "the service manager to pass the cluster key, since electd may not read \(path)"
+        case .name: "a host name"
+        case .fileSystem(let point, let state):
+            "the file system at \(point): \(state) is empty without it"
+        case .membership(let state): "a cluster: this host has a key, but \(state) is empty"
+        }
+    }
+
+    private var remedy: String {
+        switch self {
+        case .clusterKey:
+            "run 'electctl create' on the first host and 'electctl join' on the others, or copy "
                 + "the key from a member"
         case .credential(let path):
-            "waiting for the service manager to pass the cluster key, since electd may not read "
-                + "\(path); next: run 'systemctl edit electd' and add the lines '[Service]' and "
+            "run 'systemctl edit electd' and add the lines '[Service]' and "
                 + "'LoadCredential=cluster.key:\(path)'"
-        case .name:
-            "waiting for a host name; next: set one, or write Name= in [Node]"
-        case .fileSystem(let point, let state):
-            "waiting for the file system at \(point): \(state) is empty without it; next: mount it, "
-                + "or remove its mount unit or line in /etc/fstab"
-        case .membership(let state):
-            "waiting for a cluster: this host has a key, but \(state) is empty; next: if it was a "
-                + "member, mount its disk; otherwise run 'electctl join' with the token of a member, "
-                + "or 'electctl leave' and 'electctl create' to found a cluster"
+        case .name: "set one, or write Name= in [Node]"
+        case .fileSystem: "mount it, or remove its mount unit or line in /etc/fstab"
+        case .membership:
+            "if it was a member, mount its disk; otherwise run 'electctl join' with the token of a "
+                + "member, or 'electctl leave' and 'electctl create' to create a cluster"
         }
     }
 }

@@ -98,6 +98,7 @@ extension WaitingRun: ControlHost {
         status.membersUntil = 0
         status.prerequisite = missing.code
         status.job = JobStatus(nil, in: status)
+        status.diagnosis = Diagnosis(missing.explanation.problem)
         return status
     }
 

@@ -220,19 +220,39 @@ func quickStatus(at socket: String) throws(ClientError) -> Status {
     return try electd.status()
 }
 
-func reportWait(for wanted: String, at socket: String, host: String? = nil) {
-    standardError("electctl: waiting for \(wanted): \(state(at: socket, host))")
+/// Tells the user why a command is still waiting.
+///
+/// - Parameter leader: The host that the command wants to see as the leader.
+func reportWait(for goal: String, at socket: String, leader: WaitLeader.Wanted = .anyone) {
+    let reason: String
+    do { reason = try quickStatus(at: socket).reasonToWait(for: leader) } catch {
+        reason = error.description
+    }
+    standardError("electctl: waiting for \(goal): \(reason.printable)")
 }
 
-private func state(at socket: String, _ host: String?) -> String {
-    do throws(ClientError) {
-        let status = try quickStatus(at: socket)
-        let names = status.members.map(\.name)
-        if let host, !names.isEmpty, !names.contains(host) {
-            return "there is no member \(host); the members are \(names.joined(separator: ", "))"
+extension Status {
+    func reasonToWait(for wanted: WaitLeader.Wanted) -> String {
+        if wanted == .thisHost, let reason = reasonNotToLead(selfName) { return reason }
+        if case .host(let name) = wanted, let reason = reasonNotToLead(name) { return reason }
+        let diagnosis = Diagnosis(of: self, at: .now())
+        guard let leader = answer.leader else { return diagnosis.text }
+        // Do not count the reachable voters: one that has just failed still seems reachable.
+        let problem = diagnosis.problems.first.map { "; \($0.message)" } ?? ""
+        return "\(leader) leads under epoch \(answer.epoch)\(problem)"
+    }
+
+    private func reasonNotToLead(_ name: String) -> String? {
+        guard let member = members.first(where: { $0.name == name }) else {
+            if members.isEmpty || name == selfName { return nil }
+            return "there is no member \(name); the members are \(members.map(\.name).listed)"
         }
-        return status.summary
-    } catch {
-        return error.description
+        func until(_ state: String, _ command: String) -> String {
+            "\(name) \(state), so it cannot lead unless you run 'electctl \(command)'"
+        }
+        if member.role == .witness { return until("is a witness", "set \(name) role=voter") }
+        if member.role == .observer { return "\(name) is an observer, and only a voter can lead" }
+        if member.drained { return until("is drained", "undrain \(name)") }
+        return member.priority == 0 ? until("has priority 0", "set \(name) priority=100") : nil
     }
 }

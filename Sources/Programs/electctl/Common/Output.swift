@@ -152,6 +152,14 @@ struct Paint {
     func bad(_ text: String) -> String { code("31", text) }
     func head(_ text: String) -> String { code("1", text) }
 
+    func headline(of diagnosis: Diagnosis) -> String {
+        switch diagnosis.severity {
+        case .ok: good(diagnosis.text.printable)
+        case .warning: code("33", diagnosis.text.printable)
+        case .fault: bad(diagnosis.text.printable)
+        }
+    }
+
     private func code(_ code: String, _ text: String) -> String {
         isOn ? "\u{1B}[\(code)m\(text)\u{1B}[0m" : text
     }

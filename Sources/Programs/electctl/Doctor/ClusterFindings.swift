@@ -1,74 +1,95 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Control
+// The doctor takes its conclusions about the cluster and the job from `Diagnosis`, and adds only what
+// needs a look at this host.
 
-/// Signs of a second cluster, and a cluster that is not yet of use.
+import Control
+import ElectTypes
+
+/// A problem of the diagnosis, as the doctor reports it.
+struct DiagnosedProblem: Finding {
+    let problem: Problem
+
+    var code: String { problem.kind.rawValue }
+    var isFault: Bool { problem.isFault }
+    var message: String { problem.statement }
+    var remedy: String { problem.remedy + (problem.lastResort.map { "; \($0)" } ?? "") }
+
+    /// The examination under which scripts find it in the JSON.
+    var group: String {
+        switch problem.kind {
+        case .noQuorum: "ways"
+        case .notReady: "ready"
+        case .notAdmitted, .noLeader, .split, .voterDown, .paused, .noFailover, .applicant: "leader"
+        case .jobCannotMove, .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobStarting,
+            .jobStopping, .jobOff, .jobNotInstalled, .unitMissing:
+            "job"
+        }
+    }
+}
+
+/// A sign of a second cluster or a second copy of the job, which the status does not show.
 enum ClusterFinding: Finding, Equatable {
-    case split([String])
     case otherKey(address: String)
-    case noFailover(voters: Int)
-    case notAdmitted(String)
+    /// This happens when a package's script runs `systemctl reenable`, which removes the link that
+    /// `add-wants` has made.
+    case unitOnFollower(MissingUnit)
 
     var code: String {
         switch self {
-        case .split: "cluster-split"
         case .otherKey: "cluster-other-key"
-        case .noFailover: "cluster-no-failover"
-        case .notAdmitted: "cluster-not-admitted"
+        case .unitOnFollower: "job-unit-on-follower"
         }
     }
 
-    /// A packet with another key may come from any stranger, and a small cluster may be intended.
-    var isFault: Bool {
-        switch self {
-        case .split, .notAdmitted: true
-        case .otherKey, .noFailover: false
-        }
-    }
+    /// A packet with another key may come from any stranger.
+    var isFault: Bool { if case .otherKey = self { false } else { true } }
 
     var message: String {
         switch self {
-        case .split(let names):
-            "\(names.joined(separator: ", ")) \(names.count == 1 ? "is" : "are") in another cluster, "
-                + "as after a recovery; if both clusters have a leader, the job runs twice"
         case .otherKey(let address):
             "the host at \(address) contacts this host, but uses another cluster key"
-        case .noFailover(let voters):
-            "the cluster cannot fail over: "
-                + (voters < 3 ? "it has \(counted(voters, "voter"))" : "only one host may lead")
-        case .notAdmitted(let name):
-            "this host has a new identity, and the former \(name) still has its place"
+        case .unitOnFollower(let missing):
+            "\(missing.message), and runs here although this host does not lead"
         }
     }
 
     var remedy: String {
         switch self {
-        case .split:
-            "run 'electctl token' on the recovered host, and 'electctl join' on the others; if the "
-                + "recovery was a mistake, run 'electctl leave --force' and 'electctl join' there"
         case .otherKey:
             "run 'electctl status' on that host; if this host should belong to that cluster, "
                 + "run 'electctl leave' and 'electctl join' here"
-        case .noFailover(let voters):
-            voters < 3
-                ? "run 'electctl token' here, and 'electctl join' on more hosts, until there are 3"
-                : "let another voter lead, with 'electctl undrain NAME' or 'electctl set NAME "
-                    + "priority=100'"
-        case .notAdmitted(let name): DownVoter.readmission(of: name)
+        case .unitOnFollower(let missing):
+            "stop it here, then run 'systemctl edit electd-leader.target' and add "
+                + "Wants=\(missing.unit) to [Unit], which survives package upgrades"
         }
     }
 }
 
-func examine(clusterOf status: Status, _ setup: Setup?) -> [ClusterFinding] {
-    var findings: [ClusterFinding] = []
-    if !status.inOtherCluster.isEmpty { findings.append(.split(status.inOtherCluster)) }
-    // Without a leader, `LeaderFinding` names the key, and members are not the first concern.
-    guard status.answer.role != .unsure else { return findings }
-    if status.awaitsReadmission { findings.append(.notAdmitted(status.selfName)) }
-    if let address = setup?.otherKey { findings.append(.otherKey(address: address)) }
-    let leaders = status.members.count(where: \.mayLead)
-    if status.quorum.voters < 3 || leaders < 2 {
-        findings.append(.noFailover(voters: status.quorum.voters))
+func examine(leaderOf status: Status, _ setup: Setup?) -> Examination {
+    guard let leader = status.answer.leader else {
+        return Examination("leader", summary: "not known to this host")
     }
-    return findings
+    let findings = setup?.otherKey.map { [ClusterFinding.otherKey(address: $0)] } ?? []
+    return Examination("leader", summary: "\(leader), epoch \(status.answer.epoch)", findings)
+}
+
+/// Returns nil if the cluster has no job, or this host knows no leader.
+func examine(jobOf status: Status, isActive: (String) -> Bool = isActive(unit:)) -> Examination? {
+    guard let job = status.job, let host = job.host,
+        job.kind != .none || !status.missingUnits.isEmpty
+    else { return nil }
+    let strays = status.missingUnits.filter {
+        host != status.selfName && $0.hosts.contains(status.selfName) && isActive($0.unit)
+    }
+    return Examination(
+        "job",
+        summary: "\(job.state) on \(host)",
+        strays.map(ClusterFinding.unitOnFollower)
+    )
+}
+
+func isActive(unit: String) -> Bool {
+    let state = HostProbe.program("systemctl", "show", "-P", "ActiveState", "--", unit)
+    return state?.split(whereSeparator: \.isWhitespace) == ["active"]
 }

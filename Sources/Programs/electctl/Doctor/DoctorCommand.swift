@@ -72,6 +72,7 @@ struct DoctorCommand: ParsableCommand {
 struct DaemonSnapshot {
     let hosts: [MeasuredHost]
     let status: Status
+    let diagnosis: Diagnosis
     let timing: TimingReply
     let setup: Setup?
 
@@ -85,14 +86,8 @@ struct DaemonSnapshot {
         hosts = measured.hosts
         setup = measured.setup
         status = try electd.status()
+        diagnosis = Diagnosis(of: status, at: .now())
         timing = try electd.timing()
-    }
-
-    init(hosts: [MeasuredHost], status: Status, timing: TimingReply, setup: Setup? = nil) {
-        self.hosts = hosts
-        self.status = status
-        self.timing = timing
-        self.setup = setup
     }
 
     /// Observers connect to each other only on demand. Over a long distance, their handshakes can
@@ -103,17 +98,6 @@ struct DaemonSnapshot {
             observers.contains(host.name)
                 && !observers.isSubset(of: host.ways.map(\.to) + [host.name])
         }
-    }
-
-    /// The quorum, including the voters that have just answered. During a pause without a leader,
-    /// hosts send nothing to each other, so a running voter may not have been heard for a while.
-    var quorum: Status.Quorum {
-        let answering = status.members.count { member in
-            member.role != .observer && hosts.contains { $0.name == member.name && $0.answered }
-        }
-        var quorum = status.quorum
-        quorum.reachable = max(quorum.reachable, answering)
-        return quorum
     }
 }
 
@@ -132,9 +116,7 @@ extension DoctorReport {
         // a broken network.
         let isOutsider =
             ["not_member", "other_cluster"].contains(status.cause) || status.awaitsReadmission
-        let hasQuorum = snapshot.quorum.reachable >= snapshot.quorum.needed
-        var leader = examine(leaderOf: status, hasQuorum: hasQuorum || isOutsider)
-        leader.findings += examine(clusterOf: status, snapshot.setup).map { $0 as any Finding }
+        let leader = examine(leaderOf: status, snapshot.setup)
         examinations += [leader, Self.addresses(status, snapshot.setup, configuration)]
         if !isOutsider { examinations.append(Self.paths(snapshot, configuration)) }
         examinations += [
@@ -146,7 +128,7 @@ extension DoctorReport {
             ).examined(),
             examine(versions: snapshot.hosts, daemon: status.version, program: Release.version),
         ]
-        if let job = examine(jobOf: status, at: .now()) { examinations.append(job) }
+        if let job = examine(jobOf: status) { examinations.append(job) }
         if let ready = examine(readinessOf: status, snapshot.setup, configuration) {
             examinations.append(ready)
         }
@@ -169,6 +151,7 @@ extension DoctorReport {
         if let units {
             examinations.append(units.examined())
         }
+        add(snapshot.diagnosis)
     }
 
     private static func addresses(
@@ -197,7 +180,6 @@ extension DoctorReport {
         return PathSnapshot(
             selfName: snapshot.status.selfName,
             hosts: snapshot.hosts,
-            quorum: snapshot.quorum,
             lease: snapshot.timing.lease,
             members: snapshot.status.members,
             own: snapshot.setup?.own.filter { !outdated.contains($0.address) } ?? [],
@@ -274,6 +256,9 @@ struct Examination: Sendable {
     var summary: String
     var findings: [any Finding]
 
+    /// The name for people. `group` is in the JSON, and cannot change.
+    var title: String { group == "ways" ? "network" : group }
+
     init(_ group: String, summary: String, _ findings: [any Finding] = []) {
         self.group = group
         self.summary = summary
@@ -284,27 +269,49 @@ struct Examination: Sendable {
 /// All examinations, which `electctl doctor` prints as text or JSON.
 struct DoctorReport: JSONWritable {
     var examinations: [Examination]
+    /// Nil if the daemon does not answer.
+    private(set) var diagnosis: Diagnosis?
 
     var faults: Int { examinations.flatMap(\.findings).count { $0.isFault } }
     var remarks: Int { examinations.flatMap(\.findings).count { !$0.isFault } }
 
-    func page(_ paint: Paint) -> [String] {
-        let width = examinations.map(\.group.count).max() ?? 0
-        var lines: [String] = []
-        for one in examinations {
-            let space = String(repeating: " ", count: width - one.group.count)
-            let isGood = !one.findings.contains { $0.isFault }
-            let group = isGood ? paint.good(one.group) : paint.bad(one.group)
-            lines.append("\(group)\(space)  \(one.summary.printable)")
-            let indent = String(repeating: " ", count: width + 2)
-            for finding in one.findings {
-                let kind = finding.isFault ? paint.bad("fault") : "remark"
-                lines.append("\(indent)\(kind): \(finding.message.printable)")
-                lines.append("\(indent)  \(finding.remedy.printable)")
+    /// Files each problem under its examination.
+    mutating func add(_ diagnosis: Diagnosis) {
+        self.diagnosis = diagnosis
+        for finding in diagnosis.problems.reversed().map(DiagnosedProblem.init) {
+            if let index = examinations.firstIndex(where: { $0.group == finding.group }) {
+                examinations[index].findings.insert(finding, at: 0)
+            } else {
+                examinations.append(Examination(finding.group, summary: "checked", [finding]))
             }
         }
-        let faults = counted(faults, "fault")
-        return lines + ["", "\(faults), \(counted(remarks, "remark"))"]
+    }
+
+    /// Faults come first, then remarks, and then what was checked.
+    func page(_ paint: Paint) -> [String] {
+        let diagnosed: [any Finding] = diagnosis?.problems.map(DiagnosedProblem.init) ?? []
+        let findings =
+            diagnosed + examinations.flatMap(\.findings).filter { !($0 is DiagnosedProblem) }
+        var lines: [String] = []
+        // A fault of the diagnosis is the first finding anyway.
+        if let diagnosis, diagnosis.mainProblem?.isFault != true {
+            lines += [paint.headline(of: diagnosis), ""]
+        }
+        for finding in findings.filter(\.isFault) + findings.filter({ !$0.isFault }) {
+            let label = finding.isFault ? paint.bad("fault") : "remark"
+            lines += ["\(label): \(finding.message.printable)", "  \(finding.remedy.printable)"]
+        }
+        if !findings.isEmpty { lines.append("") }
+        let width = examinations.map(\.title.count).max() ?? 0
+        for examination in examinations {
+            let title = examination.title
+            let space = String(repeating: " ", count: width - title.count)
+            let label =
+                examination.findings.contains(where: \.isFault)
+                ? paint.bad(title) : paint.good(title)
+            lines.append("\(label)\(space)  \(examination.summary.printable)")
+        }
+        return lines + ["", "\(counted(faults, "fault")), \(counted(remarks, "remark"))"]
     }
 
     func write(to writer: inout JSONWriter) {

@@ -199,7 +199,6 @@ extension Setup {
 
 /// A network path between two members that is broken, slow or filtered.
 enum PathFinding: Finding, Equatable {
-    case noQuorum(reachable: Int, needed: Int)
     case silent(String)
     case partitioned(from: String, to: String)
     case slow(from: String, to: String, trip: UInt64, lease: UInt64)
@@ -213,7 +212,6 @@ enum PathFinding: Finding, Equatable {
 
     var code: String {
         switch self {
-        case .noQuorum: "no-quorum"
         case .silent: "way-silent"
         case .partitioned: "way-parted"
         case .slow: "way-long"
@@ -232,9 +230,6 @@ enum PathFinding: Finding, Equatable {
 
     var message: String {
         switch self {
-        case .noQuorum(let reachable, let needed):
-            "no host can lead, because a quorum needs \(counted(needed, "voter")) and this "
-                + "host reaches \(reachable)"
         case .silent(let name): "\(name) does not answer this host"
         case .partitioned(let from, let to): "\(to) does not answer \(from)"
         case .slow(let from, let to, let trip, let lease):
@@ -262,9 +257,6 @@ enum PathFinding: Finding, Equatable {
 
     var remedy: String {
         switch self {
-        case .noQuorum:
-            "start electd on the other voters, or repair the network to them; if they are lost "
-                + "for good, see 'A majority is lost' in electd-troubleshooting(7)"
         case .silent(let name):
             "run 'electctl doctor' on \(name); if electd runs there, check that the firewalls "
                 + "in between allow UDP, and search 'journalctl -u electd' for another cluster key"
@@ -292,7 +284,6 @@ enum PathFinding: Finding, Equatable {
 struct PathSnapshot {
     var selfName: String
     var hosts: [MeasuredHost]
-    var quorum: Status.Quorum
     var lease: UInt64
     var members: [Member] = []
     var own: [OwnAddress] = []
@@ -301,9 +292,6 @@ struct PathSnapshot {
 
     func examined() -> Examination {
         var findings: [PathFinding] = []
-        if quorum.reachable < quorum.needed {
-            findings.append(.noQuorum(reachable: quorum.reachable, needed: quorum.needed))
-        }
         let answering = hosts.filter(\.answered)
         findings += explainSilence(hosts.filter { !$0.answered }.map(\.name))
         for host in answering where host.name != selfName {

@@ -10,7 +10,6 @@ enum ReadyFinding: Finding, Equatable {
     case host(reason: String)
     case recovering(reason: String)
     case user(String)
-    case members([String])
     case leaderUnit(String)
     case unlisted(program: String)
 
@@ -19,7 +18,6 @@ enum ReadyFinding: Finding, Equatable {
         case .host: "not-ready"
         case .recovering: "ready-recovering"
         case .user: "ready-user"
-        case .members: "members-not-ready"
         case .leaderUnit: "ready-leader-unit"
         case .unlisted: "ready-program-unlisted"
         }
@@ -27,7 +25,7 @@ enum ReadyFinding: Finding, Equatable {
 
     var isFault: Bool {
         switch self {
-        case .members, .recovering, .unlisted: false
+        case .recovering, .unlisted: false
         case .host, .user, .leaderUnit: true
         }
     }
@@ -36,8 +34,6 @@ enum ReadyFinding: Finding, Equatable {
         switch self {
         case .host(let reason), .recovering(let reason): "this host is not ready: \(reason)"
         case .user(let message): message
-        case .members(let names):
-            "these members are not ready to run the job: \(names.joined(separator: ", "))"
         case .leaderUnit(let unit):
             "Unit= in [Ready] names \(unit), which runs only on the leader, so no follower is ready"
         case .unlisted(let program):
@@ -52,13 +48,17 @@ enum ReadyFinding: Finding, Equatable {
                 + "electd-check'"
         case .host(let reason) where reason.hasPrefix("Command="):
             "run 'electctl check --once' as root to see the user and the output of the command"
+        case .host(let reason) where reason.hasPrefix("Program="):
+            "start or repair that program on this host"
+        case .host(let reason) where reason.hasSuffix("(MoveAfter=)"):
+            "repair the unit; this host then becomes ready after a back-off of at least ten times "
+                + "MoveAfter=, or at once with 'systemctl restart electd-switch'"
         case .host:
             "repair what has failed; 'journalctl -u electd -u electd-check' shows when it began"
         case .recovering:
             "wait, because the host becomes ready by itself; 'journalctl -u electd' says what "
                 + "had failed"
         case .user: "correct it, then run 'systemctl reload electd'"
-        case .members: "run 'electctl status' there to see why"
         case .leaderUnit: "remove it from Unit=; electd-recipes(7) has a probe for such a job"
         case .unlisted(let program):
             "if it runs permanently, add Program=\(program) to [Ready] on each host, and run "
@@ -80,15 +80,13 @@ func examine(readinessOf status: Status, _ setup: Setup?, _ configuration: Confi
         findings.insert(.user(problem.description), at: 0)
     }
     findings += (setup?.unlistedPrograms ?? []).map { .unlisted(program: $0) }
-    let others = status.unready.filter { $0 != status.selfName }
-    if !others.isEmpty { findings.append(.members(others)) }
     for unit in settings.values(of: .unit) {
         let lines = HostProbe.program("systemctl", "cat", "--", unit)?.split(separator: "\n") ?? []
         if lines.contains("ConditionPathExists=\(Instance.current.path(of: .permitted))") {
             findings.append(.leaderUnit(unit))
         }
     }
-    if findings.isEmpty, settings.conditions.isEmpty { return nil }
+    if findings.isEmpty, status.unready.isEmpty, settings.conditions.isEmpty { return nil }
     return Examination(
         "ready",
         summary: counted(settings.conditions.count, "health check"),

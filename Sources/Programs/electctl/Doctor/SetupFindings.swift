@@ -197,55 +197,6 @@ struct KeySnapshot {
     }
 }
 
-/// A host that waits for others to found its cluster, or to be admitted, has no members to measure.
-/// Without this finding it would seem healthy.
-struct LeaderFinding: Finding, Equatable {
-    var cause: String
-    var message: String
-    /// The advice of electd; nil if it only names this command.
-    var known: String?
-
-    var code: String { "no-leader" }
-    var isFault: Bool { true }
-
-    var remedy: String {
-        if let known { return known }
-        return switch cause {
-        case "genesis":
-            "on the missing hosts, run 'electctl init' with the same members, and start "
-                + "electd; if it already runs, search 'journalctl -u electd' on both sides, for "
-                + "example for another cluster key"
-        case "no_decree":
-            "run 'electctl join' with the current token of a member; its replies are in "
-                + "'journalctl -u electd'"
-        case "not_member":
-            "follow the advice in the leader's answer above; 'journalctl -u electd' has its "
-                + "earlier answers"
-        case "paused": "start that host, or run 'electctl resume'"
-        default:
-            "run 'electctl doctor' again in a moment, then on the other voters: at least one must be "
-                + "able to lead, with a priority above 0 and not drained"
-        }
-    }
-}
-
-/// Reports a missing leader. If too few voters answer, only `PathFinding.noQuorum` reports it.
-func examine(leaderOf status: Status, hasQuorum: Bool) -> Examination {
-    let epoch = status.answer.epoch
-    if status.answer.role != .unsure, let leader = status.answer.leader {
-        // `ClusterFinding.notAdmitted` reports the former identity of this host.
-        let down = status.downVoters.filter { $0.name != status.selfName }
-        return Examination("leader", summary: "\(leader), epoch \(epoch)", down)
-    }
-    let summary = epoch == 0 ? "none, and no decree yet" : "none, epoch \(epoch) at least"
-    // The text ends with the next step, which has its own line here.
-    let parts = status.text.split(separator: "; next: ", maxSplits: 1).map(String.init)
-    let known = parts.count > 1 && !parts[1].contains("electctl doctor") ? parts[1] : nil
-    let message = parts.first ?? status.text
-    let finding = LeaderFinding(cause: status.cause, message: message, known: known)
-    return Examination("leader", summary: summary, hasQuorum ? [finding] : [])
-}
-
 /// An upgrade that has not been completed, on this host or in the cluster.
 enum VersionFinding: Finding, Equatable {
     case daemon(running: String, installed: String)

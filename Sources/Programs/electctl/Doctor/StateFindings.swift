@@ -124,7 +124,7 @@ func examine(filesOf setup: Setup) -> Examination {
     }
     return Examination(
         "files",
-        summary: gone.isEmpty ? "the state file and the lease page are in place" : "removed",
+        summary: gone.isEmpty ? "the state and runtime files are in place" : "removed",
         findings
     )
 }

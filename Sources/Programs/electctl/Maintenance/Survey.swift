@@ -100,10 +100,7 @@ struct Survey {
         Program= to [Ready] on each host, or first run 'electctl transfer && electctl job --wait'
         """
 
-    private var readmission: String {
-        let finding = ClusterFinding.notAdmitted(status.selfName)
-        return "\(finding.message); \(finding.remedy)"
-    }
+    private var readmission: String { Problem.notAdmitted(status.selfName).text }
 
     private func probe(of member: Member) -> MeasuredHost? {
         probes.first { $0.name == member.name && $0.answered }

@@ -12,7 +12,10 @@ struct JobCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "job",
         abstract: "Check whether the job runs, on any host: exit 0 yes, 3 no, 4 unknown.",
-        discussion: "The answer is a hint, and never a permission to act as the leader."
+        discussion: """
+            The job runs only if all of it does, including each Program= and the virtual IP. The answer \
+            is a hint, and never a permission to act as the leader.
+            """
     )
 
     @OptionGroup var socket: SocketOption
@@ -44,7 +47,7 @@ struct JobCommand: ParsableCommand {
             guard let kind = job?.kind else {
                 throw .answered(.unsure("this electd is too old to know the job; restart it"))
             }
-            let line = job?.message(at: .now()) ?? ""
+            let line = Diagnosis(of: status, at: .now()).text
             return kind == .running ? .yes(line) : kind == .unknown ? .unknown(line) : .no(line)
         }
 

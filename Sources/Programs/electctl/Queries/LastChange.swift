@@ -29,7 +29,13 @@ extension HistoryEntry {
                 : "a transfer was requested on \(askedBy)"
         }
         let word = reason.prefix { $0 != ":" }
-        let detail = reason.dropFirst(word.count)
+        var detail = String(reason.dropFirst(word.count))
+        // A decree has room for only 61 characters, so leave out the clause that did not fit.
+        if detail.hasSuffix("...") {
+            let end = detail.dropFirst().lastIndex { ":;(".contains($0) } ?? detail.startIndex
+            let words = detail[..<end].split(separator: " ")
+            detail = words.joined(separator: " ") + " (its journal has the details)"
+        }
         return switch word {
         case "priority": "it has a higher priority"
         case "no job": "the previous leader lacked the job"

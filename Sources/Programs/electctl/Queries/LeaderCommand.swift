@@ -201,7 +201,7 @@ struct WaitLeaderCommand: ParsableCommand {
                 return try Electd.waitLeader(wait, socket: socket.path, timeout: first)
             } catch .answered(.timedOut(let text)) {
                 if let limit, limit <= progressDelay { throw .answered(.timedOut(text)) }
-                reportWait(for: wanted, at: socket.path, host: host)
+                reportWait(for: wanted, at: socket.path, leader: wait.wanted)
                 return try Electd.waitLeader(
                     wait,
                     socket: socket.path,

@@ -55,6 +55,9 @@ extension Status {
         units: UnitReport = UnitReport([]),
         newest: HistoryEntry? = nil
     ) -> [String] {
+        let diagnosis = Diagnosis(of: self, at: Instant(now))
+        // The first line has no label, because scripts take the label `Job` for a fault.
+        let headline = job == nil ? [] : [paint.headline(of: diagnosis)]
         let head = [
             "Cluster  \(cluster)",
             "Host     \(selfName), \(standing(at: now, paint))",
@@ -63,8 +66,8 @@ extension Status {
             "Since    \(since) (\(brief(now, minus: sinceBoottime))): \(lastChange(newest))",
         ]
         let parts: [[String]] = [
-            verdict(at: now, paint), head, outage(at: now), pause(at: now, paint), keyChange(paint),
-            readiness(paint), repairs(paint), differences, units.page(paint), [""],
+            headline, head, outage(diagnosis, at: now), pause(at: now, paint), keyChange(paint),
+            readiness(paint), advice(diagnosis), units.page(paint), [""],
             memberTable(at: now, paint),
         ]
         return Array(parts.joined())
@@ -77,46 +80,17 @@ extension Status {
         return "\(leader); \(quorum.reachable) of \(quorum.voters) voters reachable\(work)"
     }
 
-    /// Without a leader, the daemon's own text says why. It also serves if the history is not at the
-    /// same decree as the status.
+    /// The daemon's own text serves if the history is not at the same decree as the status.
     private func lastChange(_ newest: HistoryEntry?) -> String {
-        guard answer.role != .unsure, let newest, newest.decree == answer.decree else {
-            return text
-        }
-        // Only the daemon's text names the hosts that wait for admission.
-        let requests = text.split(separator: "; ").filter { $0.contains(" asks to join: ") }
+        if answer.role == .unsure { return job == nil ? text : "this host knows no leader" }
+        guard let newest, newest.decree == answer.decree else { return text }
         // `since` also starts again after a restart, or after a time without a quorum.
-        let event = newest.message + (newest.time < since ? " (at \(newest.time))" : "")
-        return ([event] + requests.map(String.init)).joined(separator: "; ").printable
+        return (newest.message + (newest.time < since ? " (at \(newest.time))" : "")).printable
     }
 
-    /// It has no label, because scripts take the label `Job` for a fault.
-    private func verdict(at now: UInt64, _ paint: Paint) -> [String] {
-        guard let job else { return [] }
-        // Many clusters only answer who leads, so the lack of a job is no sign of trouble.
-        if job.kind == .none, answer.role(at: now) != .unsure, let leader = answer.leader {
-            let line = "the leader is \(leader), and \(reachableVoters) (electd runs no job)"
-            return [quorum.reachable == quorum.voters ? paint.good(line) : line]
-        }
-        let line = job.message(at: Instant(now)).printable
-        return [
-            job.kind == .running && !job.cannotMove
-                ? paint.good(line) : job.kind == .none ? line : paint.bad(line)
-        ]
-    }
-
-    private var reachableVoters: String {
-        if quorum.reachable < quorum.voters {
-            let verb = quorum.reachable == 1 ? "is" : "are"
-            return "\(quorum.reachable) of \(quorum.voters) voters \(verb) reachable"
-        }
-        return quorum.voters == 1
-            ? "it is the only voter" : "all \(quorum.voters) voters are reachable"
-    }
-
-    /// Without a leader, a reader would mistake the previous outage for the present one.
-    private func outage(at now: UInt64) -> [String] {
-        guard answer.role(at: now) != .unsure, let last = lastOutage else { return [] }
+    /// During an outage, a reader would mistake the previous one for the present one.
+    private func outage(_ diagnosis: Diagnosis, at now: UInt64) -> [String] {
+        guard diagnosis.mainProblem == nil, let last = lastOutage else { return [] }
         return ["Outage   \(last.ended) (\(brief(now, minus: last.endedBoottime))): \(last.text)"]
     }
 
@@ -133,7 +107,7 @@ extension Status {
             let left = brief(answer.validUntil, minus: now)
             return "\(paint.good(leader)), epoch \(answer.epoch), the lease has \(left) left"
         }
-        if answer.epoch == 0 { return "\(paint.bad("unsure")), and no decree yet" }
+        if answer.epoch == 0 { return "\(paint.bad("unsure")), and no cluster yet" }
         let unsure = "\(paint.bad("unsure")), epoch \(answer.epoch) at least"
         if answer.role == .unsure { return unsure }
         return "\(unsure): the lease has expired, and electd has reported nothing since"
@@ -158,14 +132,19 @@ extension Status {
         unreadyReasons.map { "Ready    \(paint.bad("no")): \($0)" }
     }
 
-    private var differences: [String] { missingUnits.map { "Differs  \($0.message)".printable } }
-
-    private func repairs(_ paint: Paint) -> [String] {
-        if !inOtherCluster.isEmpty {
-            let split = ClusterFinding.split(inOtherCluster)
-            return ["Repair   \(paint.bad(split.message)): \(split.remedy)"]
-        }
-        return downVoters.map { "Repair   \(paint.bad("\($0.name) is down")): \($0.remedy)" }
+    /// What the first line leaves out.
+    private func advice(_ diagnosis: Diagnosis) -> [String] {
+        diagnosis.problems.compactMap { problem -> String? in
+            if problem == diagnosis.mainProblem {
+                return problem.lastResort.map { "Warning  \($0)" }
+            }
+            switch problem.kind {
+            case .paused: return nil
+            case .notReady where unready == [selfName]: return nil
+            case .unitMissing: return "Differs  \(problem.message)"
+            default: return "Repair   \(problem.statement): \(problem.remedy)"
+            }
+        }.map(\.printable)
     }
 
     static let pauseEffect =

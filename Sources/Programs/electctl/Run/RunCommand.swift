@@ -159,7 +159,9 @@ struct RunCommand: ParsableCommand {
                 return
             } catch .answered(.timedOut) {
                 waited = waited + .seconds(1)
-                if waited == progressDelay { reportWait(for: "this host to lead", at: socket.path) }
+                if waited == progressDelay {
+                    reportWait(for: "this host to lead", at: socket.path, leader: .thisHost)
+                }
             } catch {
                 throw Failure(error)
             }

@@ -95,7 +95,9 @@ extension Status {
 
     /// Why this host has no vote although it asked for one, and how to repair the cluster.
     fileprivate func remarks(_ state: HostState) -> [String] {
-        let repairs = downVoters.map { "\($0.message): \($0.remedy)" }
+        let repairs = Diagnosis(of: self, at: .now()).problems.filter { $0.kind == .voterDown }.map(
+            \.text
+        )
         guard let limit = state.cluster?.settings.maxVoters, quorum.voters >= Int(limit),
             state.member?.wantsVote ?? false
         else { return repairs }

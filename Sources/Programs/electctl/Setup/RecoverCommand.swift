@@ -12,11 +12,14 @@ import SystemPackage
 struct RecoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Start a new cluster from a survivor, while a majority of the voters is down.",
+        abstract: "Last resort: start a new cluster from a survivor, at the risk of split brain.",
         discussion: """
+            Use it only if a majority of the voters is powered off and cannot be started. If they are \
+            merely cut off from this host, they keep their own leader, and the job runs twice.
+
             Stop electd first. 'recover inspect' shows which survivor has the newest state: run \
             'recover --keep db1,db2,db3' there, and start electd. When the others are back, run \
-            'electctl join' on each, with a new token. 'man 7 electd' has the risks.
+            'electctl join' on each, with a new token. See also electd-troubleshooting(7).
             """,
         subcommands: [Inspect.self]
     )
@@ -174,6 +177,7 @@ func survivors(_ records: [(path: String, record: Record)]) -> [String] {
         : "\(equals.joined(separator: ", ")) have the same, newest state"
     return lines + [
         "", "\(who): recover there if no majority of the voters can be started again.",
+        "If they are only cut off, a recovery causes split brain, so that the job runs twice.",
     ]
 }
 

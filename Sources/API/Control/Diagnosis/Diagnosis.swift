@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//      Status ──▶ Diagnosis ──▶ electctl status, job, doctor, and the commands that wait
+//                           ──▶ the journal, systemctl status
+//                           ──▶ status.json ──▶ the dashboard
+
+package import ElectTypes
+
+/// What one host concludes about its cluster. Every view renders this value instead of interpreting
+/// the status itself, so that they cannot contradict each other.
+package struct Diagnosis: Hashable, Sendable, Decodable, JSONWritable {
+    package enum Severity: String, Sendable, Decodable {
+        case ok, warning, fault
+    }
+
+    package let severity: Severity
+    /// The line that an operator reads first.
+    package let text: String
+    /// The most urgent one comes first.
+    package let problems: [Problem]
+
+    /// The problem that `text` states in full; nil if the cluster is in service.
+    package var mainProblem: Problem? { problems.first { $0.kind.impact == .service } }
+
+    /// The daemon's reason for having no leader. It cannot be derived from the other fields of the
+    /// status, so it is stored there, and becomes the main problem of every later diagnosis.
+    package init(_ noLeader: Problem) {
+        severity = .fault
+        text = noLeader.text
+        problems = [noLeader]
+    }
+
+    /// - Parameter showsTimes: False for a diagnosis that is stored, in which "5s ago" would go stale.
+    package init(of status: Status, at now: Instant, showsTimes: Bool = true) {
+        problems = status.problems(at: now, showsTimes: showsTimes)
+        if let main = problems.first(where: { $0.kind.impact == .service }) {
+            severity = main.isFault || main.kind == .jobAbsent ? .fault : .warning
+            text = main.text
+            return
+        }
+        let risks = problems.filter { $0.kind.impact == .failover }.map(\.message)
+        severity = risks.isEmpty ? .ok : .warning
+        text =
+            status.serviceSummary + (risks.isEmpty ? "" : ", but " + risks.joined(separator: "; "))
+    }
+
+    package func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("severity", severity.rawValue)
+            writer.field("text", text)
+            writer.field("problems", problems)
+        }
+    }
+}
+
+extension Status {
+    /// Describes a cluster that is in service.
+    fileprivate var serviceSummary: String {
+        let leader = answer.leader ?? ""
+        let lacking = missingUnits.filter { $0.hosts.contains(leader) }.map(\.unit)
+        let difference =
+            lacking.isEmpty ? "" : " (without \(lacking.listed), which only other hosts have)"
+        if let job, job.kind == .running { return job.text + difference }
+        // Many clusters only answer who leads, so the lack of a job is no sign of trouble.
+        let areAllReachable = quorum.voters > 1 && quorum.reachable == quorum.voters
+        let voters = areAllReachable ? ", and all \(quorum.voters) voters are reachable" : ""
+        return "the leader is \(leader)\(difference)\(voters)"
+            + (job == nil ? "" : " (electd runs no job)")
+    }
+}
+
+extension [String] {
+    /// The names as a list in a message.
+    package var listed: String { joined(separator: ", ") }
+
+    /// The names as the subject of a verb: `db1 is`, or `db1, db2 are`.
+    package func subject(_ singular: String, _ plural: String) -> String {
+        "\(listed) \(count == 1 ? singular : plural)"
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Something that is wrong with the cluster or its job: what this host knows about it, what it cannot
+/// know, and what the operator can safely do.
+package struct Problem: Hashable, Sendable, Decodable, JSONWritable {
+    /// The raw values are also the codes of `electctl doctor`.
+    package enum Kind: String, Sendable, Decodable {
+        case notAdmitted = "cluster-not-admitted"
+        case noQuorum = "no-quorum"
+        case noLeader = "no-leader"
+        case split = "cluster-split"
+        case jobCannotMove = "job-cannot-move"
+        case jobFailed = "job-failed"
+        case jobStopped = "job-stopped"
+        case jobAbsent = "job-absent"
+        case jobUnknown = "job-unknown"
+        case jobStarting = "job-starting"
+        case jobStopping = "job-stopping"
+        case jobOff = "job-off"
+        case voterDown = "voter-down"
+        case paused = "cluster-paused"
+        case notReady = "members-not-ready"
+        case jobNotInstalled = "job-not-installed"
+        case noFailover = "cluster-no-failover"
+        case unitMissing = "job-unit-missing"
+        case applicant = "cluster-applicant"
+
+        package var impact: Impact {
+            switch self {
+            case .notAdmitted, .noQuorum, .noLeader, .split, .jobCannotMove, .jobFailed,
+                .jobStopped, .jobAbsent, .jobUnknown, .jobStarting, .jobStopping, .jobOff:
+                .service
+            case .voterDown, .paused, .notReady, .jobNotInstalled, .noFailover: .failover
+            case .unitMissing, .applicant: .information
+            }
+        }
+    }
+
+    package enum Impact: Sendable {
+        /// This host cannot confirm that the cluster has one leader, which runs the job as it should.
+        case service
+        /// The cluster works, but may not survive the next failure.
+        case failover
+        /// It may be intended.
+        case information
+    }
+
+    package var kind: Kind
+    /// Whether an operator must act.
+    package var isFault: Bool
+    package var message: String
+    /// What this host cannot know, if a reader could otherwise draw a wrong conclusion.
+    package var caveat: String?
+    /// The next step. It must be safe whichever way the caveat turns out.
+    package var remedy: String
+    /// A dangerous step, always together with its condition and its risk.
+    package var lastResort: String?
+
+    package init(
+        _ kind: Kind,
+        isFault: Bool = false,
+        _ message: String,
+        caveat: String? = nil,
+        remedy: String,
+        lastResort: String? = nil
+    ) {
+        self.kind = kind
+        self.isFault = isFault
+        self.message = message
+        self.caveat = caveat
+        self.remedy = remedy
+        self.lastResort = lastResort
+    }
+
+    /// The message with its caveat.
+    package var statement: String { caveat.map { "\(message); \($0)" } ?? message }
+
+    /// The problem in one line. The last resort is left out, so that nobody takes it in a hurry.
+    package var text: String { "\(statement); \(remedy)" }
+
+    private enum CodingKeys: String, CodingKey {
+        case message, caveat, remedy
+        case kind = "code"
+        case isFault = "fault"
+        case lastResort = "last_resort"
+    }
+
+    package func write(to writer: inout JSONWriter) {
+        writer.object { writer in
+            writer.field("code", kind.rawValue)
+            writer.field("fault", isFault)
+            writer.field("message", message)
+            if let caveat { writer.field("caveat", caveat) }
+            writer.field("remedy", remedy)
+            if let lastResort { writer.field("last_resort", lastResort) }
+        }
+    }
+}

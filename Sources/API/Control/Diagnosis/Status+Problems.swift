@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The rules that find the problems in a status. The reasons for a missing leader need the replica's
+// view, and are in the daemon's `NoLeader`.
+
+import ElectTypes
+
+extension Status {
+    /// For this long, a leader without the job may be due to an installation that goes host by host.
+    private static let installationTime = ElectTypes.Span.seconds(600)
+
+    /// Whether the member with this host's name is a former identity, as after a reinstallation. A
+    /// host always reaches itself.
+    package var awaitsReadmission: Bool {
+        members.contains { $0.name == selfName && !$0.reachable }
+    }
+
+    /// How many hosts may fail, whichever they are: a majority and a leader must remain.
+    package var spare: Int {
+        let leaders = members.count { $0.mayLead && $0.up && $0.reachable }
+        return max(0, min(quorum.reachable - quorum.needed, leaders - 1))
+    }
+
+    func problems(at now: Instant, showsTimes: Bool) -> [Problem] {
+        // Without a leader, everything else that this host knows may be outdated.
+        guard answer.role(at: UInt64(now)) != .unsure else {
+            return [noLeader, split].compactMap(\.self)
+        }
+        let service = [notAdmitted, split, jobProblem(at: now, showsTimes: showsTimes)]
+        let failover = [pause(at: now), notReady, jobNotInstalled, noFailover]
+        let groups: [[Problem]] = [
+            service.compactMap(\.self), downVoters, failover.compactMap(\.self),
+            missingUnits.map(\.problem), newApplicants,
+        ]
+        return Array(groups.joined())
+    }
+
+    private var noLeader: Problem {
+        if answer.role == .unsure, let problem = diagnosis?.mainProblem { return problem }
+        // Either the answer has expired since the daemon gave it, or the daemon is of an older release.
+        return Problem(
+            cause == "no_quorum" ? .noQuorum : .noLeader,
+            isFault: true,
+            answer.role == .unsure ? text : "the lease that this host knows has just expired",
+            caveat: "other hosts may still have a leader",
+            remedy: "run 'electctl status' there"
+        )
+    }
+
+    private var notAdmitted: Problem? { awaitsReadmission ? .notAdmitted(selfName) : nil }
+
+    private var split: Problem? {
+        guard !inOtherCluster.isEmpty else { return nil }
+        return Problem(
+            .split,
+            isFault: true,
+            "\(inOtherCluster.subject("is", "are")) in another cluster, as after a recovery",
+            caveat: "if both clusters have a leader, the job runs twice (split brain)",
+            remedy:
+                "run 'electctl token' on the recovered host, and 'electctl join' on the others; "
+                + "if the recovery was a mistake, run 'electctl leave --force' and 'electctl join' "
+                + "on the recovered host instead"
+        )
+    }
+
+    private func jobProblem(at now: Instant, showsTimes: Bool) -> Problem? {
+        guard let job, let host = job.host else { return nil }
+        let time = showsTimes ? now : nil
+        func problem(_ kind: Problem.Kind, isFault: Bool = false, advice: String? = nil) -> Problem
+        {
+            var steps = [job.nextStep(at: time), advice].compactMap(\.self)
+            if steps.isEmpty { steps = ["if this lasts, see 'journalctl -u electd' on \(host)"] }
+            return Problem(
+                kind,
+                isFault: isFault,
+                job.summary(at: time),
+                remedy: steps.joined(separator: "; ")
+            )
+        }
+        if job.cannotMove {
+            let advice = "remove that obstacle on \(host), which then tries the hand-over again"
+            return problem(.jobCannotMove, isFault: true, advice: advice)
+        }
+        let journal = job.unit.map { "see 'journalctl -u \($0)' on \(host)" }
+        let age = now - Instant(nanoseconds: job.since)
+        return switch job.kind {
+        case .none, .running: nil
+        case .failed:
+            problem(.jobFailed, isFault: true, advice: job.missingPart == nil ? journal : nil)
+        case .stopped: problem(.jobStopped, isFault: true)
+        case .absent: problem(.jobAbsent, isFault: age >= Self.installationTime)
+        case .unknown: problem(.jobUnknown, isFault: job.unit != nil)
+        case .starting: problem(.jobStarting)
+        case .stopping: problem(.jobStopping)
+        case .off: problem(.jobOff)
+        }
+    }
+
+    /// A voter that answers again needs no repair, even before the leader has declared it up.
+    private var downVoters: [Problem] {
+        var waiting = members.filter { $0.up && $0.waitsFor != nil }
+        let explained = inOtherCluster + [selfName]
+        let down = members.filter {
+            $0.role != .observer && !$0.reachable && !explained.contains($0.name)
+        }
+        let risk = spare == 0 ? ", so no other host may fail" : ""
+        return down.map { voter in
+            let name = voter.name
+            if applicants.contains(name) {
+                let message = "\(name) has lost its state and cannot vote\(risk)"
+                return Problem(.voterDown, message, remedy: Problem.notAdmitted(name).remedy)
+            }
+            let index = waiting.firstIndex { $0.waitsFor == voter.role }
+            let replacement =
+                index.map { "'electctl replace \(name) --by \(waiting.remove(at: $0).name)'" }
+                ?? "'electctl join' on a new host"
+            return Problem(
+                .voterDown,
+                "\(name) is down or cut off\(risk)",
+                remedy: "start \(name) or repair its network; if it is lost, run \(replacement)"
+            )
+        }
+    }
+
+    private func pause(at now: Instant) -> Problem? {
+        guard pausedUntil > UInt64(now) else { return nil }
+        return Problem(
+            .paused,
+            "failover is paused",
+            remedy: "'electctl resume' ends the pause early"
+        )
+    }
+
+    private var notReady: Problem? {
+        let names = members.filter { $0.mayLead && unready.contains($0.name) }.map(\.name)
+        guard !names.isEmpty else { return nil }
+        return Problem(
+            .notReady,
+            "\(names.subject("is", "are")) not ready to run the job",
+            remedy: "'electctl status' there names the health check or program that fails"
+        )
+    }
+
+    private var jobNotInstalled: Problem? {
+        let names = withoutJob.filter { $0 != job?.host || job?.kind != .absent }
+        guard let first = names.first else { return nil }
+        return Problem(
+            .jobNotInstalled,
+            "the job is not installed on \(names.listed), so it cannot move there",
+            remedy: "install and enable its units there, or run 'electctl set \(first) priority=0'"
+        )
+    }
+
+    private var noFailover: Problem? {
+        if quorum.voters < 3 {
+            return Problem(
+                .noFailover,
+                "the cluster cannot fail over: it has \(quorum.voters == 1 ? "1 voter" : "2 voters")",
+                remedy:
+                    "run 'electctl token' here, and 'electctl join' on more hosts, until there are 3"
+            )
+        }
+        guard members.count(where: \.mayLead) < 2 else { return nil }
+        return Problem(
+            .noFailover,
+            "the cluster cannot fail over: only one host may lead",
+            remedy: "let another voter lead, with 'electctl undrain NAME' or 'electctl set NAME "
+                + "priority=100'"
+        )
+    }
+
+    /// The applicants that `downVoters` does not cover.
+    private var newApplicants: [Problem] {
+        applicants.compactMap { name in
+            let former = members.first { $0.name == name }
+            guard former == nil || former?.role == .observer else { return nil }
+            let remedy =
+                former == nil
+                ? "run 'electctl add \(name)' to admit it" : Problem.notAdmitted(name).remedy
+            return Problem(.applicant, "\(name) asks to join", remedy: remedy)
+        }
+    }
+}
+
+extension Problem {
+    /// The problem of a host that has lost its state, while the cluster still lists its old identity.
+    package static func notAdmitted(_ name: String) -> Problem {
+        Problem(
+            .notAdmitted,
+            isFault: true,
+            "this host cannot vote or lead, because it has a new identity and the former \(name) "
+                + "still has its place",
+            remedy: "if \(name) was reinstalled, run 'electctl replace \(name) --by \(name)' on "
+                + "another member"
+        )
+    }
+}
+
+extension MissingUnit {
+    package var problem: Problem {
+        Problem(
+            .unitMissing,
+            message,
+            remedy: "unless that is intended, enable it there, or run 'systemctl edit "
+                + "electd-leader.target' and add Wants=\(unit) to [Unit], which survives package upgrades"
+        )
+    }
+}

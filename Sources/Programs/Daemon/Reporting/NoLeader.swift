@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import Election
+internal import Paxos
+
+/// Explains why this host knows no leader. That never proves that there is none, because this host
+/// may only be cut off.
+struct NoLeader {
+    /// The field `cause` of the status.
+    enum Cause: String {
+        case genesis = "genesis"
+        case noDecree = "no_decree"
+        case notMember = "not_member"
+        case otherCluster = "other_cluster"
+        case paused = "paused"
+        case noQuorum = "no_quorum"
+        case electing = "electing"
+    }
+
+    let cause: Cause
+    private(set) var problem: Problem
+
+    /// The field `text` of the status. Older releases of electctl split it at "; next: ".
+    var text: String { "\(problem.statement); next: \(problem.remedy)" }
+
+    init(_ cause: Cause, _ message: String, caveat: String? = nil, remedy: String) {
+        self.cause = cause
+        let kind: Problem.Kind = cause == .noQuorum ? .noQuorum : .noLeader
+        problem = Problem(kind, isFault: true, message, caveat: caveat, remedy: remedy)
+    }
+
+    init(on host: String, _ view: View, _ obstacle: Obstacle?) {
+        guard let state = view.decree?.state, view.missing.isEmpty else {
+            self = .withoutCluster(view, obstacle)
+            return
+        }
+        let recovered = view.members.filter(\.isOfOtherCluster).map(\.id.name)
+        if let refusal = view.refusal {
+            let isLeftBehind = refusal.isEmpty && !recovered.isEmpty
+            self =
+                isLeftBehind
+                ? .leftBehind(by: recovered, "this host is not a member yet") : .joining(refusal)
+        } else if view.abstains, !recovered.isEmpty {
+            self = .leftBehind(by: recovered, "not voting")
+        } else if let left = view.pauseLeft, state.leader.name != host {
+            // The last leader may lead in spite of a pause, so the other voters do not matter.
+            self.init(
+                .paused,
+                "the leader \(state.leader) does not answer, and failover is paused for another "
+                    + left.roundedText,
+                caveat: "it may still lead if only this host is cut off",
+                remedy: "if it is down, start it, or run 'electctl resume'"
+            )
+        } else if view.reachable >= view.needed {
+            self = .withQuorum(view, state)
+        } else if recovered.isEmpty {
+            self = .withoutQuorum(view, state, obstacle)
+        } else {
+            self = .leftBehind(by: recovered, "no quorum")
+        }
+    }
+
+    private static func withoutCluster(_ view: View, _ obstacle: Obstacle?) -> NoLeader {
+        let reason = obstacle.map { ": \($0.message)" } ?? ""
+        guard view.missing.isEmpty else {
+            return NoLeader(
+                .genesis,
+                "waiting for \(view.missing.listed), to create the cluster together\(reason)",
+                remedy: obstacle?.remedy
+                    ?? "run 'electctl init' there with the same members and cluster key, start "
+                    + "electd, and allow UDP between all hosts"
+            )
+        }
+        return NoLeader(
+            .noDecree,
+            "no cluster yet: no member has admitted this host\(reason)",
+            remedy: obstacle?.remedy
+                ?? "check that the members run and that their firewalls allow electd's UDP port, or "
+                + "run 'electctl join' with a current token"
+        )
+    }
+
+    private static func joining(_ refusal: String) -> NoLeader {
+        NoLeader(
+            .notMember,
+            "this host is not a member, and asks to join: "
+                + (refusal.isEmpty ? "no leader has answered" : refusal),
+            remedy: "see 'electctl status' on a member"
+        )
+    }
+
+    private static func leftBehind(by recovered: [String], _ state: String) -> NoLeader {
+        NoLeader(
+            .otherCluster,
+            "\(state): \(recovered.listed) now in another cluster",
+            remedy: "to follow that recovery, run 'electctl token' there, and 'electctl join' here"
+        )
+    }
+
+    private static func withQuorum(_ view: View, _ state: ClusterState) -> NoLeader {
+        let reachable = view.members.filter(\.isReachable).map(\.id)
+        let candidates = state.members.filter(\.mayLead).map(\.id)
+        guard !candidates.isEmpty, !candidates.contains(where: reachable.contains) else {
+            return NoLeader(
+                .electing,
+                "this host knows no leader at the moment",
+                caveat: "either an election is under way, or this host is cut off from the leader",
+                remedy: "if this lasts, run 'electctl status' on the other voters"
+            )
+        }
+        return NoLeader(
+            .electing,
+            "no reachable host may lead, because each voter is drained, is a witness or has priority 0",
+            remedy:
+                "start \(candidates.map(\.name).joined(separator: " or ")), or repair the network"
+        )
+    }
+
+    private static func withoutQuorum(_ view: View, _ state: ClusterState, _ obstacle: Obstacle?)
+        -> NoLeader
+    {
+        // The others may have given up the old key while this host was away.
+        if let obstacle, obstacle.kind == .otherKey,
+            state.members.flatMap(\.allAddresses).contains("\(obstacle.source)")
+        {
+            return NoLeader(
+                .noQuorum,
+                "no quorum on this host: \(obstacle.message)",
+                caveat: "the others may still have a leader",
+                remedy: "copy the key file from there, and run 'electctl key rotate' here"
+            )
+        }
+        let silent = view.members.filter { state.voters.contains($0.id) && !$0.isReachable }
+        let names = silent.map(\.id.name)
+        let oneWay = silent.filter(\.isDeaf).map(\.id.name)
+        let direction =
+            oneWay.isEmpty
+            ? "" : " (packets from \(oneWay.listed) arrive, but this host's are lost)"
+        var explanation = NoLeader(
+            .noQuorum,
+            "no quorum on this host: \(names.subject("does", "do")) not answer\(direction)",
+            caveat: "the others may still have a leader that runs the job",
+            remedy: "check with 'electctl status' there, then start them or repair the network"
+        )
+        explanation.problem.lastResort =
+            "only if \(names.subject("is", "are")) powered off and cannot be started, see 'electctl "
+            + "recover --help'; recovering while they run causes split brain, so that the job runs twice"
+        return explanation
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Control
+internal import ElectTypes
+
+/// Selects the problems for the journal, so that each is logged once, when it begins.
+struct ProblemLog {
+    private struct Key: Hashable {
+        let kind: Problem.Kind
+        let subject: [String?]
+    }
+
+    private var logged: Set<Key> = []
+
+    /// A daemon that has just started has no quorum until the other hosts have answered.
+    private static let quorumDelay = Span.seconds(2)
+
+    /// Returns the problems that have not been logged yet.
+    mutating func update(_ status: Status, at now: Instant) -> [Problem] {
+        let current = Diagnosis(of: status, at: now).problems.compactMap { problem in
+            Self.key(of: problem, in: status, at: now).map { (key: $0, problem: problem) }
+        }
+        // A crash loop passes through these states, and is still the same failure.
+        let isRestarting = [.starting, .stopping].contains(status.job?.kind)
+        if !isRestarting, status.answer.role != .unsure {
+            logged.formIntersection(current.map(\.key))
+        }
+        return current.filter { logged.insert($0.key).inserted }.map(\.problem)
+    }
+
+    private static func key(of problem: Problem, in status: Status, at now: Instant) -> Key? {
+        switch problem.kind {
+        case .jobUnknown where !problem.isFault: nil
+        case .noQuorum where now - Instant(status.sinceBoottime) < quorumDelay: nil
+        case .jobFailed, .jobStopped, .jobAbsent, .jobUnknown, .jobOff, .jobCannotMove:
+            // The reason is left out, because it alternates during a crash loop.
+            Key(
+                kind: problem.kind,
+                subject: [status.job?.host, status.job?.unit, status.job?.next]
+            )
+        case .noQuorum, .notAdmitted, .split, .unitMissing, .applicant:
+            Key(kind: problem.kind, subject: [problem.message])
+        // These are either routine, or have an event of their own.
+        case .noLeader, .jobStarting, .jobStopping, .voterDown, .paused, .notReady,
+            .jobNotInstalled, .noFailover:
+            nil
+        }
+    }
+}
